@@ -57,11 +57,11 @@ async function play(browser: Browser, url: string): Promise<void> {
   const page = await browser.newPage();
   await page.goto(url);
   await page.getByText('3 of 3 members serve').waitFor();
-  await write(page, 'replicas.14C', 'alice');
+  await write(page, 'seats.14C', 'alice');
   await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
   await page.getByText('n2 takes the writes.').waitFor();
-  await write(page, 'replicas.15A', 'bob');
+  await write(page, 'seats.15A', 'bob');
   await page.close();
 }
 
@@ -74,7 +74,7 @@ async function write(page: Page, register: string, value: string): Promise<void>
 
 /** Goes to the moment at which the stand-in asks the others to accept the value. */
 async function untilAccept(page: Page): Promise<void> {
-  await page.getByRole('button', { name: 'write replicas.15A bob won' }).click();
+  await page.getByRole('button', { name: 'write seats.15A bob won' }).click();
   await page.keyboard.press(' ');
   while ((await page.locator('.token.accept').count()) === 0) await page.keyboard.press('ArrowRight');
 }

@@ -60,7 +60,7 @@ function makesSense({ type }: Action, member: DrawnMember | undefined, isCut: bo
 
 /** Lets the reader write a register, if the source can. */
 export function WriteForm({ player }: { readonly player: Player }) {
-  const [register, setRegister] = useState('replicas.14C');
+  const [register, setRegister] = useState('seats.14C');
   const [value, setValue] = useState('alice');
   const action = player.source.actions.find(({ type }) => type === 'write');
   if (action === undefined) return null;

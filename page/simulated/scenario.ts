@@ -16,7 +16,7 @@ export interface Scenario {
   readonly durationMs: number;
 }
 
-export const SEAT = 'replicas.14C';
+export const SEAT = 'seats.14C';
 export const alice = { type: 'write', register: SEAT, client: 'Alice', value: 'alice' } as const;
 export const bob = { type: 'write', register: SEAT, client: 'Bob', value: 'bob' } as const;
 export const carol = { type: 'read', register: SEAT, client: 'Carol' } as const;

@@ -1,6 +1,6 @@
 import type { RecordedEvent, RecordedMessage, Recording } from '../../page/recording.ts';
 
-const REGISTER = 'replicas.14C';
+const REGISTER = 'seats.14C';
 
 /**
  * Records by hand how n1 dies after its opening has reached n2 alone, and how n3 finishes the write: it proposes alice, and not

@@ -4,7 +4,7 @@ import { historyOf } from '../../page/drawing/history.ts';
 import { tellingOf } from '../../page/drawing/telling.ts';
 import { duel } from './duel.ts';
 
-const REGISTER = 'replicas.14C';
+const REGISTER = 'seats.14C';
 
 test('the same moment gives the same picture, whatever was drawn before', () => {
   const moments = [0, 10.3, 10.7, 600.2, 602.5, 605.65, 700];
@@ -45,5 +45,5 @@ test('one message to several members is one sentence, and the story ends with th
   const told = tellingOf(historyOf(duel().events)).map(({ text }) => text);
   expect(told).toContain('n1 asks n2 and n3 to accept “alice”. It is the home, so round 0 needs no promises');
   expect(told).toContain('n2 promises 1/n3 to n3, and reports that it has accepted “alice”');
-  expect(told).toContain('A majority has “alice”. replicas.14C has this value for ever');
+  expect(told).toContain('A majority has “alice”. seats.14C has this value for ever');
 });

@@ -39,9 +39,9 @@ afterAll(async () => {
 });
 
 test('a write by the command line shows up, with its messages and what came of it', async () => {
-  expect(await run(['write', 'replicas.14C', 'alice'], { env })).toMatchObject({ code: 0 });
-  await page.getByRole('button', { name: 'write replicas.14C alice won' }).waitFor({ timeout: 2_000 });
-  await page.getByText('a client asks n1 to write “alice” to replicas.14C.').waitFor();
+  expect(await run(['write', 'seats.14C', 'alice'], { env })).toMatchObject({ code: 0 });
+  await page.getByRole('button', { name: 'write seats.14C alice won' }).waitFor({ timeout: 2_000 });
+  await page.getByText('a client asks n1 to write “alice” to seats.14C.').waitFor();
   await page.getByText('n1 asks n2 and n3 to accept “alice”').waitFor();
   await page.getByRole('list', { name: 'What clients asked' }).getByText('won').waitFor();
   await page.getByText('alice is chosen.').waitFor();
@@ -64,7 +64,7 @@ test('a click kills the home, the next write wins all the same, and the page say
   await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
   await page.getByText('n1 is down.').waitFor();
-  expect(await run(['write', 'replicas.15A', 'bob'], { env })).toMatchObject({ code: 0 });
+  expect(await run(['write', 'seats.15A', 'bob'], { env })).toMatchObject({ code: 0 });
   await page.getByText(/^n[23] takes the writes\.$/).waitFor();
   await page.getByText(/a client asks n[23] to write “bob”/).waitFor();
   await page.getByRole('button', { name: 'Start n1 again' }).click();

@@ -28,7 +28,7 @@ class Story {
     return this.all('sent').filter((event) => event.message.type === type && (from ?? event.from) === event.from);
   }
 
-  /** The chosen values of the replica. */
+  /** The chosen values of the seat. */
   chosen(): string[] {
     return this.all('chosen').flatMap(({ register, value }) => (register.startsWith('_') ? [] : [value]));
   }

@@ -7,7 +7,7 @@ export const CHOOSING: readonly Scenario[] = [
     id: 'write',
     title: 'A write',
     sentences: [
-      { text: 'Three machines have to agree who gets replica 14C. Alice asks n1, which takes all writes.' },
+      { text: 'Three machines have to agree who gets seat 14C. Alice asks n1, which takes all writes.' },
       { text: 'n1 asks everyone to accept her value. Each saves it first, and answers then.', once: onSent('open') },
       {
         text: 'Two of three have saved it, so it is chosen: whoever asks any two from now on meets one of them.',
@@ -61,7 +61,7 @@ export const CHOOSING: readonly Scenario[] = [
     id: 'duel',
     title: 'Two writers duel',
     sentences: [
-      { text: 'Alice and Bob want the same replica, and ask two members, which both propose.' },
+      { text: 'Alice and Bob want the same seat, and ask two members, which both propose.' },
       {
         text: 'Each asks for promises first. Whoever has promised the higher ballot refuses the lower one.',
         once: onSent('prepare', 'n3'),

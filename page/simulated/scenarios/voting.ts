@@ -13,7 +13,7 @@ export const VOTING: readonly Scenario[] = [
         once: onSent('refusal'),
       },
       {
-        text: 'Together they would have given Bob the same replica. He has to wait for n1, which remembers.',
+        text: 'Together they would have given Bob the same seat. He has to wait for n1, which remembers.',
         once: onReturned('unknown'),
       },
     ],
