@@ -18,17 +18,17 @@ const BYTES_MAX = 4_194_304;
 /** The fields of a line without values or names of registers. */
 const FIELDS = ['time', 'level', 'member', 'state', 'peer', 'incarnation', 'silentMs', 'refusal', 'code', 'times'];
 
-type Line = Readonly<Record<string, unknown>>;
+type LogRecord = Readonly<Record<string, unknown>>;
 
 /**
  * Reads the last lines of a member's log, without the names of registers. Lines that are not JSON are left out.
  * @param path a file; `-` for standard input.
  * @throws BadInputError if no line is JSON.
  */
-export async function lastLines(path: string): Promise<readonly Line[]> {
+export async function lastLines(path: string): Promise<readonly LogRecord[]> {
   const input =
     path === '-' ? process.stdin : createReadStream(path, { start: Math.max(0, (await stat(path)).size - BYTES_MAX) });
-  const lines: Line[] = [];
+  const lines: LogRecord[] = [];
   for await (const bytes of byteLines(input, BYTES_MAX)) {
     const line = lineOf(bytes.toString());
     if (line === undefined) continue;
@@ -39,7 +39,7 @@ export async function lastLines(path: string): Promise<readonly Line[]> {
   throw new BadInputError('The log has no lines in JSON. Members log in JSON unless they run in a terminal.');
 }
 
-function lineOf(text: string): Line | undefined {
+function lineOf(text: string): LogRecord | undefined {
   try {
     const { msg, ...fields } = JSON.parse(text) as Record<string, unknown>;
     if (typeof msg !== 'string') return undefined;

@@ -9,7 +9,7 @@ import {
   PerformanceObserver,
 } from 'node:perf_hooks';
 import type { Check, SteleNode } from '../node/index.ts';
-import { formatMetrics, type Histogram, metric, millisecondsHistogram, type Sample } from '../observe/counts.ts';
+import { formatMetrics, type Histogram, type MetricSample, metric, millisecondsHistogram } from '../observe/counts.ts';
 import { systemReason } from './failure.ts';
 import { NotReadyError } from './patience.ts';
 
@@ -65,7 +65,7 @@ export function measureProcess(): () => string {
     const { user, system } = process.cpuUsage();
     const { rss, heapUsed, heapTotal, external } = process.memoryUsage();
     const startedSeconds = performance.timeOrigin / 1_000;
-    const gc = Array.from(collections, ([kind, histogram]): Sample => [{ kind }, { histogram, factor: 0.001 }]);
+    const gc = Array.from(collections, ([kind, histogram]): MetricSample => [{ kind }, { histogram, factor: 0.001 }]);
     return formatMetrics([
       metric('counter', 'process_cpu_seconds_total', 'Processor time of this process.', (user + system) / 1e6),
       metric('gauge', 'process_resident_memory_bytes', 'Memory of this process.', rss),
@@ -90,7 +90,7 @@ export interface Running {
   member?: SteleNode;
 }
 
-interface Page {
+interface HttpPage {
   readonly status: number;
   readonly type: string;
   readonly body: string;
@@ -121,7 +121,7 @@ export async function serveHttp({ host, port }: Address, running: Running): Prom
   return `http://${family === 'IPv6' ? `[${address}]` : address}:${actual}`;
 }
 
-type Pages = Readonly<Record<string, () => Page | Promise<Page>>>;
+type Pages = Readonly<Record<string, () => HttpPage | Promise<HttpPage>>>;
 
 function pagesOf(running: Running): Pages {
   const processMetrics = measureProcess();
@@ -141,7 +141,7 @@ function pagesOf(running: Running): Pages {
   };
 }
 
-async function pageAt(pages: Pages, method = '', url: string): Promise<Page> {
+async function pageAt(pages: Pages, method = '', url: string): Promise<HttpPage> {
   const path = url.replace(/\?.*$/s, '');
   const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
   if (page === undefined) return text(404, `There is no such page. The pages are: ${Object.keys(pages).join(', ')}.`);
@@ -149,20 +149,20 @@ async function pageAt(pages: Pages, method = '', url: string): Promise<Page> {
 }
 
 /** Answers a probe: 200 if all checks pass, and 503 otherwise, with a line for each check. */
-function probe(checks: readonly Check[]): Page {
+function probe(checks: readonly Check[]): HttpPage {
   const lines = checks.map(({ name, isOk, found }) => `[${isOk ? '+' : '-'}] ${name}: ${found}`);
   const isOk = checks.every((check) => check.isOk);
   return text(isOk ? 200 : 503, [...lines, isOk ? 'ok' : 'failed'].join('\n'));
 }
 
-function text(status: number, body: string): Page {
+function text(status: number, body: string): HttpPage {
   return { status, type: 'text/plain; charset=utf-8', body: `${body}\n` };
 }
 
-function json(status: number, body: unknown): Page {
+function json(status: number, body: unknown): HttpPage {
   return { status, type: 'application/json', body: `${JSON.stringify(body)}\n` };
 }
 
-function broken(error: unknown): Page {
+function broken(error: unknown): HttpPage {
   return text(500, `This page failed: ${String(error)}. The member keeps running.`);
 }

@@ -156,7 +156,7 @@ export interface StreamFlags extends ServiceFlags {
   readonly replicas?: number;
 }
 
-interface Given {
+interface StreamContext {
   readonly registers: Registers;
   readonly connection: NatsConnection;
   readonly manager: JetStreamManager;
@@ -164,7 +164,7 @@ interface Given {
 }
 
 /** The result of a command: its exit code, the object that `--json` prints, and the lines for people. */
-interface Result {
+interface CommandResult {
   readonly code?: number;
   readonly data: object;
   readonly lines: readonly string[];
@@ -183,7 +183,10 @@ export async function runStreamAction(name: keyof typeof ACTIONS, flags: StreamF
   });
 }
 
-async function create({ connection, manager, subjects }: Given, { replicas }: StreamFlags): Promise<Result> {
+async function create(
+  { connection, manager, subjects }: StreamContext,
+  { replicas }: StreamFlags,
+): Promise<CommandResult> {
   const isCluster = connection.info?.cluster !== undefined;
   const { isNew, info } = await createStream(manager, subjects, { replicas, isCluster });
   const { name } = info.config;
@@ -193,7 +196,7 @@ async function create({ connection, manager, subjects }: Given, { replicas }: St
   return { data: { isNew, ...summaryOf(info) }, lines: [sentence] };
 }
 
-async function info({ manager, subjects }: Given): Promise<Result> {
+async function info({ manager, subjects }: StreamContext): Promise<CommandResult> {
   const data = summaryOf(await requireStream(manager, decisionsStreamOf(subjects)));
   const { stream, messages, bytes, replicas, subject, lastAt } = data;
   const lines = [
@@ -204,9 +207,9 @@ async function info({ manager, subjects }: Given): Promise<Result> {
 }
 
 async function verify(
-  { registers, connection, manager, subjects }: Given,
+  { registers, connection, manager, subjects }: StreamContext,
   { inboxPrefix }: StreamFlags,
-): Promise<Result> {
+): Promise<CommandResult> {
   const stream = decisionsStreamOf(subjects);
   await requireStream(manager, stream);
   const journals = await compareJournals({ connection, subjects, inboxPrefix, repairs: false });
@@ -230,7 +233,10 @@ async function verify(
   return { code: isWhole ? EXIT.ok : EXIT.otherwise, data: { isWhole, messages, doubles, strangers, journals }, lines };
 }
 
-async function repair({ connection, manager, subjects }: Given, { inboxPrefix }: StreamFlags): Promise<Result> {
+async function repair(
+  { connection, manager, subjects }: StreamContext,
+  { inboxPrefix }: StreamFlags,
+): Promise<CommandResult> {
   await requireStream(manager, decisionsStreamOf(subjects));
   const journals = await compareJournals({ connection, subjects, inboxPrefix, repairs: true });
   const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);

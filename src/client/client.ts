@@ -15,7 +15,7 @@ import { waitUntilDecided } from './decisions/wait.ts';
 import { startWatch, subscriptionOver } from './decisions/watch.ts';
 import { namesOf } from './list.ts';
 import { eachOf } from './many.ts';
-import { bytesTold, type Operations } from './operations.ts';
+import { bytesTold, type ClientOperations } from './operations.ts';
 import {
   assertBytes,
   assertDuration,
@@ -50,7 +50,7 @@ const MIRROR_BYTES_MAX = 100_000_000;
 export interface Shared {
   readonly connection: Connection;
   readonly subjects: Subjects;
-  readonly operations: Operations;
+  readonly operations: ClientOperations;
   readonly codec: Codec;
   readonly newOpId: () => string;
   /** Functions that end the open subscriptions. A subscription that waits for a result fails with the error. */

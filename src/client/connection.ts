@@ -4,7 +4,7 @@
  */
 export interface Connection {
   readonly info?: { readonly headers?: boolean; readonly max_payload?: number };
-  request(subject: string, payload?: Uint8Array, options?: RequestOptions): Promise<Message>;
+  request(subject: string, payload?: Uint8Array, options?: NatsRequestOptions): Promise<Message>;
   requestMany(subject: string, payload?: Uint8Array, options?: RequestManyOptions): Promise<AsyncIterable<Message>>;
   subscribe(subject: string, options?: SubscribeOptions): { unsubscribe(): void };
   flush(): Promise<void>;
@@ -15,7 +15,7 @@ export interface Connection {
 
 // Each type is a subset of the one in the package, because TypeScript compares parameters contravariantly.
 
-interface RequestOptions {
+interface NatsRequestOptions {
   timeout: number;
   headers?: MessageHeaders;
 }

@@ -3,7 +3,7 @@ import { subjectsOf } from '../contract/subjects.ts';
 import { Client } from './client.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache } from './decisions/mirror.ts';
-import { createOpIds, Operations } from './operations.ts';
+import { ClientOperations, createOpIds } from './operations.ts';
 import { assertBytes, assertDuration, type RegistersOptions } from './options.ts';
 import type { RegisterClient } from './registers.ts';
 import { Requester } from './requests/requester.ts';
@@ -44,7 +44,7 @@ export function createRegisters(connection: Connection, options: RegistersOption
   return new Client({
     connection,
     subjects,
-    operations: new Operations({ requester, subjects, timeoutMs, tryTimeoutMs, scopeOf, cache }),
+    operations: new ClientOperations({ requester, subjects, timeoutMs, tryTimeoutMs, scopeOf, cache }),
     codec,
     newOpId: createOpIds(),
     subscriptions: new Set(),

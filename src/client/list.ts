@@ -1,25 +1,25 @@
 import { RefusedError } from '../contract/errors.ts';
 import { isWithin, literalIn } from '../contract/names.ts';
-import type { Operations } from './operations.ts';
+import type { ClientOperations } from './operations.ts';
 import type { CallOptions } from './options.ts';
 
 /** The number of names that a list remembers at least, to leave out duplicates. */
 const REMEMBERED_NAMES = 100_000;
 
 /** A page of a list, as the service sends it. */
-interface Page {
+interface ListReply {
   readonly registers: readonly { readonly register: string }[];
   readonly after?: string;
 }
 
 /** Lists the names of decided registers. Starts over if the member that has the next page is gone. */
 export async function* namesOf(
-  operations: Operations,
+  operations: ClientOperations,
   pattern: string,
   options: CallOptions,
 ): AsyncGenerator<string, void> {
   const scopes = scopesOf(pattern, operations.scopeOf);
-  const ask = async (after?: string): Promise<Page> => {
+  const ask = async (after?: string): Promise<ListReply> => {
     for (;;) {
       try {
         const { bytes } = await operations.list({ list: pattern, after }, scopes[0], options);
@@ -37,9 +37,9 @@ export async function* namesOf(
     return page;
   };
   const isNew = newFilter();
-  for (let coming: Promise<Page> | undefined = begin(); coming !== undefined; ) {
+  for (let coming: Promise<ListReply> | undefined = begin(); coming !== undefined; ) {
     try {
-      const { registers, after }: Page = await coming;
+      const { registers, after }: ListReply = await coming;
       coming = after === undefined ? undefined : begin(after);
       yield* registers.map(({ register }) => register).filter(isNew);
     } catch (error) {

@@ -23,7 +23,7 @@ export function createOpIds(): () => string {
 
 const NOTHING = new Uint8Array(0);
 
-export interface OperationsOptions {
+export interface ClientOperationsOptions {
   readonly requester: Requester;
   readonly subjects: Subjects;
   readonly timeoutMs: number;
@@ -40,12 +40,12 @@ export interface ListPageRequest {
 }
 
 /** Runs operations whose names, values and ids have been checked. */
-export class Operations {
-  readonly #options: OperationsOptions;
+export class ClientOperations {
+  readonly #options: ClientOperationsOptions;
   readonly #writes: Outbox;
   readonly #reads: Outbox;
 
-  constructor(options: OperationsOptions) {
+  constructor(options: ClientOperationsOptions) {
     const { subjects, requester } = options;
     this.#options = options;
     this.#writes = new Outbox({
@@ -70,8 +70,8 @@ export class Operations {
   }
 
   /** Returns the same operations with another cache. */
-  withCache(cache: DecidedCache): Operations {
-    return new Operations({ ...this.#options, cache });
+  withCache(cache: DecidedCache): ClientOperations {
+    return new ClientOperations({ ...this.#options, cache });
   }
 
   /**

@@ -1,14 +1,14 @@
 import { type Ballot, FIRST_ROUND, type MemberId } from '../protocol/ballot.ts';
 import { type Credentials, type Hello, type KnownStore, MEMBERS_MAX, type Refusal } from '../protocol/membership.ts';
-import type { Decided, Opened, Opening, Rejected, Reply, Request, Write } from '../protocol/messages.ts';
+import type { DecidedReply, Opened, Opening, Rejected, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Proposal } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
-import { type Codec, flag, list, maybe, oneOf, struct, tagged, where, whole } from './schema.ts';
+import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, where, whole } from './schema.ts';
 
 const TOKEN = /^[\x20-\x7e]{1,128}$/;
 
 /** A text that names a cluster, a store or a session. */
-export function token(what: string): Codec<string> {
+export function token(what: string): BinaryCodec<string> {
   return {
     put: (out, value) => out.text(value),
     read: (from) => {
@@ -19,11 +19,11 @@ export function token(what: string): Codec<string> {
   };
 }
 
-export const name: Codec<string> = { put: (out, value) => out.text(value), read: (from) => from.name() };
-export const member: Codec<MemberId> = { put: (out, value) => out.text(value), read: (from) => from.member() };
-export const ballot: Codec<Ballot> = { put: (out, value) => out.ballot(value), read: (from) => from.ballot() };
+export const name: BinaryCodec<string> = { put: (out, value) => out.text(value), read: (from) => from.name() };
+export const member: BinaryCodec<MemberId> = { put: (out, value) => out.text(value), read: (from) => from.member() };
+export const ballot: BinaryCodec<Ballot> = { put: (out, value) => out.ballot(value), read: (from) => from.ballot() };
 
-export const proposal: Codec<Proposal> = {
+export const proposal: BinaryCodec<Proposal> = {
   put: (out, { opId, value }) => {
     out.text(opId);
     out.value(value);
@@ -49,7 +49,7 @@ export const reply = tagged<Reply>('a reply', {
   held: [5, { name, accepted: maybeAccepted }],
 });
 
-const refusalOfOpening = tagged<Rejected | Decided>('a refusal of an opening', {
+const refusalOfOpening = tagged<Rejected | DecidedReply>('a refusal of an opening', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
 });
@@ -67,13 +67,13 @@ export const opened = struct<Opened>({
 });
 
 /** The epoch in which a store votes. That of a learner is -1. */
-const anyEpoch: Codec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
+const anyEpoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
 /** What members said of their epoch before there were any: nothing. */
-const firstEpoch: Codec<number> = { put: () => undefined, read: () => 0 };
+const firstEpoch: BinaryCodec<number> = { put: () => undefined, read: () => 0 };
 
 const isEnrolled = flag('whether a store is enrolled');
 
-function introduction(epoch: Codec<number>) {
+function introduction(epoch: BinaryCodec<number>) {
   const credentials = struct<Credentials>({
     cluster: token("the sender's cluster"),
     member,

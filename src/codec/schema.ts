@@ -3,20 +3,20 @@ import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
 /** Writes and reads one kind of thing, from one declaration. `put` can write everything that `read` gives. */
-export interface Codec<T> {
+export interface BinaryCodec<T> {
   put(out: Writer, value: T): void;
   /** @throws Malformed for bytes that `put` does not write. */
   read(from: Reader): T;
 }
 
-type Fields<T> = { readonly [K in keyof T]-?: Codec<T[K]> };
+type Fields<T> = { readonly [K in keyof T]-?: BinaryCodec<T[K]> };
 type Variants<T extends { readonly type: string }> = {
   readonly [K in T['type']]: readonly [code: number, fields: Fields<Omit<Extract<T, { readonly type: K }>, 'type'>>];
 };
-type AnyCodec = Codec<unknown>;
+type AnyCodec = BinaryCodec<unknown>;
 
 /** A whole number from `min` on. */
-export function whole(min: number, what: string): Codec<number> {
+export function whole(min: number, what: string): BinaryCodec<number> {
   return {
     put: (out, value) => out.number(value),
     read: (from) => {
@@ -28,7 +28,7 @@ export function whole(min: number, what: string): Codec<number> {
 }
 
 /** One of a few constants, written as its place in the list. Add new ones only at the end. */
-export function oneOf<T>(what: string, ...values: readonly T[]): Codec<T> {
+export function oneOf<T>(what: string, ...values: readonly T[]): BinaryCodec<T> {
   return {
     put: (out, value) => out.number(values.indexOf(value)),
     read: (from) => {
@@ -39,12 +39,12 @@ export function oneOf<T>(what: string, ...values: readonly T[]): Codec<T> {
   };
 }
 
-export function flag(what: string): Codec<boolean> {
+export function flag(what: string): BinaryCodec<boolean> {
   return oneOf(what, false, true);
 }
 
 /** A list of up to `max` entries, after their count. */
-export function list<T>(entry: Codec<T>, what: string, max = ENTRIES_MAX): Codec<readonly T[]> {
+export function list<T>(entry: BinaryCodec<T>, what: string, max = ENTRIES_MAX): BinaryCodec<readonly T[]> {
   const check = (count: number) => {
     if (count > max) throw new Malformed(`there are ${count} ${what}, and ${max} is the most`);
     return count;
@@ -63,7 +63,7 @@ export function list<T>(entry: Codec<T>, what: string, max = ENTRIES_MAX): Codec
 }
 
 /** The entries up to the end of the record, as its last field. Each entry begins with a number. */
-export function rest<T>(entry: Codec<T>): Codec<readonly T[]> {
+export function rest<T>(entry: BinaryCodec<T>): BinaryCodec<readonly T[]> {
   return {
     put: (out, entries) => {
       for (const one of entries) entry.put(out, one);
@@ -79,7 +79,7 @@ export function rest<T>(entry: Codec<T>): Codec<readonly T[]> {
   };
 }
 
-export function maybe<T>(inner: Codec<T>, what: string): Codec<T | null> {
+export function maybe<T>(inner: BinaryCodec<T>, what: string): BinaryCodec<T | null> {
   const isThere = flag(what);
   return {
     put: (out, value) => {
@@ -91,7 +91,7 @@ export function maybe<T>(inner: Codec<T>, what: string): Codec<T | null> {
 }
 
 /** Narrows another codec to the values that keep a rule. @param otherwise says what is wrong with others. */
-export function where<T>(inner: Codec<T>, keeps: (value: T) => boolean, otherwise: string): Codec<T> {
+export function where<T>(inner: BinaryCodec<T>, keeps: (value: T) => boolean, otherwise: string): BinaryCodec<T> {
   return {
     put: (out, value) => inner.put(out, value),
     read: (from) => {
@@ -103,7 +103,7 @@ export function where<T>(inner: Codec<T>, keeps: (value: T) => boolean, otherwis
 }
 
 /** Fields, in the order in which they are declared. */
-export function struct<T extends object>(fields: Fields<T>): Codec<T> {
+export function struct<T extends object>(fields: Fields<T>): BinaryCodec<T> {
   const entries = Object.entries(fields) as [keyof T & string, AnyCodec][];
   return {
     put: (out, value) => {
@@ -118,7 +118,7 @@ export function struct<T extends object>(fields: Fields<T>): Codec<T> {
 }
 
 /** One of several structs. Their `type` is written as a code, which never changes its meaning. */
-export function tagged<T extends { readonly type: string }>(what: string, variants: Variants<T>): Codec<T> {
+export function tagged<T extends { readonly type: string }>(what: string, variants: Variants<T>): BinaryCodec<T> {
   interface Variant {
     readonly code: number;
     readonly type: string;

@@ -53,3 +53,9 @@ export type ListResult =
 
 /** A result with a value. */
 export type Known = Extract<WriteResult | ReadResult, { readonly decision: Decision }>;
+
+/** The outcome of one operation of a request. `code` is that of a refusal. */
+export interface Answered {
+  readonly outcome: string;
+  readonly code?: number;
+}

@@ -24,11 +24,11 @@ export interface PulseFollower {
 
 /** Members that the types of the library lack. */
 interface WithTransport {
-  readonly protocol?: { readonly transport?: Transport };
+  readonly protocol?: { readonly transport?: LibraryTransport };
 }
 
 /** An attempt of the library to reach a server, and the resulting connection. */
-interface Transport {
+interface LibraryTransport {
   /** Whether it has ended. The library is notified once, when this becomes true. */
   done: boolean;
   /** A socket of Node for TCP and TLS, or a WebSocket. Undefined until it is connected. */
@@ -68,7 +68,7 @@ export class Pulse {
   #isSilent = false;
   #silentTicks = 0;
   #pongs = 0;
-  #transport: Transport | undefined;
+  #transport: LibraryTransport | undefined;
   #lastSign = '';
 
   static of(connection: Beating): Pulse {
@@ -204,6 +204,6 @@ export class Pulse {
   }
 }
 
-function transportOf(connection: object): Transport | undefined {
+function transportOf(connection: object): LibraryTransport | undefined {
   return (connection as WithTransport).protocol?.transport;
 }

@@ -30,7 +30,7 @@ export const WATCH = z.object({
    */
   oneIn: z.int().positive(),
 });
-export type Watch = z.infer<typeof WATCH>;
+export type TraceRequest = z.infer<typeof WATCH>;
 
 /** An observation of a member. Both ends report a message, and the page combines them. */
 export type Sample =

@@ -4,24 +4,24 @@
  * anything, or reject.
  */
 
-type Sent<Options> = readonly [payload?: Uint8Array | string, options?: Options];
+type PublishArguments<Options> = readonly [payload?: Uint8Array | string, options?: Options];
 
 /**
  * Publishes a message.
  * @returns the reason why it was not sent. Undefined if it was.
  */
 export function send<Options>(
-  connection: { publish(subject: string, ...sent: Sent<Options>): unknown },
+  connection: { publish(subject: string, ...sent: PublishArguments<Options>): unknown },
   subject: string,
-  ...sent: Sent<Options>
+  ...sent: PublishArguments<Options>
 ): Error | undefined {
   return failureOf(() => connection.publish(subject, ...sent));
 }
 
 /** Answers a message, otherwise like `send`. */
 export function respond<Options>(
-  message: { respond(...sent: Sent<Options>): unknown },
-  ...sent: Sent<Options>
+  message: { respond(...sent: PublishArguments<Options>): unknown },
+  ...sent: PublishArguments<Options>
 ): Error | undefined {
   return failureOf(() => message.respond(...sent));
 }

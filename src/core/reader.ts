@@ -144,7 +144,7 @@ interface SharedRead {
  * otherwise, a batch for each worker. The proposer finishes registers on which a majority is divided. An observer
  * has members do all that.
  */
-export class Reader {
+export class QuorumReader {
   readonly children: readonly Child[];
   readonly #context: MemberContext;
   readonly #messenger: Messenger;

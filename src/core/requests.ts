@@ -3,7 +3,7 @@ import type { Clock } from '../ports.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './learner.ts';
-import type { Reader } from './reader.ts';
+import type { QuorumReader } from './reader.ts';
 import type { TaskResult, Tasks } from './tasks.ts';
 
 /** Counts the requests of clients that are under way, and limits them. */
@@ -132,7 +132,7 @@ export class Requests {
   readonly #context: MemberContext;
   readonly #prefix: Prefix;
   readonly #tasks: Tasks;
-  readonly #reader: Reader;
+  readonly #reader: QuorumReader;
   readonly #decisions: DecisionCache;
   readonly #pending: PendingOperations;
   readonly #writes: Backlog;
@@ -140,7 +140,7 @@ export class Requests {
   /** How often a decision was at hand when a request came, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
 
-  constructor(context: MemberContext, prefix: Prefix, tasks: Tasks, reader: Reader, decisions: DecisionCache) {
+  constructor(context: MemberContext, prefix: Prefix, tasks: Tasks, reader: QuorumReader, decisions: DecisionCache) {
     const { pendingOperationsMax, pendingBytesMax, operationTimeoutMs } = context.settings;
     this.#context = context;
     this.#prefix = prefix;

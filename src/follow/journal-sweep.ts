@@ -20,13 +20,13 @@ export interface SweepParts {
 }
 
 /** A decision in the stream, and its sequence. */
-export interface Stored {
+export interface StoredDecision {
   readonly name: string;
   readonly sequence: number;
 }
 
 /** Returns the decision with the higher sequence. */
-export function laterOf<One extends Stored | undefined>(one: One, other: One): One {
+export function laterOf<One extends StoredDecision | undefined>(one: One, other: One): One {
   return (one?.sequence ?? 0) < (other?.sequence ?? 0) ? other : one;
 }
 
@@ -36,7 +36,7 @@ export interface SweptPage {
   /** The decided registers that the stream lacked. After a repair, those that were published. */
   readonly lacking: readonly string[];
   /** The last decision among those that the stream had. */
-  readonly lastHeld: Stored | undefined;
+  readonly lastHeld: StoredDecision | undefined;
   /** Whether a value was skipped because it is larger than NATS carries at present. */
   readonly isTooLarge: boolean;
 }
@@ -67,7 +67,7 @@ export async function sweepPage(
   const page = await store.savedAfter(after, last);
   const names = [...new Set(page.names)].filter((name) => !isStored?.(name) && !isOfEpochs(name));
   const lacking: string[] = [];
-  let lastHeld: Stored | undefined;
+  let lastHeld: StoredDecision | undefined;
   let isTooLarge = false;
   for (let from = 0; from < names.length; from += AT_ONCE) {
     if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
@@ -76,7 +76,7 @@ export async function sweepPage(
     lastHeld = [...held].map(([name, sequence]) => ({ name, sequence })).reduce(laterOf, lastHeld);
     const missing = asked.filter((name) => !held.has(name));
     const own = await store.load(missing);
-    const find = (name: string): Found | Promise<Found> => {
+    const find = (name: string): SweptRegister | Promise<SweptRegister> => {
       const decision = decisionIn(own.get(name));
       return decision === null ? decisionOn(name, read) : { name, decision };
     };
@@ -90,13 +90,13 @@ export async function sweepPage(
   return { upTo: page.upTo, lacking, lastHeld, isTooLarge };
 }
 
-interface Found {
+interface SweptRegister {
   readonly name: string;
   readonly decision: Decision | 'none' | 'too large';
 }
 
 /** Reads a register. Members cannot settle one whose value is larger than NATS carries between them. */
-function decisionOn(name: string, read: SweepParts['read']): Promise<Found> {
+function decisionOn(name: string, read: SweepParts['read']): Promise<SweptRegister> {
   return new Promise((resolve, reject) => {
     read(name, (result) => {
       if (result.outcome === 'decided') resolve({ name, decision: result.decision });

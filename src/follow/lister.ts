@@ -142,7 +142,7 @@ export interface ListerParts {
 }
 
 /** The position of a page, in the journal of the member that began the list. */
-interface Place extends Replica {
+interface ListCursor extends Replica {
   readonly position: JournalPosition;
   /** The number of matching registers after that position that were already listed. */
   readonly passed: number;
@@ -179,19 +179,19 @@ export class Lister {
     }
   }
 
-  async #begin(): Promise<Place | Refused> {
+  async #begin(): Promise<ListCursor | Refused> {
     const { store } = this.#context;
     if (!(await this.#parts.survey())) return BEHIND;
     const { member, storeId } = store.identity;
     return { member, storeId, position: JOURNAL_START, passed: 0, last: store.commits };
   }
 
-  async #page(request: ListRequest, from: Place): Promise<ListResult> {
+  async #page(request: ListRequest, from: ListCursor): Promise<ListResult> {
     const { clock } = this.#context;
     const endMs = clock.now() + PAGE_MS;
     const registers: Listed[] = [];
     let room = request.bytesMax;
-    let place: Place | undefined = from;
+    let place: ListCursor | undefined = from;
     while (place !== undefined && (place === from || clock.now() < endMs)) {
       const part: Part | undefined = await this.#part(request, place);
       if (part === undefined) return UNREAD;
@@ -208,7 +208,7 @@ export class Lister {
   /**
    * Finds the matching registers in a page of the journal. Returns undefined if no majority answered for a register.
    */
-  async #part({ pattern, withValues }: ListRequest, place: Place): Promise<Part | undefined> {
+  async #part({ pattern, withValues }: ListRequest, place: ListCursor): Promise<Part | undefined> {
     const { position, passed, last } = place;
     const source = this.#parts.sourceOf(place);
     const matches = matcherOf(pattern);
@@ -231,23 +231,23 @@ export class Lister {
   }
 
   /** Reads a register that the journal does not know to be decided. */
-  #result({ name, accepted, decided }: PulledRegister): Found | Promise<Found> {
+  #result({ name, accepted, decided }: PulledRegister): ListedRead | Promise<ListedRead> {
     if (decided) return { outcome: 'decided', decision: accepted ?? undefined };
     return new Promise((done) => this.#parts.read(name, done));
   }
 }
 
-type Found = ReadResult | { readonly outcome: 'decided'; readonly decision: undefined } | undefined;
+type ListedRead = ReadResult | { readonly outcome: 'decided'; readonly decision: undefined } | undefined;
 
 /** The matching registers in a page of the journal. */
 interface Part {
   /** Each with its number among the matching ones. */
   readonly registers: readonly (readonly [number, Listed])[];
   /** Undefined at the end. */
-  readonly next: Place | undefined;
+  readonly next: ListCursor | undefined;
 }
 
-function listed(registers: readonly Listed[], next: Place | undefined): ListResult {
+function listed(registers: readonly Listed[], next: ListCursor | undefined): ListResult {
   return { outcome: 'listed', registers, after: next && formatPlace(next) };
 }
 
@@ -258,13 +258,13 @@ function bytesOf({ name, decision }: Listed, withValues: boolean): number {
   return withValues ? bytes + VALUE_AROUND_BYTES + valueBytes : bytes;
 }
 
-function formatPlace({ member, storeId, position, passed, last }: Place): string {
+function formatPlace({ member, storeId, position, passed, last }: ListCursor): string {
   return [member, storeId, position.commit, position.skip, passed, last].join('/');
 }
 
 const PLACE = /^([A-Za-z0-9_-]{1,32})\/([\x20-\x7e]{1,128})\/(\d{1,15})\/(\d{1,15})\/(\d{1,15})\/(\d{1,15})$/;
 
-function placeIn(after: string): Place | Refused {
+function placeIn(after: string): ListCursor | Refused {
   const [, member, storeId, ...numbers] = PLACE.exec(after) ?? [];
   if (member === undefined || storeId === undefined) return NO_PLACE;
   const [commit = 0, skip = 0, passed = 0, last = 0] = numbers.map(Number);

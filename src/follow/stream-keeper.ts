@@ -1,6 +1,6 @@
 import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stream.ts';
 import type { StreamExtent } from '../ports.ts';
-import { laterOf, type Stored, type SweepParts, sweepPage } from './journal-sweep.ts';
+import { laterOf, type StoredDecision, type SweepParts, sweepPage } from './journal-sweep.ts';
 
 /** A set of recent names, with between half of the limit and all of it. */
 export class RecentNames {
@@ -52,7 +52,7 @@ export interface StreamPosition extends StreamExtent {
    * The last of all these decisions in the stream. A stream can only lose its end, so while it has this one at its
    * place, it has the others too.
    */
-  readonly witness?: Stored | undefined;
+  readonly witness?: StoredDecision | undefined;
 }
 
 /** Keeps the position for the next start. Losing it costs work, never a decision. */
@@ -78,7 +78,7 @@ export class StreamKeeper {
   readonly #options: StreamKeeperOptions;
   /** Registers whose decision the stream has acknowledged to all members. */
   readonly #stored = new RecentNames(STORED_NAMES_MAX);
-  #lastStored: Stored | undefined;
+  #lastStored: StoredDecision | undefined;
   #hasLost = false;
   #position = NOWHERE;
   /** The position of the first value that was larger than NATS carried, and the limit at that time. */

@@ -2,7 +2,7 @@ import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type {
-  Admission as Admitted,
+  AdmissionResult as Admitted,
   Credentials,
   Foreign,
   Hello,
@@ -142,7 +142,7 @@ function isHeard({ up, left, record }: Peer): boolean {
 }
 
 /** Undefined if the process is accepted. */
-type Verdict = Refusal | 'earlier-epoch' | 'no-answer' | undefined;
+type Objection = Refusal | 'earlier-epoch' | 'no-answer' | undefined;
 
 /**
  * Decides whether to accept the messages of each process that says hello. It saves the record of a peer
@@ -177,7 +177,7 @@ export class Admission {
   }
 
   /** Decides on one hello at a time. The decision is on disk before the next hello is considered. */
-  consider(sender: Credentials, hello: Hello): Promise<Verdict> {
+  consider(sender: Credentials, hello: Hello): Promise<Objection> {
     const considered = this.#last.then(async () => {
       const refusal = await this.#admit(hello);
       // The hello has the commit count at the start of the process, and its sender has the present one. An
@@ -189,7 +189,7 @@ export class Admission {
     return considered;
   }
 
-  async #admit(hello: Hello): Promise<Verdict> {
+  async #admit(hello: Hello): Promise<Objection> {
     const { rules, store } = this.#context;
     const { member, session, epoch } = hello.credentials;
     if (this.#isStopped) return 'no-answer';

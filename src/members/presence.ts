@@ -2,7 +2,7 @@ import { PrefixTakenError } from '../contract/errors.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { Presence as Message, PeerMessage, Respond, Stage } from '../ports.ts';
+import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { Once } from './once.ts';
 import type { Peers } from './peers.ts';
@@ -25,7 +25,7 @@ export class HeardLearners {
     this.#context = context;
   }
 
-  note({ sender, stage }: Message): void {
+  note({ sender, stage }: Presence): void {
     const { cluster, epoch, member, storeId, session } = sender;
     if (epoch !== NO_EPOCH || cluster !== this.#context.store.identity.cluster) return;
     this.#forgetSilent();
@@ -61,7 +61,7 @@ const STRANGERS_MAX = 64;
  * Announces this member to everyone on the prefix, and listens for other clusters there, because a prefix
  * belongs to one cluster. A member joins after it has listened for a while.
  */
-export class Presence {
+export class PrefixWatch {
   readonly #context: MemberContext;
   readonly #peers: Peers;
   /** The strangers by session. */
@@ -87,7 +87,7 @@ export class Presence {
   #stopListening: () => void = () => undefined;
 
   /** @param before the presence of this member in the epoch before. */
-  constructor(context: MemberContext, peers: Peers, before?: Presence) {
+  constructor(context: MemberContext, peers: Peers, before?: PrefixWatch) {
     this.#strangers = before === undefined ? new Map() : before.#strangers;
     this.#companions = before === undefined ? new Set() : before.#companions;
     this.#hasServed = before?.hasServed === true;
@@ -135,7 +135,7 @@ export class Presence {
   }
 
   /** Handles an announcement of another process. */
-  hear(message: Message, respond: Respond): void {
+  hear(message: Presence, respond: Respond): void {
     if (this.#stage === 'left' || message.sender.session === this.#context.credentials().session) return;
     this.#learners.note(message);
     this.#note(message, false);
@@ -148,7 +148,7 @@ export class Presence {
     this.#note(answer, true);
   }
 
-  #note(message: Message, isAnswer: boolean): void {
+  #note(message: Presence, isAnswer: boolean): void {
     const { clock, emit } = this.#context;
     const { identity } = this.#context.store;
     const { sender, hello, stage } = message;
@@ -183,7 +183,7 @@ export class Presence {
    * The peers decide which one of two processes on copies of one store they accept. A member without peers
    * has to decide that itself, and so has one whose peers do not hear the other process.
    */
-  #clashWith({ sender, hello, stage, isEarlier }: Message, isAnswer: boolean): Clash | undefined {
+  #clashWith({ sender, hello, stage, isEarlier }: Presence, isAnswer: boolean): Clash | undefined {
     const { identity } = this.#context.store;
     const foreign = this.#peers.foreign(hello);
     // A learner may know of one member only.
@@ -230,7 +230,7 @@ export class Presence {
    * Reports a second new store of this member. Each could become known to some of the peers, so both wait
    * until one of them is gone.
    */
-  #noteRival(message: Message): void {
+  #noteRival(message: Presence): void {
     const { clock, emit } = this.#context;
     this.#rivalMs = message.stage === 'left' ? Number.NEGATIVE_INFINITY : clock.now();
     if (!this.#told.isNew(`rival ${message.sender.session}`)) return;
@@ -238,7 +238,7 @@ export class Presence {
     emit({ type: 'trouble', what, runbook: runbookOf('new-store') });
   }
 
-  #noteCompanion({ sender: { session, member, storeId }, stage, isEarlier }: Message): void {
+  #noteCompanion({ sender: { session, member, storeId }, stage, isEarlier }: Presence): void {
     if (isEarlier !== true) {
       // An older message of a stranger may arrive late. The stranger sent it before it knew the peer that
       // gives it away.
@@ -266,7 +266,7 @@ export class Presence {
   }
 }
 
-function describeStranger({ hello: { credentials, members } }: Message): string {
+function describeStranger({ hello: { credentials, members } }: Presence): string {
   const { cluster, member, storeId } = credentials;
   return `${member} of cluster ${cluster} (members ${members.join(', ')}; store ${storeId})`;
 }

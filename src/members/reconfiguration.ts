@@ -7,7 +7,7 @@ import type { MemberContext } from '../core/context.ts';
 import type { InCharge } from '../core/in-charge.ts';
 import type { Child } from '../core/life.ts';
 import type { Proposer } from '../core/proposer.ts';
-import type { Reader } from '../core/reader.ts';
+import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
 import type { CatchUp } from '../follow/catch-up.ts';
 import { GoneError, heldAt, type Source } from '../follow/source.ts';
@@ -28,7 +28,7 @@ import { type Credentials, MEMBERS_MAX } from '../protocol/membership.ts';
 import type { Decision } from '../protocol/register.ts';
 import { MissingHome } from './missing-home.ts';
 import type { Peers } from './peers.ts';
-import type { Presence } from './presence.ts';
+import type { PrefixWatch } from './presence.ts';
 import {
   type ReconfigurationEvent,
   type ReconfigurationWork,
@@ -40,12 +40,12 @@ import { Carryover, type Sealed, StateTransfer, writeEpochRegister } from './sta
 /** The parts of a member that a change of members needs. */
 export interface Movers {
   readonly peers: Peers;
-  readonly presence: Presence;
+  readonly presence: PrefixWatch;
   readonly inCharge: InCharge;
   readonly acceptor: Acceptor;
   readonly proposer: Proposer;
   readonly tasks: Tasks;
-  readonly reader: Reader;
+  readonly reader: QuorumReader;
   readonly catchUp: CatchUp;
   readonly sourceOf: (replica: Replica) => Source;
 }

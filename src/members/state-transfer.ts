@@ -8,7 +8,7 @@ import {
 import type { Acceptor } from '../core/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
-import type { Reader } from '../core/reader.ts';
+import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
 import { heldAt, pagesOf, type Source } from '../follow/source.ts';
 import type { Follows } from '../ports.ts';
@@ -38,7 +38,7 @@ export class Carryover {
   readonly #context: MemberContext;
   readonly #acceptor: Acceptor;
   readonly #tasks: Tasks;
-  readonly #reader: Reader;
+  readonly #reader: QuorumReader;
   readonly #sourceOf: (replica: Replica) => Source;
   /** The parts of carryovers that this member has written. */
   #parts = 0;
@@ -46,7 +46,7 @@ export class Carryover {
 
   constructor(
     context: MemberContext,
-    parts: { acceptor: Acceptor; tasks: Tasks; reader: Reader; sourceOf: (replica: Replica) => Source },
+    parts: { acceptor: Acceptor; tasks: Tasks; reader: QuorumReader; sourceOf: (replica: Replica) => Source },
   ) {
     this.#context = context;
     this.#acceptor = parts.acceptor;

@@ -234,7 +234,7 @@ export class NatsDecisionsStream implements DecisionsStream {
         this.#refuse('JetStream is off, or the stream is gone');
       return undefined;
     }
-    const { stream, seq, duplicate, error } = Object(jsonIn(data)) as Acknowledgement;
+    const { stream, seq, duplicate, error } = Object(jsonIn(data)) as PublishAck;
     if (typeof stream !== 'string') {
       // It may arrive with every decision, so it is explained once.
       this.#onGarbage({ subject, reason: this.#hasHeardStranger ? undefined : STRANGER });
@@ -278,7 +278,7 @@ const STRANGER =
   'it is not from JetStream, whose acknowledgements arrive here. Another program responds to the decisions that members publish: find that subscriber, and stop it.';
 
 /** An acknowledgement of JetStream. */
-interface Acknowledgement {
+interface PublishAck {
   readonly stream?: string;
   readonly seq?: number;
   readonly duplicate?: boolean;
@@ -289,7 +289,7 @@ interface Acknowledgement {
  * Returns whether JetStream rejected a decision because it already has one for that register: another member was
  * first.
  */
-function isHeld({ err_code, description = '' }: NonNullable<Acknowledgement['error']>): boolean {
+function isHeld({ err_code, description = '' }: NonNullable<PublishAck['error']>): boolean {
   return err_code === WRONG_LAST_SEQUENCE || description.includes('per subject');
 }
 

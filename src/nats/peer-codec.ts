@@ -13,7 +13,7 @@ import {
   token,
 } from '../codec/protocol.ts';
 import { Reader } from '../codec/reader.ts';
-import { type Codec, flag, list, oneOf, rest, struct, tagged, whole } from '../codec/schema.ts';
+import { type BinaryCodec, flag, list, oneOf, rest, struct, tagged, whole } from '../codec/schema.ts';
 import { Writer } from '../codec/writer.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
@@ -145,7 +145,7 @@ export class PeerCodec {
   #encodeCut<T>(
     putHead: () => void,
     entries: readonly T[],
-    entry: Codec<T>,
+    entry: BinaryCodec<T>,
     { version, bytesMax }: { readonly version: number; readonly bytesMax: number },
   ): Uint8Array[] {
     const out = this.#writer;

@@ -1,6 +1,13 @@
 import type { Msg, NatsConnection } from 'nats';
 import { subjectsOf } from '../contract/subjects.ts';
-import { REPORT_DELAY_MS, type Report, type Sample, WATCH, WATCH_LEASE_MS, type Watch } from '../contract/trace.ts';
+import {
+  REPORT_DELAY_MS,
+  type Report,
+  type Sample,
+  type TraceRequest,
+  WATCH,
+  WATCH_LEASE_MS,
+} from '../contract/trace.ts';
 import { every, listen, type OnFailure } from '../contract/way-in.ts';
 import { send } from '../contract/way-out.ts';
 import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './payload-limit.ts';
@@ -9,8 +16,8 @@ import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './payload-limit.ts';
 const WATCHERS_MAX = 4;
 
 /** The part of a member that is watched. */
-export interface Watched {
-  begin(watch: Watch): void;
+export interface TraceSource {
+  begin(watch: TraceRequest): void;
   end(): void;
   take(): readonly Sample[];
 }
@@ -23,7 +30,7 @@ export interface Watched {
  */
 export function serveTrace(
   connection: NatsConnection,
-  watched: Watched,
+  watched: TraceSource,
   reportOf: (samples: readonly Sample[]) => Report,
   prefix?: string,
   onFailure: OnFailure = () => undefined,
@@ -83,7 +90,7 @@ function partsOf(report: Report, bytesMax: number): Buffer[] {
   ];
 }
 
-function parseWatch(data: Uint8Array): Watch | undefined {
+function parseWatch(data: Uint8Array): TraceRequest | undefined {
   try {
     return WATCH.parse(JSON.parse(new TextDecoder().decode(data)));
   } catch {

@@ -65,7 +65,7 @@ export interface SteleNode {
 const END_MS = 450;
 
 /** The parsed options of a node. */
-interface Parts {
+interface ParsedNodeOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
   readonly dataDir: string;
@@ -83,7 +83,7 @@ export async function endAll(endings: Endings): Promise<void> {
 
 /** Connects a member to its store, to NATS and to whoever watches it, and starts it. */
 export async function assemble(
-  { store, dataDir, settings, isObserver, ...nats }: Parts,
+  { store, dataDir, settings, isObserver, ...nats }: ParsedNodeOptions,
   endings: Endings,
 ): Promise<SteleNode> {
   const { member: id, storeId } = store.identity;
@@ -222,7 +222,7 @@ export async function assemble(
 /** Counts the events of a member and of its connection, until the member ends. */
 function observe(
   member: Epochs,
-  { settings, dataDir, connection }: Pick<Parts, 'settings' | 'dataDir' | 'connection'>,
+  { settings, dataDir, connection }: Pick<ParsedNodeOptions, 'settings' | 'dataDir' | 'connection'>,
   endings: Endings,
 ): MemberMetrics {
   const metrics = new MemberMetrics({

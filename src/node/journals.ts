@@ -1,22 +1,22 @@
 import type { Acceptor } from '../core/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
-import type { Reader } from '../core/reader.ts';
+import type { QuorumReader } from '../core/reader.ts';
 import { CatchUp } from '../follow/catch-up.ts';
 import { Lister, Survey } from '../follow/lister.ts';
 import { JournalPages, peerSource, type Source } from '../follow/source.ts';
 import type { Peers } from '../members/peers.ts';
-import type { Presence } from '../members/presence.ts';
+import type { PrefixWatch } from '../members/presence.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Decide } from '../protocol/messages.ts';
 
 export interface JournalsParts {
   readonly peers: Peers;
-  readonly presence: Presence;
+  readonly presence: PrefixWatch;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly reader: Reader;
+  readonly reader: QuorumReader;
 }
 
 /** The journals that a member reads, its own and those of its peers, and what it reads them for. */

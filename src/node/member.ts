@@ -9,12 +9,12 @@ import { DecisionCache, Learner } from '../core/learner.ts';
 import { Life } from '../core/life.ts';
 import { Messenger } from '../core/messenger.ts';
 import { Proposer } from '../core/proposer.ts';
-import { Reader } from '../core/reader.ts';
+import { QuorumReader } from '../core/reader.ts';
 import { Requests } from '../core/requests.ts';
 import { Tasks } from '../core/tasks.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
 import { Peers } from '../members/peers.ts';
-import { Presence } from '../members/presence.ts';
+import { PrefixWatch } from '../members/presence.ts';
 import { Reconfiguration } from '../members/reconfiguration.ts';
 import { type Load, statusOf } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
@@ -42,11 +42,11 @@ export class Member {
   readonly #listeners: Listeners;
   readonly #life: Life;
   readonly #peers: Peers;
-  readonly #presence: Presence;
+  readonly #presence: PrefixWatch;
   readonly #acceptor: Acceptor;
   readonly #proposer: Proposer;
   readonly #tasks: Tasks;
-  readonly #reader: Reader;
+  readonly #reader: QuorumReader;
   readonly #requests: Requests;
   readonly #inCharge: InCharge;
   readonly #journals: Journals;
@@ -73,7 +73,7 @@ export class Member {
 
     const inOrder = ports.store.identity.members;
     const peers = new Peers(context);
-    const presence = new Presence(context, peers, before === undefined ? undefined : before.#presence);
+    const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
     const inCharge = new InCharge(context, inOrder, peers);
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
@@ -82,7 +82,7 @@ export class Member {
     const messenger = new Messenger(context, peers, acceptor);
     const proposer = new Proposer(context, messenger, learner);
     const tasks = new Tasks(context, proposer, rules.isHome(context.self, inOrder));
-    const reader = new Reader(context, messenger, learner, tasks);
+    const reader = new QuorumReader(context, messenger, learner, tasks);
     this.#requests = new Requests(context, presence, tasks, reader, decisions);
 
     const journals = new Journals(context, { peers, presence, acceptor, learner, reader });

@@ -6,7 +6,7 @@ import type { Learner } from '../core/learner.ts';
 import { batchBytesMaxOf, fittingOpened } from '../core/messenger.ts';
 import type { JournalPages } from '../follow/source.ts';
 import type { Peers } from '../members/peers.ts';
-import type { Presence } from '../members/presence.ts';
+import type { PrefixWatch } from '../members/presence.ts';
 import type { Reconfiguration } from '../members/reconfiguration.ts';
 import type { PeerMessage, Received, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
@@ -16,7 +16,7 @@ import type { Opened, Request } from '../protocol/messages.ts';
 /** The parts of a member that receive messages. */
 export interface Recipients {
   readonly peers: Peers;
-  readonly presence: Presence;
+  readonly presence: PrefixWatch;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
   readonly inCharge: InCharge;

@@ -1,3 +1,4 @@
+import type { Answered } from '../contract/outcomes.ts';
 import type { Listener, MemberEvent } from '../events.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Round } from '../protocol/proposer.ts';
@@ -10,7 +11,7 @@ export interface Scaled {
   readonly factor: number;
 }
 
-export type Sample = readonly [labels: Labels, value: number | boolean | Scaled];
+export type MetricSample = readonly [labels: Labels, value: number | boolean | Scaled];
 
 /** A metric with all of its series. */
 export interface Metric {
@@ -18,7 +19,7 @@ export interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
   /** One sentence. */
   readonly help: string;
-  readonly samples: readonly Sample[];
+  readonly samples: readonly MetricSample[];
 }
 
 /** Declares a metric. A value without labels is its only series. */
@@ -26,9 +27,9 @@ export function metric(
   type: Metric['type'],
   name: string,
   help: string,
-  values: Sample[1] | readonly Sample[],
+  values: MetricSample[1] | readonly MetricSample[],
 ): Metric {
-  return { type, name, help, samples: Array.isArray(values) ? values : [[{}, values as Sample[1]]] };
+  return { type, name, help, samples: Array.isArray(values) ? values : [[{}, values as MetricSample[1]]] };
 }
 
 /**
@@ -46,7 +47,7 @@ export function formatMetrics(metrics: readonly Metric[], common: Labels = {}): 
     .join('');
 }
 
-function seriesOf(name: string, labels: Labels, value: Sample[1]): string[] {
+function seriesOf(name: string, labels: Labels, value: MetricSample[1]): string[] {
   if (typeof value !== 'object') return [`${name}${formatLabels(labels)} ${Number(value)}`];
   const { histogram, factor } = value;
   let total = 0;
@@ -115,9 +116,9 @@ export function registersHistogram(): Histogram {
 }
 
 const RESULTS = ['won', 'found', 'beaten', 'empty', 'timeout'] as const;
-type Result = (typeof RESULTS)[number];
+type RoundResult = (typeof RESULTS)[number];
 
-const noResults = (): Record<Result, number> => ({ won: 0, found: 0, beaten: 0, empty: 0, timeout: 0 });
+const noResults = (): Record<RoundResult, number> => ({ won: 0, found: 0, beaten: 0, empty: 0, timeout: 0 });
 
 /** Counts the events of a member. Batches are counted as a whole where that is possible. */
 export class EventCounts {
@@ -132,7 +133,7 @@ export class EventCounts {
   readonly #commitMs = millisecondsHistogram();
   readonly #commitRegisters = registersHistogram();
   readonly #roundTripMs = new Map<MemberId, Histogram>();
-  readonly #refusals = new Map<string, { readonly labels: Sample[0]; times: number }>();
+  readonly #refusals = new Map<string, { readonly labels: MetricSample[0]; times: number }>();
   #shed = 0;
   #charges = 0;
   #troubles = 0;
@@ -179,16 +180,16 @@ export class EventCounts {
   metrics(): Metric[] {
     const { opening, round } = this.#results;
     const batches = Object.entries(this.#batches).map(
-      ([kind, histogram]): Sample => [{ kind }, { histogram, factor: 1 }],
+      ([kind, histogram]): MetricSample => [{ kind }, { histogram, factor: 1 }],
     );
     const rounds = Object.entries(this.#results).flatMap(([kind, results]) =>
-      RESULTS.map((result): Sample => [{ kind, result }, results[result]]),
+      RESULTS.map((result): MetricSample => [{ kind, result }, results[result]]),
     );
     const roundTrips = Array.from(
       this.#roundTripMs,
-      ([peer, histogram]): Sample => [{ peer }, { histogram, factor: 0.001 }],
+      ([peer, histogram]): MetricSample => [{ peer }, { histogram, factor: 0.001 }],
     );
-    const refusals = Array.from(this.#refusals.values(), ({ labels, times }): Sample => [labels, times]);
+    const refusals = Array.from(this.#refusals.values(), ({ labels, times }): MetricSample => [labels, times]);
     const commitMs = { histogram: this.#commitMs, factor: 0.001 };
     const commitRegisters = { histogram: this.#commitRegisters, factor: 1 };
     return [
@@ -230,7 +231,7 @@ export class EventCounts {
 }
 
 /** Returns the result of a round. One that is not settled got no majority in time. */
-function resultOf(round: Round): Result {
+function resultOf(round: Round): RoundResult {
   switch (round.phase) {
     case 'chosen':
       return round.isCounted ? 'won' : 'found';
@@ -242,18 +243,12 @@ function resultOf(round: Round): Result {
   }
 }
 
-/** The outcome of one operation of a client. `code` is that of a refusal. */
-interface Answered {
-  readonly outcome: string;
-  readonly code?: number;
-}
-
 const OUTCOMES = {
   write: ['won', 'lost', 'unknown', 'refused'],
   read: ['decided', 'empty', 'listed', 'unavailable', 'refused'],
 } as const;
 
-type Verb = keyof typeof OUTCOMES;
+type CountedOperation = keyof typeof OUTCOMES;
 type PerOutcome<Value> = Record<string, Value>;
 
 /** The reasons for a refusal, by its code. Every other code stands for a bad input. */
@@ -261,7 +256,7 @@ const REASONS: Readonly<Record<number, string>> = { 413: 'size', 429: 'busy', 50
 
 /** Counts the operations of clients, by their outcomes. */
 export class RequestCounts {
-  readonly #operations = new Map<string, { op: Verb; form: string; counts: PerOutcome<number> }>();
+  readonly #operations = new Map<string, { op: CountedOperation; form: string; counts: PerOutcome<number> }>();
   readonly #durations = {
     write: perOutcome('write', millisecondsHistogram),
     read: perOutcome('read', millisecondsHistogram),
@@ -272,7 +267,10 @@ export class RequestCounts {
    * Creates the function that counts the answers of one endpoint.
    * @param form the form of its requests: `subject`, `envelope`, `batch` or `observer`.
    */
-  readonly counterOf = (op: Verb, form: string): ((results: readonly Answered[], tookMs: number) => void) => {
+  readonly counterOf = (
+    op: CountedOperation,
+    form: string,
+  ): ((results: readonly Answered[], tookMs: number) => void) => {
     const key = `${op} ${form}`;
     const known = this.#operations.get(key);
     const counts = known?.counts ?? perOutcome(op, () => 0);
@@ -288,7 +286,7 @@ export class RequestCounts {
   };
 
   /** Returns the number of answered operations of a kind, whatever their outcome. */
-  answered(verb: Verb): number {
+  answered(verb: CountedOperation): number {
     let sum = 0;
     for (const { op, counts } of this.#operations.values()) {
       if (op === verb) for (const count of Object.values(counts)) sum += count;
@@ -298,17 +296,17 @@ export class RequestCounts {
 
   metrics(): Metric[] {
     const operations = [...this.#operations.values()].flatMap(({ op, form, counts }) =>
-      Object.entries(counts).map(([outcome, count]): Sample => [{ op, form, outcome }, count]),
+      Object.entries(counts).map(([outcome, count]): MetricSample => [{ op, form, outcome }, count]),
     );
     const durations = Object.entries(this.#durations).flatMap(([op, histograms]) =>
       Object.entries(histograms).map(
-        ([outcome, histogram]): Sample => [
+        ([outcome, histogram]): MetricSample => [
           { op, outcome },
           { histogram, factor: 0.001 },
         ],
       ),
     );
-    const refused = Object.entries(this.#refused).map(([reason, count]): Sample => [{ reason }, count]);
+    const refused = Object.entries(this.#refused).map(([reason, count]): MetricSample => [{ reason }, count]);
     return [
       metric('counter', 'stele_requests_total', 'Operations of clients that were answered.', operations),
       metric('histogram', 'stele_request_duration_seconds', 'Time from a request to its answer.', durations),
@@ -317,6 +315,6 @@ export class RequestCounts {
   }
 }
 
-function perOutcome<Value>(op: Verb, initial: () => Value): PerOutcome<Value> {
+function perOutcome<Value>(op: CountedOperation, initial: () => Value): PerOutcome<Value> {
   return Object.fromEntries(OUTCOMES[op].map((outcome) => [outcome, initial()]));
 }

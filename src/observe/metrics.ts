@@ -3,7 +3,7 @@ import type { MemberState } from '../events.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
-import { EventCounts, formatMetrics, type Metric, metric, RequestCounts, type Sample } from './counts.ts';
+import { EventCounts, formatMetrics, type Metric, type MetricSample, metric, RequestCounts } from './counts.ts';
 import type { Load } from './health.ts';
 
 const STATES: readonly MemberState[] = ['joining', 'serving', 'draining', 'stopped', 'failed'];
@@ -85,12 +85,12 @@ export class MemberMetrics {
 function ofCluster({ members, epoch, member, state, incarnation, takesWrites, clash, peers }: MemberStatus): Metric[] {
   const up = [...(epoch === NO_EPOCH ? [] : [member]), ...peers.flatMap((peer) => (peer.up ? peer.member : []))];
   const [home = member] = members;
-  const silent = peers.flatMap(({ member: peer, silentMs }): Sample[] =>
+  const silent = peers.flatMap(({ member: peer, silentMs }): MetricSample[] =>
     silentMs === null ? [] : [[{ peer }, silentMs / 1_000]],
   );
   return [
     metric('gauge', 'stele_member_state', 'The state of the member: 1 for the current one.', [
-      ...STATES.map((each): Sample => [{ state: each }, each === state]),
+      ...STATES.map((each): MetricSample => [{ state: each }, each === state]),
     ]),
     metric('gauge', 'stele_quorum', 'Whether the member hears a majority.', up.length >= majority(members.length)),
     metric('gauge', 'stele_home_reachable', 'Whether the member hears the home, or is it.', up.includes(home)),
@@ -100,7 +100,7 @@ function ofCluster({ members, epoch, member, state, incarnation, takesWrites, cl
     metric('gauge', 'stele_members', 'The size of the cluster.', members.length),
     metric('gauge', 'stele_epoch', 'The changes of members so far.', epoch),
     metric('gauge', 'stele_peer_up', 'Whether the member hears a peer.', [
-      ...peers.map((peer): Sample => [{ peer: peer.member }, peer.up]),
+      ...peers.map((peer): MetricSample => [{ peer: peer.member }, peer.up]),
     ]),
     metric('gauge', 'stele_peer_silent_seconds', 'Time since a peer was last heard.', silent),
   ];
@@ -129,17 +129,17 @@ function ofLoad({ pending }: MemberStatus, load: Load, settings: Settings): Metr
       [{ result: 'miss' }, load.recalls.miss],
     ]),
     metric('gauge', 'stele_behind_commits', 'Commits of a peer that the member has not looked through yet.', [
-      ...load.behind.map(({ member: peer, commits }): Sample => [{ peer }, commits]),
+      ...load.behind.map(({ member: peer, commits }): MetricSample => [{ peer }, commits]),
     ]),
     metric('gauge', 'stele_behind_registers', 'Registers that a peer has and the member has not.', [
-      ...load.behind.map(({ member: peer, registers }): Sample => [{ peer }, registers]),
+      ...load.behind.map(({ member: peer, registers }): MetricSample => [{ peer }, registers]),
     ]),
     metric('gauge', 'stele_saving_seconds', 'Time that the commit under way has taken so far.', load.savingMs / 1_000),
   ];
 }
 
 function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined): Metric[] {
-  const bytes = (read: (disk: Disk) => number): Sample[] => (disk === undefined ? [] : [[{}, read(disk)]]);
+  const bytes = (read: (disk: Disk) => number): MetricSample[] => (disk === undefined ? [] : [[{}, read(disk)]]);
   return [
     metric('gauge', 'stele_registers', 'Registers that the store has a state of.', registers),
     metric('counter', 'stele_commits_total', 'Commits since the store was made.', commits),

@@ -1,5 +1,5 @@
 import type { RecordedMessage } from '../contract/recording.ts';
-import { isSampled, type Sample, TRACE_LIMITS, type Watch } from '../contract/trace.ts';
+import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../contract/trace.ts';
 import { attempt } from '../contract/way-in.ts';
 import type { Listener } from '../events.ts';
 import type { PeerMessage, Store } from '../ports.ts';
@@ -103,7 +103,7 @@ export class Tracer {
   readonly #registers = new Set<string>();
   #describer = new Describer((name) => this.wants(name));
   #samples: Sample[] = [];
-  #watch: Watch | undefined;
+  #watch: TraceRequest | undefined;
   #secondMs = 0;
   #begunInSecond = 0;
   #end: () => void = () => undefined;
@@ -116,7 +116,7 @@ export class Tracer {
   isOn = false;
 
   /** Starts to sample, or continues with other registers. */
-  begin(watch: Watch): void {
+  begin(watch: TraceRequest): void {
     this.#watch = watch;
     if (this.isOn) return;
     this.isOn = true;

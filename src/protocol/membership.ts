@@ -60,7 +60,7 @@ export type Foreign = 'other-cluster' | 'other-members' | 'other-stores';
 /** The reason why a member ignores another one. */
 export type Refusal = Foreign | 'not-a-member' | 'lost-disk' | 'old-copy' | 'second-process';
 
-export type Admission =
+export type AdmissionResult =
   | { readonly admitted: true; readonly record: PeerRecord }
   | { readonly admitted: false; readonly refusal: Refusal };
 
@@ -140,7 +140,7 @@ export function believesRefusal(
  * count.
  * @param record this member's record of the other one; undefined if the two never met.
  */
-export function admit(own: Membership, record: PeerRecord | undefined, hello: Hello): Admission {
+export function admit(own: Membership, record: PeerRecord | undefined, hello: Hello): AdmissionResult {
   const { cluster, member, storeId, incarnation, session, commits } = hello.credentials;
   const told = { storeId, incarnation, session, commits, enrolled: hello.enrolled };
   if (cluster !== own.cluster) return refused('other-cluster');
@@ -150,7 +150,7 @@ export function admit(own: Membership, record: PeerRecord | undefined, hello: He
 }
 
 /** Decides on a member that has a record, or on another store in its place. */
-function admitAgain(record: PeerRecord, told: PeerRecord): Admission {
+function admitAgain(record: PeerRecord, told: PeerRecord): AdmissionResult {
   const { storeId, incarnation, session, commits, enrolled } = told;
   if (storeId !== record.storeId) {
     // Only one store of a member can be enrolled. It stays, and a store that is not enrolled gives way to it.
@@ -170,7 +170,7 @@ function admitAgain(record: PeerRecord, told: PeerRecord): Admission {
   return { admitted: true, record: told };
 }
 
-function refused(refusal: Refusal): Admission {
+function refused(refusal: Refusal): AdmissionResult {
   return { admitted: false, refusal };
 }
 

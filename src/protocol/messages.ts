@@ -60,20 +60,20 @@ export interface Rejected {
 }
 
 /** Answers any request for a register that is known to be decided. */
-export interface Decided {
+export interface DecidedReply {
   readonly type: 'decided';
   readonly name: string;
   readonly decision: Decision;
 }
 
 /** Answers a query for a register that is not known to be decided. */
-export interface Held {
+export interface HeldReply {
   readonly type: 'held';
   readonly name: string;
   readonly accepted: Accepted | null;
 }
 
-export type Reply = Promised | AcceptedReply | Rejected | Decided | Held;
+export type Reply = Promised | AcceptedReply | Rejected | DecidedReply | HeldReply;
 
 /*
  * The messages of round 0, which takes one round trip. They describe a batch as a whole and cannot be split.
@@ -101,5 +101,5 @@ export interface Opening {
 export interface Opened {
   readonly number: number;
   /** The writes that were not accepted, because of a higher promise or a decision. */
-  readonly refusals: readonly (Rejected | Decided)[];
+  readonly refusals: readonly (Rejected | DecidedReply)[];
 }

@@ -5,7 +5,7 @@ import type { Reply } from './messages.ts';
 import { isQuorum, majority } from './quorum.ts';
 import { type Accepted, type Decision, sameAccepted } from './register.ts';
 
-interface Answer {
+interface QueryAnswer {
   readonly from: MemberId;
   readonly accepted: Accepted | null;
 }
@@ -13,7 +13,7 @@ interface Answer {
 /** The inquiry of a reader about one register, with the answers so far. */
 export interface Inquiry {
   readonly name: string;
-  readonly answers: readonly Answer[];
+  readonly answers: readonly QueryAnswer[];
   /** The decision, once a member has reported it. */
   readonly decision: Decision | null;
 }

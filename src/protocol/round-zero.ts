@@ -1,6 +1,6 @@
 import { type Ballot, FIRST_ROUND, higherBallot, type MemberId } from './ballot.ts';
 import { invariant } from './invariant.ts';
-import type { Accept, AcceptedReply, Decided, Opened, Opening, Rejected, Reply } from './messages.ts';
+import type { Accept, AcceptedReply, DecidedReply, Opened, Opening, Rejected, Reply } from './messages.ts';
 import type { Beaten, Chosen } from './proposer.ts';
 import { isQuorum } from './quorum.ts';
 import type { Decision, RegisterState } from './register.ts';
@@ -92,9 +92,9 @@ export function openedOf({ number, writes }: Opening, replies: readonly Reply[])
   return replies.length === writes.length ? { number, refusals: replies.filter(isRefusal) } : undefined;
 }
 
-function isRefusal(reply: Reply): reply is Rejected | Decided {
+function isRefusal(reply: Reply): reply is Rejected | DecidedReply {
   invariant(reply.type !== 'promised' && reply.type !== 'held', `An accept was answered with ${reply.type}`);
-  return (reply satisfies AcceptedReply | Rejected | Decided).type !== 'accepted';
+  return (reply satisfies AcceptedReply | Rejected | DecidedReply).type !== 'accepted';
 }
 
 export function startOpening(opening: Opening): OpeningVote {

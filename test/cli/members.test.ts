@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { describe as describePresent, type Present, type Voter } from '../../src/cli/members/present.ts';
-import { type Change, requireSense } from '../../src/cli/members/sense.ts';
+import { type ChangeKind, requireSense } from '../../src/cli/members/sense.ts';
 import { BadInputError, UnavailableError } from '../../src/contract/errors.ts';
 import { natsServer, run } from './support.ts';
 
@@ -31,7 +31,7 @@ function present(
   };
 }
 
-function problemOf(change: Change, member: string, given: Present): unknown {
+function problemOf(change: ChangeKind, member: string, given: Present): unknown {
   try {
     requireSense(change, member, given);
     return undefined;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Ballot } from '../../src/protocol/ballot.ts';
 import type { Credentials, Hello } from '../../src/protocol/membership.ts';
-import type { Decided, Opened, Opening, Rejected, Reply, Request, Write } from '../../src/protocol/messages.ts';
+import type { DecidedReply, Opened, Opening, Rejected, Reply, Request, Write } from '../../src/protocol/messages.ts';
 import type { Accepted, Proposal } from '../../src/protocol/register.ts';
 
 const member = fc.stringMatching(/^[A-Za-z0-9_-]{1,32}$/);
@@ -60,7 +60,11 @@ const rejected: fc.Arbitrary<Rejected> = fc.record({
   ballot,
   promised: ballot,
 });
-const decided: fc.Arbitrary<Decided> = fc.record({ type: fc.constant('decided' as const), name, decision: accepted });
+const decided: fc.Arbitrary<DecidedReply> = fc.record({
+  type: fc.constant('decided' as const),
+  name,
+  decision: accepted,
+});
 const reply: fc.Arbitrary<Reply> = fc.oneof(
   fc.record({ type: fc.constant('promised' as const), name, ballot, accepted: maybeAccepted }),
   fc.record({ type: fc.constant('accepted' as const), name, ballot }),

@@ -4,7 +4,7 @@ import { DecisionCache, Learner } from '../../src/core/learner.ts';
 import { Messenger } from '../../src/core/messenger.ts';
 import { JournalPages } from '../../src/follow/source.ts';
 import { Peers } from '../../src/members/peers.ts';
-import { Presence } from '../../src/members/presence.ts';
+import { PrefixWatch } from '../../src/members/presence.ts';
 import type { Reconfiguration } from '../../src/members/reconfiguration.ts';
 import { Router } from '../../src/node/router.ts';
 import type { PeerMessage } from '../../src/ports.ts';
@@ -35,7 +35,7 @@ export function world({ self = 'n2', isAdmitted = true, enrolled = true, payload
   const { context, store } = kit;
   for (const member of MEMBERS) if (member !== self) store.peers.set(member, { ...processOf(member), enrolled: true });
   const peers = new Peers(context);
-  const presence = new Presence(context, peers);
+  const presence = new PrefixWatch(context, peers);
   const learned: string[] = [];
   const learner = new Learner(context, new DecisionCache(1_000_000));
   learner.onDecided = (name) => learned.push(name);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Peers } from '../../src/members/peers.ts';
-import { Presence } from '../../src/members/presence.ts';
+import { PrefixWatch } from '../../src/members/presence.ts';
 import type { Presence as Message, PeerMessage, Stage, Transport } from '../../src/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from './context.ts';
@@ -53,12 +53,12 @@ function world({ self = 'a1', members = ['a1'], enrolled = true } = {}) {
   };
   const standing = { ...context, transport, credentials: () => ({ ...store.identity, session: 'sa', commits: 0 }) };
   const peers = new Peers(standing);
-  const presence = new Presence(standing, peers);
+  const presence = new PrefixWatch(standing, peers);
   const answers: PeerMessage[] = [];
   return {
     clock,
     presence,
-    inNextEpoch: () => new Presence(standing, peers, presence),
+    inNextEpoch: () => new PrefixWatch(standing, peers, presence),
     events,
     said,
     /** Why it stopped. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
 import type { Learner } from '../../src/core/learner.ts';
 import type { Messenger } from '../../src/core/messenger.ts';
-import { Reader } from '../../src/core/reader.ts';
+import { QuorumReader } from '../../src/core/reader.ts';
 import type { TaskResult, Tasks } from '../../src/core/tasks.ts';
 import type { Decide, Reply, Request } from '../../src/protocol/messages.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
@@ -45,7 +45,12 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
   const learned: string[] = [];
   const learning = { learn: (decides: readonly Decide[]) => learned.push(...decides.map(({ name }) => name)) };
   const tasks = { finish: (name: string, end: (ending: TaskResult) => void) => finishing.push({ name, end }) };
-  const reader = new Reader(context, messenger as Messenger, learning as unknown as Learner, tasks as unknown as Tasks);
+  const reader = new QuorumReader(
+    context,
+    messenger as Messenger,
+    learning as unknown as Learner,
+    tasks as unknown as Tasks,
+  );
   live(context, ...reader.children);
   /** Begins a read; its answer, once it is there, is in the object that is returned. */
   const read = async (name = 'r') => {

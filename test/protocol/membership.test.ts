@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  type Admission,
+  type AdmissionResult,
   admit,
   believesRefusal,
   type Credentials,
@@ -32,7 +32,7 @@ function hello(changed: Partial<Credentials> = {}, members: readonly string[] = 
   return { credentials: { ...credentials, ...changed }, members, enrolled, remembers: [] };
 }
 
-const admitted = (record: PeerRecord): Admission => ({ admitted: true, record });
+const admitted = (record: PeerRecord): AdmissionResult => ({ admitted: true, record });
 const refused = (refusal: string) => ({ admitted: false, refusal });
 
 describe('who is listened to', () => {

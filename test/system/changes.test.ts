@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { changeMembers } from '../../src/cli/members/change.ts';
-import type { Change } from '../../src/cli/members/sense.ts';
+import type { ChangeKind } from '../../src/cli/members/sense.ts';
 import { decodePull } from '../../src/contract/journal.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 /** Changes the members at once, without the time that a command takes to start. */
-async function change(what: Change, member: string, told: string[] = []): Promise<void> {
+async function change(what: ChangeKind, member: string, told: string[] = []): Promise<void> {
   const options = { prefix: 'register', timeoutMs: 60_000, tell: (line: string) => void told.push(line) };
   await changeMembers(cluster.connection, what, member, options);
 }

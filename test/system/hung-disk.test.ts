@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { changeMembers } from '../../src/cli/members/change.ts';
-import type { Change } from '../../src/cli/members/sense.ts';
+import type { ChangeKind } from '../../src/cli/members/sense.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import { SqliteStore } from '../../src/store/sqlite-store.ts';
@@ -47,7 +47,7 @@ afterAll(async () => {
   await undo.all();
 });
 
-async function change(kind: Change, member: string): Promise<string[]> {
+async function change(kind: ChangeKind, member: string): Promise<string[]> {
   const options = { prefix: 'register', timeoutMs: 20_000, tell: () => undefined };
   return (await changeMembers(connection, kind, member, options)).members.map((one) => one.member);
 }

@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { lookAt, type Present } from '../../src/cli/members/present.ts';
-import type { Change } from '../../src/cli/members/sense.ts';
+import type { ChangeKind } from '../../src/cli/members/sense.ts';
 import { majority } from '../../src/protocol/quorum.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Fault } from './fault.ts';
@@ -123,7 +123,7 @@ async function startLearner(world: World, dice: Dice, id: string): Promise<{ sto
 }
 
 /** Asks for a change until it is done. */
-async function untilChanged(world: World, dice: Dice, change: Change, id: string, storeId?: string): Promise<void> {
+async function untilChanged(world: World, dice: Dice, change: ChangeKind, id: string, storeId?: string): Promise<void> {
   const name = `stele members ${change} ${id}`;
   const isDone = (present: Present) => isFulfilled(present, change, id, storeId);
   for (;;) {
@@ -138,7 +138,7 @@ async function untilChanged(world: World, dice: Dice, change: Change, id: string
   }
 }
 
-function isFulfilled({ members }: Present, change: Change, id: string, storeId: string | undefined): boolean {
+function isFulfilled({ members }: Present, change: ChangeKind, id: string, storeId: string | undefined): boolean {
   const member = members.find((one) => one.member === id);
   const serving = members.filter(({ state }) => state === 'serving');
   if (serving.length < majority(members.length)) return false;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
-import type { Change } from '../members/sense.ts';
+import type { ChangeKind } from '../members/sense.ts';
 import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { addRewriteCommand } from './members-rewrite.ts';
@@ -44,7 +44,7 @@ Exit codes:
   3  no member answered, or NATS cannot be reached or trusted, or rejected this user`;
 
 /** The help of each change. */
-const CHANGES: Readonly<Record<Change, readonly [description: string, more: string]>> = {
+const CHANGES: Readonly<Record<ChangeKind, readonly [description: string, more: string]>> = {
   replace: [
     'Replace the store of a member with the new one that runs under its id',
     `
@@ -103,7 +103,9 @@ export function addMembersCommand(program: Command): void {
       .addOption(timeoutOption('the members to vote in the new epoch', CHANGE_TIMEOUT_MS))
       .option('--json', 'print the result as JSON')
       .addHelpText('after', `${more}\n${CHANGE}`)
-      .action(action(EXIT.unavailable, (id: string, flags: MembersFlags) => runChange(change as Change, id, flags)));
+      .action(
+        action(EXIT.unavailable, (id: string, flags: MembersFlags) => runChange(change as ChangeKind, id, flags)),
+      );
     addServiceFlags(command);
   }
   addRewriteCommand(members);
@@ -119,7 +121,7 @@ async function listMembers(flags: ServiceFlags): Promise<number> {
   });
 }
 
-async function runChange(change: Change, id: string, flags: MembersFlags): Promise<number> {
+async function runChange(change: ChangeKind, id: string, flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
   const { changeMembers } = await import('../members/change.ts');
   const { describe } = await import('../members/present.ts');

@@ -119,12 +119,12 @@ async function dialFirst(access: Access, first: Server, options: ConnectionOptio
 }
 
 /** A server that cannot be used, and the reason. */
-export interface Failure extends Fault {
+export interface FailedServer extends Fault {
   readonly server: Server;
 }
 
 /** Tries each server once, and returns the reasons of the failures. Returns none if a server accepts this user. */
-export async function diagnose(access: Access, timeoutMs = DIAGNOSIS_TIMEOUT_MS): Promise<readonly Failure[]> {
+export async function diagnose(access: Access, timeoutMs = DIAGNOSIS_TIMEOUT_MS): Promise<readonly FailedServer[]> {
   const options = { name: 'stele looks for NATS', reconnect: false, timeout: timeoutMs };
   const failures = await Promise.all(
     access.servers.map(async (server) => {
@@ -141,6 +141,6 @@ export async function diagnose(access: Access, timeoutMs = DIAGNOSIS_TIMEOUT_MS)
 }
 
 /** Formats failures, such as `nats://127.0.0.1:4222: nothing listens there; nats://…`. */
-export function showFailures(failures: readonly Failure[]): string {
+export function showFailures(failures: readonly FailedServer[]): string {
   return failures.map(({ server, reason }) => `${showServers([server])}: ${reason}`).join('; ');
 }

@@ -14,7 +14,7 @@ import { forgetNats } from '../environment.ts';
 import { EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
-import { type PageServer, type Stage, servePage } from '../page/server.ts';
+import { type ClusterActions, type PageServer, servePage } from '../page/server.ts';
 import { gatherStatus } from '../status/gather.ts';
 import { isServingMember } from '../status/report.ts';
 import { ensureNatsServer, Network } from './network.ts';
@@ -34,7 +34,7 @@ export interface DevStageOptions {
 }
 
 /** Runs the actions of the page on the members of a development cluster. */
-export class DevStage implements Stage {
+export class DevStage implements ClusterActions {
   readonly token = randomBytes(18).toString('base64url');
   readonly #options: DevStageOptions;
   readonly #registers: Registers;

@@ -9,7 +9,7 @@ import { DEFAULT_NODES } from '../options.ts';
 
 /** The description of a development cluster in its directory. Once it is `complete`, no store is created any more. */
 const CLUSTER = z.object({ members: z.array(z.string()).min(1), complete: z.boolean() });
-type Cluster = z.infer<typeof CLUSTER>;
+type DevCluster = z.infer<typeof CLUSTER>;
 
 /**
  * Creates the stores of a development cluster, unless they exist.
@@ -77,7 +77,7 @@ function fileOf(dataDir: string): string {
   return join(dataDir, 'cluster.json');
 }
 
-async function readCluster(file: string): Promise<Cluster | undefined> {
+async function readCluster(file: string): Promise<DevCluster | undefined> {
   try {
     return CLUSTER.parse(JSON.parse(await readFile(file, 'utf8')));
   } catch (error) {
@@ -92,7 +92,7 @@ async function readCluster(file: string): Promise<Cluster | undefined> {
 }
 
 /** Replaces the file atomically. */
-async function writeCluster(file: string, cluster: Cluster): Promise<void> {
+async function writeCluster(file: string, cluster: DevCluster): Promise<void> {
   await writeFile(`${file}.new`, `${JSON.stringify(cluster)}\n`, { flush: true, mode: 0o600 });
   await rename(`${file}.new`, file);
 }

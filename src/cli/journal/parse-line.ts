@@ -33,7 +33,7 @@ const HABITS: readonly (readonly [RegExp, string])[] = [
   [/^[\s\p{Cf}]/u, 'JSON needs a plain space'],
 ];
 
-class Fault extends Error {}
+class JsonSyntaxError extends Error {}
 
 /**
  * Describes the place where a line stops being JSON, or where JavaScript would read another value. Returns undefined
@@ -41,10 +41,10 @@ class Fault extends Error {}
  */
 export function faultInJson(text: string): string | undefined {
   try {
-    new Reader(text).read();
+    new JsonScanner(text).read();
     return undefined;
   } catch (error) {
-    if (error instanceof Fault) return error.message;
+    if (error instanceof JsonSyntaxError) return error.message;
     throw error;
   }
 }
@@ -53,7 +53,7 @@ export function faultInJson(text: string): string | undefined {
  * Reads one value. It keeps a list of open brackets instead of calling itself, because values may be nested deeper
  * than the stack.
  */
-class Reader {
+class JsonScanner {
   readonly #text: string;
   #at = 0;
   /** The names of the fields so far for each open object; undefined for each open array. */
@@ -167,12 +167,12 @@ class Reader {
   }
 
   #cutOff(): never {
-    throw new Fault('it ends in the middle. A register needs a line of its own: use `jq -c .`.');
+    throw new JsonSyntaxError('it ends in the middle. A register needs a line of its own: use `jq -c .`.');
   }
 
   #fail(what: string, wayOut: string, at = this.#at): never {
     const place = Array.from(this.#text.slice(0, at)).length + 1;
-    throw new Fault(`it has ${what} (character ${place}): ${wayOut}.`);
+    throw new JsonSyntaxError(`it has ${what} (character ${place}): ${wayOut}.`);
   }
 }
 

@@ -10,7 +10,7 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import type { MembershipChange, Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { hasSilentDisk, lookAt, type Present, type Voter, type Where } from './present.ts';
-import { type Change, needsLearner, requireDisks, requireNames, requireSense } from './sense.ts';
+import { type ChangeKind, needsLearner, requireDisks, requireNames, requireSense } from './sense.ts';
 
 /** The interval of requests for the state of the members. */
 const LOOK_DELAY_MS = 200;
@@ -32,7 +32,7 @@ export interface ChangeOptions extends Where {
  */
 export async function changeMembers(
   connection: NatsConnection,
-  change: Change,
+  change: ChangeKind,
   member: MemberId,
   options: ChangeOptions,
 ): Promise<Present> {

@@ -8,7 +8,7 @@ import { initLearner } from '../../store/init.ts';
 import { answersOf } from '../status/report.ts';
 import { lookAt, type Where } from './present.ts';
 
-interface Found {
+interface FoundCluster {
   readonly cluster: string;
   readonly replicas: readonly Replica[];
 }
@@ -29,7 +29,7 @@ export async function makeLearner(
   return { cluster, storeId };
 }
 
-async function findMembers(connection: NatsConnection, where: Where): Promise<Found> {
+async function findMembers(connection: NatsConnection, where: Where): Promise<FoundCluster> {
   try {
     const { cluster, members } = await lookAt(connection, where);
     const replicas = members.flatMap(({ member, storeId }) => (storeId === null ? [] : [{ member, storeId }]));
@@ -43,7 +43,7 @@ async function findMembers(connection: NatsConnection, where: Where): Promise<Fo
   }
 }
 
-async function hearMembers(connection: NatsConnection, { prefix }: Where): Promise<Found> {
+async function hearMembers(connection: NatsConnection, { prefix }: Where): Promise<FoundCluster> {
   const heard = answersOf(await listenForMembers(connection, prefix), prefix);
   const latest = Math.max(...heard.map(({ epoch }) => epoch));
   const replicas = heard.filter(({ epoch }) => epoch === latest).map(({ member, storeId }) => ({ member, storeId }));

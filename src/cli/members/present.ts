@@ -29,7 +29,7 @@ export interface Voter {
 }
 
 /** A store without a vote that copies the registers of the members. */
-export interface Learner extends Replica {
+export interface PresentLearner extends Replica {
   /** Whether it answers reads. An observer does, and can never vote. */
   readonly observes: boolean;
   readonly registers: number;
@@ -43,7 +43,7 @@ export interface Present {
   readonly epoch: number;
   /** The home first. */
   readonly members: readonly Voter[];
-  readonly learners: readonly Learner[];
+  readonly learners: readonly PresentLearner[];
 }
 
 /**

@@ -5,10 +5,10 @@ import { majority } from '../../protocol/quorum.ts';
 import { hasSilentDisk, type Present } from './present.ts';
 
 /** The changes that an operator can make. */
-export type Change = 'replace' | 'add' | 'remove' | 'home';
+export type ChangeKind = 'replace' | 'add' | 'remove' | 'home';
 
 /** Returns whether a change needs a learner, whose store becomes a voter. */
-export function needsLearner(change: Change): boolean {
+export function needsLearner(change: ChangeKind): boolean {
   return change === 'replace' || change === 'add';
 }
 
@@ -17,7 +17,7 @@ export function needsLearner(change: Change): boolean {
  * @throws BadInputError if it is invalid, or would leave no majority up.
  * @throws UnavailableError if no majority is up now.
  */
-export function requireSense(change: Change, member: MemberId, present: Present): void {
+export function requireSense(change: ChangeKind, member: MemberId, present: Present): void {
   requireNames(change, member, present);
   refuse(problemOfLearner(change, member, present));
   const ids = present.members.map((one) => one.member);
@@ -41,7 +41,7 @@ export function requireSense(change: Change, member: MemberId, present: Present)
  * @param soFar describes the progress of the change, as a sentence.
  * @throws UnavailableError if not.
  */
-export function requireDisks(change: Change, member: MemberId, { members }: Present, soFar: string): void {
+export function requireDisks(change: ChangeKind, member: MemberId, { members }: Present, soFar: string): void {
   const ids = members.map((one) => one.member);
   const next = idsAfter(change, member, ids);
   const silent = members.filter((one) => hasSilentDisk(one) && next.includes(one.member)).map((one) => one.member);
@@ -56,7 +56,7 @@ export function requireDisks(change: Change, member: MemberId, { members }: Pres
  * Checks the member of a change, which the start of a learner cannot make valid.
  * @throws BadInputError if the change is invalid for this member.
  */
-export function requireNames(change: Change, member: MemberId, present: Present): void {
+export function requireNames(change: ChangeKind, member: MemberId, present: Present): void {
   refuse(problemOfNames(change, member, present));
 }
 
@@ -64,12 +64,12 @@ function refuse(problem: string | undefined): void {
   if (problem !== undefined) throw new BadInputError(`${problem} Nothing was changed.`);
 }
 
-function idsAfter(change: Change, member: MemberId, ids: readonly MemberId[]): readonly MemberId[] {
+function idsAfter(change: ChangeKind, member: MemberId, ids: readonly MemberId[]): readonly MemberId[] {
   if (change === 'remove') return ids.filter((id) => id !== member);
   return change === 'add' && !ids.includes(member) ? [...ids, member] : ids;
 }
 
-function problemOfNames(change: Change, member: MemberId, { members }: Present): string | undefined {
+function problemOfNames(change: ChangeKind, member: MemberId, { members }: Present): string | undefined {
   const ids = members.map((one) => one.member);
   const isMember = ids.includes(member);
   if (change === 'add' && isMember) {
@@ -81,7 +81,7 @@ function problemOfNames(change: Change, member: MemberId, { members }: Present):
   return change === 'remove' && ids.length === 1 ? `${member} is the last member, and cannot be removed.` : undefined;
 }
 
-function problemOfLearner(change: Change, member: MemberId, { learners }: Present): string | undefined {
+function problemOfLearner(change: ChangeKind, member: MemberId, { learners }: Present): string | undefined {
   if (!needsLearner(change)) return undefined;
   const named = learners.filter((learner) => learner.member === member);
   const count = named.length;

@@ -133,7 +133,7 @@ const CHOSEN_MAX = 10_000;
 /** Returns the state of a member that does not report. */
 export type StageAfterSilence = (member: MemberId, before: MemberStage) => MemberStage;
 
-interface Known {
+interface KnownMember {
   /** The time of its last report, by the shared clock. */
   heardMs: number;
   stage: MemberStage;
@@ -146,7 +146,7 @@ interface Known {
 export class Chronicle {
   readonly #stageAfterSilence: StageAfterSilence;
   readonly #meeting = new Meeting();
-  readonly #members = new Map<MemberId, Known>();
+  readonly #members = new Map<MemberId, KnownMember>();
   readonly #chosen = new Set<string>();
   #voters: readonly MemberId[] = [];
   #epoch = -1;
@@ -214,13 +214,13 @@ export class Chronicle {
     this.#setStage(member, known, this.#stageAfterSilence(member, known.stage), atMs);
   }
 
-  #setStage(member: MemberId, known: Known, stage: MemberStage, atMs: number): void {
+  #setStage(member: MemberId, known: KnownMember, stage: MemberStage, atMs: number): void {
     if (known.stage === stage) return;
     known.stage = stage;
     this.#events.push({ atMs, type: 'state', member, state: stage });
   }
 
-  #setCharge(member: MemberId, known: Known, takesWrites: boolean, atMs: number): void {
+  #setCharge(member: MemberId, known: KnownMember, takesWrites: boolean, atMs: number): void {
     if (known.takesWrites === takesWrites) return;
     known.takesWrites = takesWrites;
     this.#events.push({ atMs, type: 'charge', member, takesWrites });
@@ -247,11 +247,11 @@ export class Chronicle {
 
 const NOTHING: Totals = { writes: 0, reads: 0, commits: 0, registers: 0, behindCommits: 0 };
 
-function newlyKnown(totals: Totals): Known {
+function newlyKnown(totals: Totals): KnownMember {
   return { heardMs: 0, stage: 'joining', takesWrites: false, totals, counted: totals };
 }
 
-function countsOf({ totals, counted }: Known, seconds: number): MemberCounts {
+function countsOf({ totals, counted }: KnownMember, seconds: number): MemberCounts {
   const rate = (name: 'writes' | 'reads' | 'commits') => Math.max(0, totals[name] - counted[name]) / seconds;
   const { registers, behindCommits } = totals;
   return {

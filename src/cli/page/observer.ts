@@ -7,8 +7,8 @@ import {
   type Report,
   type Sample,
   TRACE_LIMITS,
+  type TraceRequest,
   WATCH_LEASE_MS,
-  type Watch,
 } from '../../contract/trace.ts';
 import { every, listen } from '../../contract/way-in.ts';
 import { send } from '../../contract/way-out.ts';
@@ -84,7 +84,7 @@ export class Observer {
     const ignore = () => undefined;
     const subscription = listen(connection, createInbox(inboxPrefix), { callback }, ignore);
     const ask = () => {
-      const watch: Watch = { oneIn: oneInFor(this.#chronicle.operationsPerSecond) };
+      const watch: TraceRequest = { oneIn: oneInFor(this.#chronicle.operationsPerSecond) };
       send(connection, subjectsOf(prefix).watch, JSON.stringify(watch), { reply: subscription.getSubject() });
     };
     ask();

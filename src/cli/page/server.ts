@@ -92,7 +92,7 @@ const ACTION: z.ZodType<Action> = z.object({
 });
 
 /** The actions of a page on its cluster. */
-export interface Stage {
+export interface ClusterActions {
   /** The token that is required for actions. */
   readonly token: string;
   /**
@@ -116,7 +116,7 @@ export interface PageServer {
 export async function servePage(
   { host, port }: Address,
   watched: Omit<ObserverOptions, 'onEvents'>,
-  stage?: Stage,
+  stage?: ClusterActions,
 ): Promise<PageServer> {
   const html = await readBuiltPage();
   const audience = new Audience((isAnybodyThere) => (isAnybodyThere ? observer.start() : observer.stop()));
@@ -186,7 +186,11 @@ function isOurs({ headers }: IncomingMessage, host: string): boolean {
   return isIP(name) !== 0 || name === 'localhost' || name === host;
 }
 
-async function act(request: IncomingMessage, response: ServerResponse, stage: Stage | undefined): Promise<void> {
+async function act(
+  request: IncomingMessage,
+  response: ServerResponse,
+  stage: ClusterActions | undefined,
+): Promise<void> {
   const { origin, host, authorization = '' } = request.headers;
   if (stage === undefined || (origin !== undefined && origin !== `http://${host}`)) {
     return refuse(response, 403, 'Nothing was done: only the page of "stele dev" itself may act on its cluster.');

@@ -5,7 +5,7 @@ import { ask } from '../../contract/way-in.ts';
 import type { Connection, Message } from '../connection.ts';
 
 /** Callbacks for changes of a connection. */
-export interface Follower {
+export interface ConnectionListener {
   /** Called when the connection is lost. */
   onLost?(): void;
   /**
@@ -22,15 +22,15 @@ export interface Follower {
  * closes. A program may pass a connection that can only request and subscribe; then nothing is known about its
  * status.
  */
-export class Lifeline {
-  static readonly #known = new WeakMap<Connection, Lifeline>();
+export class ConnectionWatch {
+  static readonly #known = new WeakMap<Connection, ConnectionWatch>();
   readonly #connection: Connection;
-  readonly #followers = new Set<Follower>();
+  readonly #followers = new Set<ConnectionListener>();
   #downSinceMs: number | undefined;
 
-  static of(connection: Connection): Lifeline {
-    const known = Lifeline.#known.get(connection) ?? new Lifeline(connection);
-    Lifeline.#known.set(connection, known);
+  static of(connection: Connection): ConnectionWatch {
+    const known = ConnectionWatch.#known.get(connection) ?? new ConnectionWatch(connection);
+    ConnectionWatch.#known.set(connection, known);
     return known;
   }
 
@@ -44,7 +44,7 @@ export class Lifeline {
    * Adds a follower.
    * @returns a function that removes it.
    */
-  follow(follower: Follower): () => void {
+  follow(follower: ConnectionListener): () => void {
     this.#followers.add(follower);
     const unwatch = Pulse.of(this.#connection).watch();
     return () => {
@@ -158,8 +158,8 @@ export class JetStream {
    * Reports changes of the connection.
    * @returns a function that ends this.
    */
-  follow(follower: Follower): () => void {
-    return Lifeline.of(this.#connection).follow(follower);
+  follow(follower: ConnectionListener): () => void {
+    return ConnectionWatch.of(this.#connection).follow(follower);
   }
 
   /** Returns a consumer. Undefined if there is none of this name. */
@@ -220,18 +220,18 @@ export class JetStream {
     return endOf(false);
   }
 
-  async #ask(verb: string, body: object): Promise<Reply> {
+  async #ask(verb: string, body: object): Promise<ApiResponse> {
     try {
       const options = { timeout: ASK_TIMEOUT_MS };
       const request = () => this.#connection.request(`$JS.API.${verb}`, bytesOf(body), options);
       const { data } = await ask(this.#connection, request);
-      return JSON.parse(new TextDecoder().decode(data)) as Reply;
+      return JSON.parse(new TextDecoder().decode(data)) as ApiResponse;
     } catch (error) {
       throw refusalOf(error);
     }
   }
 
-  #checked({ error, ...info }: Reply): ConsumerInfo {
+  #checked({ error, ...info }: ApiResponse): ConsumerInfo {
     if (error === undefined) return info;
     if (error.err_code !== STREAM_NOT_FOUND) {
       const isPassing = error.code === 503;
@@ -249,7 +249,7 @@ export class JetStream {
   }
 }
 
-type Reply = ConsumerInfo & {
+type ApiResponse = ConsumerInfo & {
   readonly message?: { readonly time: string };
   readonly error?: { readonly code: number; readonly err_code: number; readonly description: string };
 };

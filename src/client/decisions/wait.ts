@@ -3,7 +3,7 @@ import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
 import type { Decided } from '../outcomes.ts';
-import { Lifeline } from './jetstream.ts';
+import { ConnectionWatch } from './jetstream.ts';
 import { subscribe } from './watch.ts';
 
 /** The time after which a subscription has usually reached all NATS servers of a cluster. */
@@ -43,7 +43,7 @@ export async function waitUntilDecided(
       return undefined;
     });
   const subscription = subscribe(connection, subject, { onMessage: bell.ring, onRefused: bell.fail });
-  const unfollow = Lifeline.of(connection).follow({ onBack: bell.ring, onClosed: bell.fail });
+  const unfollow = ConnectionWatch.of(connection).follow({ onBack: bell.ring, onClosed: bell.fail });
   const letGo = hold(bell.fail);
   const timer =
     timeoutMs === undefined

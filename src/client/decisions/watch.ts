@@ -6,7 +6,7 @@ import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 import type { WatchOptions } from '../options.ts';
 import type { Decided, Subscription, Watch, WatchGap, WatchItem } from '../outcomes.ts';
-import { closedError, Lifeline } from './jetstream.ts';
+import { ConnectionWatch, closedError } from './jetstream.ts';
 
 /*
  * Programs of the first release read `name` and `value` of each item, because there were no gaps. Later ones look at
@@ -143,7 +143,7 @@ export function startWatch(
     },
     onRefused: (error) => end({ error }),
   });
-  const unfollow = Lifeline.of(connection).follow({
+  const unfollow = ConnectionWatch.of(connection).follow({
     onBack: (downSinceMs = startedMs) => mailbox.put(gapOf(Math.max(startedMs, downSinceMs), Date.now())),
     onClosed: (error) => end({ error }),
   });

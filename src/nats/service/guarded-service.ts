@@ -2,7 +2,7 @@ import type { Msg, MsgHdrs, NatsConnection, Service, ServiceConfig, ServicesAPI,
 import { followClosed } from '../../contract/connection-status.ts';
 import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/headers.ts';
 import { listen, type OnFailure } from '../../contract/way-in.ts';
-import type { Replies, Reply } from './reply.ts';
+import type { Replies, ServiceReply } from './reply.ts';
 
 /**
  * The NATS library answers the requests of the services protocol (`$SRV.PING`, `$SRV.INFO`, `$SRV.STATS`)
@@ -69,7 +69,7 @@ function answered(message: Msg, replies: Replies): Msg {
 }
 
 /** Returns the same answer with fewer endpoints. It keeps the first one, which has the status of the member. */
-function shorter(payload: Uint8Array, bytesMax: number, endpoints: number): Reply {
+function shorter(payload: Uint8Array, bytesMax: number, endpoints: number): ServiceReply {
   const body = JSON.parse(Buffer.from(payload).toString()) as { readonly endpoints?: readonly unknown[] };
   const kept = { ...body, ...(body.endpoints === undefined ? {} : { endpoints: body.endpoints.slice(0, endpoints) }) };
   return {

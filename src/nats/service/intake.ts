@@ -1,8 +1,8 @@
 import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
-import type { ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
+import type { Answered, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import { refused } from './operations.ts';
-import type { Answer, Answered, Replies, Reply } from './reply.ts';
+import type { Replies, SendReply, ServiceReply } from './reply.ts';
 import { bareReply } from './request-subject.ts';
 
 /** The time for requests in one turn of the event loop. */
@@ -91,7 +91,7 @@ export interface AnsweringOptions {
   readonly underWay: UnderWay;
   readonly intake: Intake;
   /** Builds the reply that refuses a whole request. */
-  readonly refuse: (refusal: Refused) => Reply;
+  readonly refuse: (refusal: Refused) => ServiceReply;
   readonly onFailure: (error: unknown) => void;
   readonly onAnswered: OnAnswered;
   /** Whether another member may have the request too. Then only outcomes that settle it are sent. */
@@ -102,7 +102,7 @@ export interface AnsweringOptions {
 const UNSETTLED: ReadonlySet<string> = new Set(['refused', 'unavailable']);
 
 /** Handles a request, and answers it now or later. */
-export type CarryOut = (message: ServiceMsg, answer: Answer) => void;
+export type CarryOut = (message: ServiceMsg, answer: SendReply) => void;
 
 /**
  * Returns a handler that answers each request once, whatever happens. If something throws, the answer is
@@ -124,7 +124,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   };
   const handle = (message: ServiceMsg, receivedMs: number): void => {
     let isAnswered = false;
-    const answer: Answer = (make, results) => {
+    const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
       if (isWanted(message, results)) replies.send(message, attempt(make, brokenReply, onFailure));
@@ -150,7 +150,11 @@ const BUSY = refused(
   'This member receives more requests than it can handle in time. Nothing was started. Retry after a pause.',
 );
 
-function attempt(make: () => Reply, brokenReply: () => Reply, onFailure: (error: unknown) => void): Reply {
+function attempt(
+  make: () => ServiceReply,
+  brokenReply: () => ServiceReply,
+  onFailure: (error: unknown) => void,
+): ServiceReply {
   try {
     return make();
   } catch (error) {

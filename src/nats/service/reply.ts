@@ -11,7 +11,7 @@ import {
   readyHeaders,
 } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
-import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import type { Answered, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { respond } from '../../contract/way-out.ts';
@@ -20,27 +20,21 @@ import type { Decision } from '../../protocol/register.ts';
 import { type Problem, problemOf } from './problems.ts';
 
 /** A reply that is ready to be sent. */
-export interface Reply {
+export interface ServiceReply {
   readonly payload: Uint8Array;
   readonly headers?: MsgHdrs;
   /**
    * Builds a smaller reply for when NATS does not carry this one. Receives the size of the largest message
    * that NATS carries.
    */
-  readonly ifTooLarge?: (bytesMax: number) => Reply;
-}
-
-/** The outcome of one operation of a request. `code` is that of a refusal. */
-export interface Answered {
-  readonly outcome: string;
-  readonly code?: number;
+  readonly ifTooLarge?: (bytesMax: number) => ServiceReply;
 }
 
 /**
  * Answers a request once, with the reply that the function builds.
  * @param results the outcome of each operation, or one refusal if the whole request was refused.
  */
-export type Answer = (reply: () => Reply, results: readonly Answered[]) => void;
+export type SendReply = (reply: () => ServiceReply, results: readonly Answered[]) => void;
 
 /** A message that can be answered: a request to the service, or one of the NATS services protocol. */
 export interface Answerable {
@@ -74,7 +68,7 @@ export class Replies {
    * Sends a reply, or the next smaller one if NATS finds it too large. After the connection has closed,
    * nothing can be sent.
    */
-  send(request: Answerable, reply: Reply): void {
+  send(request: Answerable, reply: ServiceReply): void {
     if (!this.isWanted(request)) return;
     const failure = this.#attempt(request, reply);
     if (failure !== undefined) this.#options.onFailure(failure);
@@ -84,7 +78,7 @@ export class Replies {
    * Sends a reply, or a smaller one.
    * @returns the problem to report. Undefined if the reply was sent unchanged.
    */
-  #attempt(request: Answerable, reply: Reply): Error | undefined {
+  #attempt(request: Answerable, reply: ServiceReply): Error | undefined {
     const { payload, headers, ifTooLarge } = reply;
     const cause = respond(request, payload, headers === undefined ? {} : { headers });
     if (cause === undefined) return undefined;
@@ -182,11 +176,11 @@ function oneLine(text: string): string {
 }
 
 /** Builds the answer to a request for the status of this member. */
-export function statusReply(status: MemberStatus): Reply {
+export function statusReply(status: MemberStatus): ServiceReply {
   return { payload: Buffer.from(JSON.stringify(status)), ifTooLarge: unavailable };
 }
 
-function unavailable(bytesMax: number): Reply {
+function unavailable(bytesMax: number): ServiceReply {
   const code = 413;
   const error = `The status of this member does not fit in the ${bytesMax} bytes that NATS carries. Raise max_payload of the NATS servers.`;
   return {

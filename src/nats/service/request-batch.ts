@@ -7,11 +7,16 @@ import { assertNoMisspelt, isKnownField, memberSlices, shownField, type Verb } f
 import { bodyBytesMax, type EntryResult, formatEnvelope, leastReplyBytes, problemOfEntry } from './batch-reply.ts';
 import { type Operations, refused, type WriteRequest } from './operations.ts';
 import { problemOf } from './problems.ts';
-import { type Answer, type Heading, headersOf, type Reply, resultHeaders } from './reply.ts';
+import { type Heading, headersOf, resultHeaders, type SendReply, type ServiceReply } from './reply.ts';
 import { terseReply } from './request-subject.ts';
 
 /** Handles `register.write`. Each entry is an operation of its own, and a refused one does not affect the others. */
-export function writeByEnvelope(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: Answer): void {
+export function writeByEnvelope(
+  operations: Operations,
+  payload: Uint8Array,
+  bytesMax: BytesMax,
+  answer: SendReply,
+): void {
   answerEach(payload, bytesMax, 'unknown', answer, (entry, settle) => {
     const request = writeRequestOf(entry);
     const text = valueTextOf(entry);
@@ -21,7 +26,12 @@ export function writeByEnvelope(operations: Operations, payload: Uint8Array, byt
 }
 
 /** Handles `register.read`. */
-export function readByEnvelope(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: Answer): void {
+export function readByEnvelope(
+  operations: Operations,
+  payload: Uint8Array,
+  bytesMax: BytesMax,
+  answer: SendReply,
+): void {
   answerEach(payload, bytesMax, 'unavailable', answer, (entry, settle) => {
     const { register } = fieldsOf(entry, 'read');
     operations.read(register, (result) => settle({ register, result, opId: undefined, sent: undefined }));
@@ -42,7 +52,7 @@ function answerEach(
   payload: Uint8Array,
   bytesMax: BytesMax,
   ifNoRoom: 'unknown' | 'unavailable',
-  answer: Answer,
+  answer: SendReply,
   carryOut: (entry: Entry, settle: (result: EntryResult) => void) => void,
 ): void {
   let envelope: Envelope;
@@ -96,7 +106,7 @@ function assertRoom({ batch, entries }: Envelope, bytesMax: number): void {
 }
 
 /** Builds the reply to a body. Returns undefined if there is no room for it. */
-function replyOf(results: readonly EntryResult[], batch: boolean, bytesMax: number): Reply | undefined {
+function replyOf(results: readonly EntryResult[], batch: boolean, bytesMax: number): ServiceReply | undefined {
   const body = formatEnvelope(results, batch, bytesMax);
   const [only] = results;
   if (body === undefined || batch || only === undefined) return body && { payload: body.payload };
@@ -105,7 +115,7 @@ function replyOf(results: readonly EntryResult[], batch: boolean, bytesMax: numb
 }
 
 /** Builds one outcome for the whole body. */
-export function wholeReply(result: WriteResult | ReadResult): Reply {
+export function wholeReply(result: WriteResult | ReadResult): ServiceReply {
   const heading = { outcome: result.outcome, ...problemOf(result, undefined) };
   return { ...headedReply(heading), ifTooLarge: () => terseReply(result, undefined) };
 }
@@ -115,23 +125,23 @@ export function wholeReply(result: WriteResult | ReadResult): Reply {
  * @param build returns undefined if not even the outcomes fit.
  */
 export function fittingReply(
-  build: (bytesMax: number) => Reply | undefined,
+  build: (bytesMax: number) => ServiceReply | undefined,
   ifNoRoom: 'unknown' | 'unavailable',
   bytesMax: number,
-): Reply {
+): ServiceReply {
   const reply = build(bytesMax);
   if (reply === undefined) return shrunkReply(ifNoRoom, bytesMax);
   return { ...reply, ifTooLarge: (most) => build(most - ADDED_BYTES_MAX) ?? shrunkReply(ifNoRoom, most) };
 }
 
 /** Builds the outcome for all entries when a more detailed message has become too large. */
-function shrunkReply(outcome: 'unknown' | 'unavailable', bytesMax: number): Reply {
+function shrunkReply(outcome: 'unknown' | 'unavailable', bytesMax: number): ServiceReply {
   const error = `The outcomes of these entries do not fit in the ${bytesMax} bytes that NATS carries, because max_payload was lowered meanwhile. Send the entries again in smaller parts, and writes with the same operation ids.`;
   const ifTooLarge = () => ({ payload: new Uint8Array(0), headers: headersOf({ outcome, code: 413 }) });
   return { ...headedReply({ outcome, code: 413, error }), ifTooLarge };
 }
 
-function headedReply(heading: Heading): Reply {
+function headedReply(heading: Heading): ServiceReply {
   return { payload: Buffer.from(JSON.stringify(heading)), headers: headersOf(heading) };
 }
 

@@ -11,17 +11,17 @@ import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { type OnEntry, type Operations, refused } from './operations.ts';
 import { problemOf } from './problems.ts';
-import type { Answer, Reply } from './reply.ts';
+import type { SendReply, ServiceReply } from './reply.ts';
 import { type BytesMax, fittingReply } from './request-batch.ts';
 import { bareReply } from './request-subject.ts';
 
 /** Handles `register.batch.write.<scope>` with a frame. */
-export function writeByFrame(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: Answer): void {
+export function writeByFrame(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
   answerEach(payload, bytesMax, 'unknown', answer, (entries, done) => operations.writeEach(entries, done));
 }
 
 /** Handles `register.batch.read.<scope>` with a frame. */
-export function readByFrame(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: Answer): void {
+export function readByFrame(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
   answerEach(payload, bytesMax, 'unavailable', answer, (entries, done) => operations.readEach(entries, done));
 }
 
@@ -33,7 +33,7 @@ function answerEach(
   payload: Uint8Array,
   bytesMax: BytesMax,
   ifNoRoom: 'unknown' | 'unavailable',
-  answer: Answer,
+  answer: SendReply,
   carryOut: (entries: readonly FrameEntry[], done: OnEntry) => void,
 ): void {
   const entries = entriesOf(payload, bytesMax(), answer);
@@ -52,7 +52,7 @@ function answerEach(
 }
 
 /** Returns the entries of a valid request. Refuses any other, with the reason. */
-function entriesOf(payload: Uint8Array, bytesMax: number, answer: Answer): readonly FrameEntry[] | undefined {
+function entriesOf(payload: Uint8Array, bytesMax: number, answer: SendReply): readonly FrameEntry[] | undefined {
   const refuse = (code: number, why: string) => {
     const refusal = refused(code, why);
     answer(() => bareReply(refusal, undefined), [refusal]);
@@ -119,7 +119,7 @@ class BallotTexts {
 /**
  * Builds the reply, and leaves out bodies that do not fit. Returns undefined if it does not fit without any.
  */
-function replyOf(results: readonly FrameResult[], bytesMax: number): Reply | undefined {
+function replyOf(results: readonly FrameResult[], bytesMax: number): ServiceReply | undefined {
   if (resultsBytes(results) <= bytesMax) return { payload: encodeResults(results) };
   const bare = results.map(withoutBody);
   let room = bytesMax - resultsBytes(bare);

@@ -3,7 +3,7 @@ import type { ListRequest, ListResult } from '../../contract/outcomes.ts';
 import { assertNoMisspelt, memberSlices, shownField } from './batch-fields.ts';
 import { formatEnvelope } from './batch-reply.ts';
 import { type Operations, refused } from './operations.ts';
-import { type Answer, headersOf, type Reply } from './reply.ts';
+import { headersOf, type SendReply, type ServiceReply } from './reply.ts';
 import { type BytesMax, readByEnvelope, wholeReply } from './request-batch.ts';
 
 /** The most bytes of registers in a page, as long as NATS carries that much. */
@@ -12,14 +12,14 @@ const PAGE_BYTES_MAX = 262_144;
 const AROUND_BYTES = 1_024;
 
 /** Handles the JSON of reads, which may ask for a page of a list instead of registers by name. */
-export function readOrList(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: Answer): void {
+export function readOrList(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
   const given = givenIn(payload);
   if (given === undefined) readByEnvelope(operations, payload, bytesMax, answer);
   else void list(operations, given, bytesMax, answer);
 }
 
 /** The body of a request for a list. */
-interface Given {
+interface ListBody {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly text: string;
 }
@@ -28,7 +28,7 @@ interface Given {
  * Parses a request for a list. Returns undefined for a request about registers by name. Entries may have any unknown
  * field, also this one.
  */
-function givenIn(payload: Uint8Array): Given | undefined {
+function givenIn(payload: Uint8Array): ListBody | undefined {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
   if (!bytes.includes('"list"')) return undefined;
   try {
@@ -41,7 +41,7 @@ function givenIn(payload: Uint8Array): Given | undefined {
   }
 }
 
-async function list(operations: Operations, given: Given, bytesMax: BytesMax, answer: Answer): Promise<void> {
+async function list(operations: Operations, given: ListBody, bytesMax: BytesMax, answer: SendReply): Promise<void> {
   let result: ListResult;
   let withValues = false;
   try {
@@ -63,7 +63,7 @@ async function list(operations: Operations, given: Given, bytesMax: BytesMax, an
  * Validates a request for a list.
  * @throws BadInputError for a misspelt field, a repeated one, or one of another type.
  */
-function requestOf({ fields, text }: Given, bytesMax: number): ListRequest {
+function requestOf({ fields, text }: ListBody, bytesMax: number): ListRequest {
   assertNoMisspelt(fields, 'list');
   memberSlices(text, 'list', (_, key) => {
     throw new BadInputError(`The request has the field ${shownField(key)} more than once. Send it once.`);
@@ -81,9 +81,9 @@ function requestOf({ fields, text }: Given, bytesMax: number): ListRequest {
   return { pattern, withValues: values, after, bytesMax };
 }
 
-type Page = Exclude<ListResult, { outcome: 'refused' }>;
+type ListedPage = Exclude<ListResult, { outcome: 'refused' }>;
 
-function replyOf({ outcome, registers, after }: Page, withValues: boolean, bytesMax: number): Reply {
+function replyOf({ outcome, registers, after }: ListedPage, withValues: boolean, bytesMax: number): ServiceReply {
   const items = withValues ? withDecisions(registers, bytesMax) : namesOf(registers);
   if (items === undefined)
     return wholeReply(refused(413, `A page does not fit in the ${bytesMax} bytes that NATS carries.`));
@@ -91,12 +91,12 @@ function replyOf({ outcome, registers, after }: Page, withValues: boolean, bytes
   return { payload: Buffer.from(`{"registers":${items}${end}}`), headers: headersOf({ outcome }) };
 }
 
-function namesOf(registers: Page['registers']): string {
+function namesOf(registers: ListedPage['registers']): string {
   return JSON.stringify(registers.map(({ name }) => ({ register: name })));
 }
 
 /** Formats each register like the reply to a read. */
-function withDecisions(registers: Page['registers'], bytesMax: number): Buffer | undefined {
+function withDecisions(registers: ListedPage['registers'], bytesMax: number): Buffer | undefined {
   const results = registers.flatMap(({ name: register, decision }) =>
     decision === undefined
       ? []

@@ -3,12 +3,12 @@ import { BadInputError } from '../../contract/errors.ts';
 import type { Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import { type Operations, refused } from './operations.ts';
 import { problemOf, problemWithoutValue } from './problems.ts';
-import { type Answer, headersOf, opIdIn, type Reply, replyHeaders } from './reply.ts';
+import { headersOf, opIdIn, replyHeaders, type SendReply, type ServiceReply } from './reply.ts';
 
 const NOTHING = new Uint8Array(0);
 
 /** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
-export function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: Answer): void {
+export function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: SendReply): void {
   let opId: string | undefined;
   try {
     opId = opIdIn(message);
@@ -24,22 +24,22 @@ export function writeBySubject(operations: Operations, name: string, message: Se
 }
 
 /** Handles `register.read.<name>`. The payload of the reply is the value. */
-export function readBySubject(operations: Operations, name: string, answer: Answer): void {
+export function readBySubject(operations: Operations, name: string, answer: SendReply): void {
   operations.read(name, (result) => answer(() => replyOf(result, undefined), [result]));
 }
 
 /** Builds a reply without a value. */
-export function bareReply(result: WriteResult | ReadResult, opId: string | undefined): Reply {
+export function bareReply(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
   return { payload: NOTHING, headers: replyHeaders(result, opId), ifTooLarge: () => terseReply(result, opId) };
 }
 
 /** Builds a reply with the outcome and its code, and no sentence. It is the smallest one. */
-export function terseReply(result: WriteResult | ReadResult, opId: string | undefined): Reply {
+export function terseReply(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
   const code = problemOf(result, opId)?.code;
   return { payload: NOTHING, headers: headersOf({ outcome: result.outcome, code }) };
 }
 
-function replyOf(result: WriteResult | ReadResult, opId: string | undefined): Reply {
+function replyOf(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
   if (!('decision' in result)) return bareReply(result, opId);
   const headers = replyHeaders(result, opId);
   const { value } = result.decision.proposal;
@@ -50,7 +50,7 @@ function replyOf(result: WriteResult | ReadResult, opId: string | undefined): Re
  * Builds the reply without the value. A write still reports its outcome. A read must not report `decided` without the
  * value, because an empty payload is a value too, so it fails.
  */
-function replyWithoutValue({ outcome, decision }: Known, bytesMax: number): Reply {
+function replyWithoutValue({ outcome, decision }: Known, bytesMax: number): ServiceReply {
   const problem = problemWithoutValue(outcome, decision.proposal.value.length, bytesMax);
   const said = outcome === 'decided' ? 'unavailable' : outcome;
   return {

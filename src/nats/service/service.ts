@@ -10,7 +10,7 @@ import { payloadBytesMaxOf, watchPayloadLimit } from '../payload-limit.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
 import { type MemberApi, Operations, refused, traceIn } from './operations.ts';
-import { Replies, type Reply, statusReply } from './reply.ts';
+import { Replies, type ServiceReply, statusReply } from './reply.ts';
 import { wholeReply, writeByEnvelope } from './request-batch.ts';
 import { readByFrame, writeByFrame } from './request-frame.ts';
 import { readOrList } from './request-list.ts';
@@ -219,7 +219,7 @@ function hasOpId({ headers, data }: Msg): boolean {
 }
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
-function atInbox(refuse: (refusal: Refused) => Reply, carryOut: CarryOut): CarryOut {
+function atInbox(refuse: (refusal: Refused) => ServiceReply, carryOut: CarryOut): CarryOut {
   return (message, answer) => {
     const problem = problemWithReplySubject(message.reply ?? '');
     if (problem === undefined) {

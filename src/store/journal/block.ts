@@ -67,7 +67,7 @@ function putRegister(out: Writer, { name, before, after }: Change, reference: Wr
  * stay in the bytes, and only their positions are kept. Names and ids are not validated again, because the checksum
  * covers them.
  */
-class Registers {
+class BlockRegisters {
   readonly kinds: number[] = [];
   readonly names: number[] = [];
   readonly promised: Ballot[] = [];
@@ -143,7 +143,7 @@ export class Block implements BlockHead {
   readonly registers: number;
   readonly newRegisters: number;
   readonly peers: BlockHead['peers'];
-  #read: Registers | undefined;
+  #read: BlockRegisters | undefined;
 
   constructor(bytes: Buffer, head = HEAD.read(new Reader(bytes, CRC_BYTES))) {
     this.bytes = bytes;
@@ -194,8 +194,8 @@ export class Block implements BlockHead {
     return kind;
   }
 
-  get #registers(): Registers {
-    this.#read ??= new Registers(this.bytes);
+  get #registers(): BlockRegisters {
+    this.#read ??= new BlockRegisters(this.bytes);
     return this.#read;
   }
 }

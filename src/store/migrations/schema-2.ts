@@ -45,7 +45,7 @@ interface Head {
 export function parseBlock(bytes: Buffer, marks: Marks): Block {
   const commit = wholeAt(bytes, COMMIT_AT);
   const count = bytes.readUInt32LE(COUNT_AT);
-  const numbers = new Columns(bytes, COLUMNS_AT, count);
+  const numbers = new ColumnReader(bytes, COLUMNS_AT, count);
   const kinds = numbers.next();
   const promised = numbers.next();
   const accepted = numbers.next();
@@ -57,9 +57,9 @@ export function parseBlock(bytes: Buffer, marks: Marks): Block {
   const head: Head = JSON.parse(bytes.toString('latin1', numbers.at, namesAt));
   const ballots = head.ballots.map(ballotOf);
 
-  const names = new Parts(bytes, namesAt, nameBytes);
-  const opIds = new Parts(bytes, names.end, opIdBytes);
-  const values = new Parts(bytes, valuesAt, valueBytes);
+  const names = new SliceReader(bytes, namesAt, nameBytes);
+  const opIds = new SliceReader(bytes, names.end, opIdBytes);
+  const values = new SliceReader(bytes, valuesAt, valueBytes);
   const references = head.references.values();
   const written = new Map<Change, Written>();
   const changes = kinds.map((kind, index): Change => {
@@ -84,7 +84,7 @@ export function parseBlock(bytes: Buffer, marks: Marks): Block {
 }
 
 /** Reads columns of numbers. A column begins with the size of its numbers; 0 stands for one number for all. */
-class Columns {
+class ColumnReader {
   at: number;
   readonly #bytes: Buffer;
   readonly #count: number;
@@ -107,7 +107,7 @@ class Columns {
 }
 
 /** Reads parts of these lengths, one after the other. */
-class Parts {
+class SliceReader {
   readonly end: number;
   readonly #bytes: Buffer;
   readonly #lengths: IterableIterator<number>;

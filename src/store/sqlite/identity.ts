@@ -54,7 +54,7 @@ export async function readIdentity(database: Database, file: string): Promise<Id
     ...others
   } = {
     ...BEFORE_EPOCHS,
-    ...(columns as unknown as Columns),
+    ...(columns as unknown as IdentityColumns),
   };
   return {
     ...others,
@@ -70,7 +70,7 @@ export async function readIdentity(database: Database, file: string): Promise<Id
 /** The columns that schemas 2 and 3 lack. */
 const BEFORE_EPOCHS = { epoch: 0, sealed: 0, seats: '[]' } as const;
 
-interface Columns extends Pick<IdentityRow, 'cluster' | 'member' | 'incarnation' | 'commits' | 'epoch'> {
+interface IdentityColumns extends Pick<IdentityRow, 'cluster' | 'member' | 'incarnation' | 'commits' | 'epoch'> {
   readonly members: string;
   readonly store_id: string;
   readonly enrolled: 0 | 1;

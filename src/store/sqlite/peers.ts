@@ -48,13 +48,13 @@ export async function readPeers(database: Database, file: string): Promise<Map<M
       );
     }
     // The checksum covers the types too.
-    const { member, store_id: storeId, enrolled, noted, ...others } = columns as unknown as Columns;
+    const { member, store_id: storeId, enrolled, noted, ...others } = columns as unknown as PeerColumns;
     peers.set(member, { record: { ...others, storeId, enrolled: enrolled === 1 }, noted });
   }
   return peers;
 }
 
-interface Columns extends Pick<PeerRecord, 'incarnation' | 'session' | 'commits'> {
+interface PeerColumns extends Pick<PeerRecord, 'incarnation' | 'session' | 'commits'> {
   readonly member: MemberId;
   readonly store_id: string;
   readonly enrolled: 0 | 1;
