@@ -6,7 +6,7 @@ import { inChargeMachine } from '../src/core/in-charge.ts';
 import { memberMachine } from '../src/core/life.ts';
 import { readerMachine } from '../src/core/reader.ts';
 import { proposerMachine } from '../src/core/rounds.ts';
-import { reconfigurationMachine } from '../src/members/reconfiguration-machine.ts';
+import { reconfigurationMachine } from '../src/members/reconfiguration.ts';
 import { acceptorChart, roundChart } from './paper-charts.ts';
 
 const CHARTS: readonly (readonly [title: string, text: string, machine: AnyStateMachine])[] = [

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { arch, availableParallelism, freemem, release, totalmem, type } from 'node:os';
 import type { NatsConnection } from 'nats';
 import { BadInputError } from '../contract/errors.ts';
-import { factsOf } from '../store/facts.ts';
+import { factsOf } from '../store/verify.ts';
 import { VERSION } from '../version.ts';
 import { byteLines } from './byte-lines.ts';
 import { connectClient } from './connect/connection.ts';

@@ -3,8 +3,7 @@ import { CommanderError } from 'commander';
 import { tidyEnvironment } from './environment.ts';
 import { EXIT } from './failure.ts';
 import { onReaderGone, printLine } from './output.ts';
-import { createProgram } from './program.ts';
-import { problemWithBytes, withoutValues } from './usage-errors.ts';
+import { createProgram, problemWithBytes, withoutValues } from './program.ts';
 
 tidyEnvironment(process.env);
 const foreign = problemWithBytes(process.argv.slice(2), process.env);

@@ -9,7 +9,7 @@ import {
 } from '../contract/names.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import type { Connection } from './connection.ts';
-import { type Kept, readDecisions } from './decisions/kept.ts';
+import { type Kept, readDecisions } from './decisions/feed.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { waitUntilDecided } from './decisions/wait.ts';
 import { startWatch, subscriptionOver } from './decisions/watch.ts';
@@ -41,8 +41,16 @@ import type {
 } from './outcomes.ts';
 import type { Many, RegisterClient } from './registers.ts';
 import type { Answer } from './requests/attempt.ts';
-import { assertFits, fitted, type InputOf, type OutputOf, type StandardSchema } from './schema.ts';
-import { encoded, readBack, valueOfBytes } from './values.ts';
+import {
+  assertFits,
+  encoded,
+  fitted,
+  type InputOf,
+  type OutputOf,
+  readBack,
+  type StandardSchema,
+  valueOfBytes,
+} from './values.ts';
 
 const MIRROR_BYTES_MAX = 100_000_000;
 

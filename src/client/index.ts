@@ -13,7 +13,7 @@ export type { Connection } from './connection.ts';
 export type * from './options.ts';
 export type * from './outcomes.ts';
 export type { Many, RegisterClient, Registers } from './registers.ts';
-export type { StandardSchema } from './schema.ts';
+export type { StandardSchema } from './values.ts';
 
 const TIMEOUT_MS = 5_000;
 const TRY_TIMEOUT_MS = 1_000;

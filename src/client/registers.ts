@@ -17,7 +17,7 @@ import type {
   WriteEntry,
   WriteOutcome,
 } from './outcomes.ts';
-import type { InputOf, OutputOf, StandardSchema } from './schema.ts';
+import type { InputOf, OutputOf, StandardSchema } from './values.ts';
 
 /** Items in a collection, or items that arrive over time. */
 export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;

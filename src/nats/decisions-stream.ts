@@ -16,7 +16,7 @@ import type { MemberEvent } from '../events.ts';
 import type { DecisionsStream, StreamExtent } from '../ports.ts';
 import { formatBallot, type MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
-import { payloadBytesMaxOf } from './payload-limit.ts';
+import { payloadBytesMaxOf } from './connection.ts';
 import { traceOf } from './service/operations.ts';
 import { Replies } from './service/reply.ts';
 import type { Garbage } from './transport.ts';

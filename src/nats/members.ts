@@ -4,7 +4,7 @@ import { subjectsOf } from '../contract/subjects.ts';
 import { listen, type OnFailure } from '../contract/way-in.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import { payloadBytesMaxOf } from './payload-limit.ts';
+import { payloadBytesMaxOf } from './connection.ts';
 import { Replies } from './service/reply.ts';
 
 /** The part of a member that changes who the members are. */

@@ -10,7 +10,7 @@ import {
 } from '../contract/trace.ts';
 import { every, listen, type OnFailure } from '../contract/way-in.ts';
 import { send } from '../contract/way-out.ts';
-import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './payload-limit.ts';
+import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './connection.ts';
 
 /** The number of pages that can watch a member at the same time. Others are ignored until one leaves. */
 const WATCHERS_MAX = 4;

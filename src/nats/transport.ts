@@ -7,9 +7,8 @@ import { after, attempt, listen, type OnFailure } from '../contract/way-in.ts';
 import { send } from '../contract/way-out.ts';
 import type { PeerMessage, Presence, Received, Respond, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { type Connected, followConnected } from './connection.ts';
+import { ADDED_BYTES_MAX, type Connected, followConnected, payloadBytesMaxOf } from './connection.ts';
 import { EARLIER_UNKNOWN, EarlierMembers, kindOf, WireVersions } from './other-releases.ts';
-import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './payload-limit.ts';
 import {
   answerVersionTo,
   isEarlier,

@@ -17,19 +17,18 @@ import { serveTrace } from '../nats/trace.ts';
 import { createNatsTransport, type Garbage, type NatsTransportOptions } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
-import { reportOf, TracedRequests, TracedTransport } from '../observe/traced.ts';
-import { Tracer } from '../observe/tracer.ts';
+import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
 import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/home.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
-import { diskUsageOf } from '../store/disk-usage.ts';
+import { diskUsageOf } from '../store/files.ts';
 import { SCHEMA_VERSION } from '../store/sqlite/schema.ts';
 import { StreamPositionFile } from '../store/stream-position.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
-import { asSteleError } from './failure.ts';
+import { asSteleError } from './member.ts';
 import { clockOf, createOpIds, randomFraction, sharedNow, within } from './process.ts';
 
 /** A member in this process. */

@@ -3,10 +3,15 @@ import { BadInputError, NatsUnfitError } from '../contract/errors.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
-import { problemWithMigration } from '../members/before-migration.ts';
-import { assertUsable, connectionClosed, type GivenConnection } from '../nats/connection.ts';
-import { lookAround } from '../nats/look-around.ts';
-import { payloadBytesMaxOf, problemWithPayloadLimit } from '../nats/payload-limit.ts';
+import { problemWithMigration } from '../members/refusals.ts';
+import {
+  assertUsable,
+  connectionClosed,
+  type GivenConnection,
+  payloadBytesMaxOf,
+  problemWithPayloadLimit,
+} from '../nats/connection.ts';
+import { lookAround } from '../nats/heartbeats.ts';
 import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';

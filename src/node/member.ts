@@ -1,4 +1,4 @@
-import type { SteleError } from '../contract/errors.ts';
+import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { ListRequest, ListResult, ReadResult, WriteResult } from '../contract/outcomes.ts';
 import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
@@ -20,10 +20,10 @@ import { type Load, statusOf } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
 import type { Ports } from '../ports.ts';
 import { isOfEpochs, type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
+import { InvariantError } from '../protocol/invariant.ts';
 import type { Proposal } from '../protocol/register.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { changedSettings, type Settings } from '../settings.ts';
-import { asSteleError } from './failure.ts';
 import { Journals } from './journals.ts';
 import { Router } from './router.ts';
 
@@ -271,4 +271,20 @@ export class Member {
     if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#emit({ type: 'charge', takesWrites: false });
     this.#journals.catchUp.start();
   }
+}
+
+/**
+ * Converts an error to the `SteleError` that the member stops with. A broken invariant gets a class of its
+ * own, so that an operator does not search the disk for a bug in stele.
+ */
+export function asSteleError(error: unknown): SteleError {
+  if (error instanceof SteleError) return error;
+  const what = error instanceof Error ? error.message : String(error);
+  if (error instanceof InvariantError) {
+    return new ProtocolBrokenError(
+      `The member stops, because a rule of the protocol was found broken: ${what} What was decided stays on the disks. Report it with this message and the member's log; the other members go on.`,
+      error,
+    );
+  }
+  return new StoreFailedError(`The member stops, because it cannot trust its own state any more: ${what}`, error);
 }

@@ -6,10 +6,9 @@ import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/s
 import { Journal, readJournalEnd } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import { holdsCommit } from './log/log-frames.ts';
-import { Database } from './sqlite/database.ts';
+import { Database, prepareToRead } from './sqlite/database.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { type PeerRow, readPeers } from './sqlite/peers.ts';
-import { prepareToRead } from './sqlite/pragmas.ts';
 import { checkSchema } from './sqlite/schema.ts';
 
 /** The size up to which a journal is read whole at every start. 64 MiB take a few tenths of a second. */

@@ -27,11 +27,10 @@ import { beginFreshLog, verifyLog } from './log/verify-log.ts';
 import type { StoreParts } from './lookup.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
-import { Database } from './sqlite/database.ts';
+import { Database, prepareToRead, prepareToWrite } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { writeIdentity } from './sqlite/identity.ts';
 import { applyNotes } from './sqlite/peers.ts';
-import { prepareToRead, prepareToWrite } from './sqlite/pragmas.ts';
 import { SCHEMA_VERSION } from './sqlite/schema.ts';
 import { SqliteStore } from './sqlite-store.ts';
 

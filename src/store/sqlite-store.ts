@@ -7,7 +7,7 @@ import type { PeerRecord } from '../protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../protocol/register.ts';
 import { Commits, Turns } from './commits.ts';
 import { indexFailure, loadFailure } from './environment.ts';
-import { Snapshots } from './index/snapshots.ts';
+import { Snapshots } from './index/saved-index.ts';
 import { Lookup, type StoreParts } from './lookup.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 

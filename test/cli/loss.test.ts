@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeLoss, lossOf } from '../../src/cli/members/loss.ts';
+import { describeLoss, lossOf } from '../../src/cli/members/rewrite.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 

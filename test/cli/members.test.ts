@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { type ChangeKind, requireSense } from '../../src/cli/members/change.ts';
 import { describe as describePresent, type Present, type Voter } from '../../src/cli/members/present.ts';
-import { type ChangeKind, requireSense } from '../../src/cli/members/sense.ts';
 import { BadInputError, UnavailableError } from '../../src/contract/errors.ts';
 import { natsServer, run } from './support.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { jsonLine, showValue } from '../../src/cli/values.ts';
+import { jsonLine, showValue } from '../../src/cli/output.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { PAYLOAD_BYTES_MIN, problemWithPayloadLimit, VALUE_BYTES_MIN } from '../../src/nats/payload-limit.ts';
+import { PAYLOAD_BYTES_MIN, problemWithPayloadLimit, VALUE_BYTES_MIN } from '../../src/nats/connection.ts';
 import { payloadOf } from '../codec/support.ts';
 import { startServiceWorld } from '../support/service-world.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { NotAdmittedError } from '../../src/contract/errors.ts';
-import { asSteleError } from '../../src/node/failure.ts';
+import { asSteleError } from '../../src/node/member.ts';
 import { invariant } from '../../src/protocol/invariant.ts';
 
 function thrown(broken: () => void): unknown {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { expect, test, vi } from 'vitest';
 import type { MemberEvent } from '../../src/events.ts';
-import { PAYLOAD_BYTES_MIN, VALUE_BYTES_MIN } from '../../src/nats/payload-limit.ts';
+import { PAYLOAD_BYTES_MIN, VALUE_BYTES_MIN } from '../../src/nats/connection.ts';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { settleWrite } from '../support/raw.ts';

@@ -11,12 +11,12 @@ export interface Control {
 /** Makes everything that happens after a while happen at once: the log begins again after a few pages, and the index is saved at every commit. */
 export const HURRIED: readonly Edit[] = [
   {
-    file: 'store/sqlite/pragmas.ts',
+    file: 'store/sqlite/database.ts',
     from: 'wal_autocheckpoint: 1_000',
     to: 'wal_autocheckpoint: 12',
   },
-  { file: 'store/sqlite/pragmas.ts', from: 'wal_autocheckpoint: 256', to: 'wal_autocheckpoint: 6' },
-  { file: 'store/index/snapshots.ts', from: 'REPLAY_REGISTERS = 131_072', to: 'REPLAY_REGISTERS = 8' },
+  { file: 'store/sqlite/database.ts', from: 'wal_autocheckpoint: 256', to: 'wal_autocheckpoint: 6' },
+  { file: 'store/index/saved-index.ts', from: 'REPLAY_REGISTERS = 131_072', to: 'REPLAY_REGISTERS = 8' },
   { file: 'store/index/keydir.ts', from: 'SEGMENT_BITS = 8', to: 'SEGMENT_BITS = 2' },
 ];
 
@@ -25,7 +25,7 @@ export const CONTROLS: readonly Control[] = [
     name: 'a commit that is not synced',
     edits: [
       {
-        file: 'store/sqlite/pragmas.ts',
+        file: 'store/sqlite/database.ts',
         from: "synchronous: 'FULL'",
         to: "synchronous: 'NORMAL'",
       },
@@ -46,7 +46,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'a part of the index that is saved before the commits that it names',
     edits: [
-      { file: 'store/index/snapshots.ts', from: 'await this.#commits.settled(Math.min(...this.#lasts));', to: '' },
+      { file: 'store/index/saved-index.ts', from: 'await this.#commits.settled(Math.min(...this.#lasts));', to: '' },
     ],
     explore: cutEverywhere,
   },

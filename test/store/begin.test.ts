@@ -6,8 +6,7 @@ import { checkStore } from '../../src/store/check.ts';
 import { initStore } from '../../src/store/init.ts';
 import { StoreLock } from '../../src/store/lock/store-lock.ts';
 import { begin, openStore } from '../../src/store/open.ts';
-import { Database } from '../../src/store/sqlite/database.ts';
-import { INDEX_PRAGMAS, prepare, prepareToRead } from '../../src/store/sqlite/pragmas.ts';
+import { Database, INDEX_PRAGMAS, prepare, prepareToRead } from '../../src/store/sqlite/database.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
 import {

@@ -3,8 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
-import { Database } from '../../src/store/sqlite/database.ts';
-import { INDEX_PRAGMAS, prepare, prepareToRead, prepareToWrite } from '../../src/store/sqlite/pragmas.ts';
+import { Database, INDEX_PRAGMAS, prepare, prepareToRead, prepareToWrite } from '../../src/store/sqlite/database.ts';
 import { codeOf } from './code-of.ts';
 import {
   accepted,

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { changeMembers } from '../../src/cli/members/change.ts';
-import type { ChangeKind } from '../../src/cli/members/sense.ts';
+import { type ChangeKind, changeMembers } from '../../src/cli/members/change.ts';
 import { decodePull } from '../../src/contract/journal.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';

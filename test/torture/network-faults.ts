@@ -1,5 +1,5 @@
 import { createInbox } from 'nats';
-import { PAYLOAD_BYTES_MIN } from '../../src/nats/payload-limit.ts';
+import { PAYLOAD_BYTES_MIN } from '../../src/nats/connection.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Fault } from './fault.ts';
 import type { Wire } from './wire.ts';

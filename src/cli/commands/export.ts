@@ -53,9 +53,8 @@ export function addExportCommand(program: Command): void {
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { interruptible } = await import('../interruption.ts');
-  const { findDecided } = await import('../journal/export.ts');
+  const { findDecided, openOutput } = await import('../journal/export.ts');
   const { formatLine } = await import('../journal/lines.ts');
-  const { openOutput } = await import('../journal/export.ts');
   const { Progress } = await import('../progress.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));

@@ -3,8 +3,7 @@ import type { FailedOutcome, RegisterClient } from '../../client/index.ts';
 import { problemWithPattern } from '../../contract/names.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
-import { onReaderGone, printLine, say } from '../output.ts';
-import { jsonLine, showValue } from '../values.ts';
+import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
 const MORE = `
 The output has one line for each register, in no particular order: its name and, with --values, its

@@ -2,8 +2,7 @@ import type { Command } from 'commander';
 import { problemWithName } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
-import { printLine, say } from '../output.ts';
-import { jsonLine, printValue } from '../values.ts';
+import { jsonLine, printLine, printValue, say } from '../output.ts';
 
 const MORE = `
 The output has exactly the bytes of the value. Only a terminal gets a line break after them. With

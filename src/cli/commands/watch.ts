@@ -4,8 +4,7 @@ import { problemWithName, problemWithPattern } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type ServiceFlags, wholeNumber } from '../options.ts';
-import { onReaderGone, printLine, say } from '../output.ts';
-import { jsonLine, showValue } from '../values.ts';
+import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
 const MORE = `
 Each line has the register, the value and the ballot of a decision. A value that is not printable

@@ -3,8 +3,7 @@ import { BadInputError } from '../../contract/errors.ts';
 import { problemWithName, problemWithOpId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
-import { printLine, say } from '../output.ts';
-import { jsonLine, printValue } from '../values.ts';
+import { jsonLine, printLine, printValue, say } from '../output.ts';
 
 /** The largest `max_payload` that a NATS server can have. */
 const INPUT_BYTES_MAX = 67_108_864;

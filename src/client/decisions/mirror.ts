@@ -2,9 +2,8 @@ import { LRUCache } from 'lru-cache';
 import type { Connection } from '../connection.ts';
 import type { Answer } from '../requests/attempt.ts';
 import { OrderedConsumer } from './consumers.ts';
-import { Feed } from './feed.ts';
+import { Feed, type Kept } from './feed.ts';
 import { JetStream } from './jetstream.ts';
-import type { Kept } from './kept.ts';
 import { decidedIn } from './watch.ts';
 
 /** The approximate size of an entry beside its name and value. */

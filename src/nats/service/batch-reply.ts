@@ -3,7 +3,7 @@ import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import { formatBallot } from '../../protocol/ballot.ts';
 import { base64Of } from './batch-fields.ts';
-import { type Problem, problemOf, problemWithoutValue } from './problems.ts';
+import { type Problem, problemOf, problemWithoutValue } from './reply.ts';
 
 /** The result of one entry of an envelope. */
 export interface EntryResult {

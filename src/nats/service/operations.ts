@@ -11,7 +11,7 @@ import {
 import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Proposal } from '../../protocol/register.ts';
-import { largestValueBytes } from '../payload-limit.ts';
+import { largestValueBytes } from '../connection.ts';
 
 /*
  * Trace context (https://www.w3.org/TR/trace-context/): the headers `traceparent` and `tracestate` of a write are

@@ -10,8 +10,7 @@ import {
 import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { type OnEntry, type Operations, refused } from './operations.ts';
-import { problemOf } from './problems.ts';
-import type { SendReply, ServiceReply } from './reply.ts';
+import { problemOf, type SendReply, type ServiceReply } from './reply.ts';
 import { type BytesMax, fittingReply } from './request-batch.ts';
 import { bareReply } from './request-subject.ts';
 

@@ -2,8 +2,15 @@ import type { ServiceMsg } from 'nats';
 import { BadInputError } from '../../contract/errors.ts';
 import type { Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import { type Operations, refused } from './operations.ts';
-import { problemOf, problemWithoutValue } from './problems.ts';
-import { headersOf, opIdIn, replyHeaders, type SendReply, type ServiceReply } from './reply.ts';
+import {
+  headersOf,
+  opIdIn,
+  problemOf,
+  problemWithoutValue,
+  replyHeaders,
+  type SendReply,
+  type ServiceReply,
+} from './reply.ts';
 
 const NOTHING = new Uint8Array(0);
 

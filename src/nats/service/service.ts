@@ -6,14 +6,13 @@ import type { Refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { every, listen } from '../../contract/way-in.ts';
-import { payloadBytesMaxOf, watchPayloadLimit } from '../payload-limit.ts';
+import { payloadBytesMaxOf, watchPayloadLimit } from '../connection.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
 import { type MemberApi, Operations, refused, traceIn } from './operations.ts';
 import { Replies, type ServiceReply, statusReply } from './reply.ts';
-import { wholeReply, writeByEnvelope } from './request-batch.ts';
+import { readOrList, wholeReply, writeByEnvelope } from './request-batch.ts';
 import { readByFrame, writeByFrame } from './request-frame.ts';
-import { readOrList } from './request-list.ts';
 import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
 
 export interface RegisterServiceOptions {

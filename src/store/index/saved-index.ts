@@ -5,12 +5,12 @@ import { endianness } from 'node:os';
 import { crc32 } from 'node:zlib';
 import type { Followed } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import type { Commits } from '../commits.ts';
 import { closingOnFailure, createPrivate, exists, sideFilesOf } from '../files.ts';
 import { RESULT, resultCode } from '../sqlite/codes.ts';
-import { Database, type Parameter, type Row } from '../sqlite/database.ts';
-import { INDEX_PRAGMAS, prepare } from '../sqlite/pragmas.ts';
+import { Database, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
-import { SEGMENTS } from './keydir.ts';
+import { type Keydir, SEGMENTS } from './keydir.ts';
 import type { HashSeed } from './name-hash.ts';
 import { Segment } from './segment.ts';
 
@@ -227,4 +227,92 @@ function parse({ number, last, block, entries, checksum }: Row, state: IndexStat
   const words = new Uint32Array(entries.length / Uint32Array.BYTES_PER_ELEMENT);
   new Uint8Array(words.buffer).set(entries);
   return { last: watermark, segment: new Segment(words) };
+}
+
+/** The most registers that a start replays in a small store. In a large one it is an eighth of all. */
+const REPLAY_REGISTERS = 131_072;
+const REPLAY_SHARE = 8;
+/** The cost of replaying a commit besides its registers, in registers. */
+const COMMIT_REGISTERS = 8;
+const GROUPS = SEGMENTS / GROUP_SEGMENTS;
+
+/**
+ * Saves the keydir in the background, one group of segments at a time, in step with the journal. So a start replays
+ * only the commits after the oldest group, and the bytes written for each register do not depend on the size of the
+ * store.
+ */
+export class Snapshots {
+  readonly #keydir: Keydir;
+  readonly #file: IndexFile;
+  readonly #commits: Commits;
+  readonly #onFailed: (error: unknown) => void;
+  /** The growth of the journal since the start, in registers, and its value when each group was last saved. */
+  #grown = 0;
+  readonly #grownAt = new Array<number>(GROUPS).fill(0);
+  /** The commit up to which each group is complete in the file; 0 until this process has saved it. */
+  readonly #lasts = new Array<number>(GROUPS).fill(0);
+  /** The part of that growth for which no group was saved yet. */
+  #owed = 0;
+  #hasMarks = false;
+  #isEnding = false;
+  #work: Promise<void> | undefined;
+
+  constructor(keydir: Keydir, file: IndexFile, commits: Commits, onFailed: (error: unknown) => void) {
+    this.#keydir = keydir;
+    this.#file = file;
+    this.#commits = commits;
+    this.#onFailed = onFailed;
+  }
+
+  /** Counts registers whose commits have begun, and saves a group of segments when one is due. */
+  count(registers: number, commits = 1): void {
+    this.#grown += registers + commits * COMMIT_REGISTERS;
+    this.#owed += registers + commits * COMMIT_REGISTERS;
+    if (this.#work === undefined && !this.#isEnding && this.#owed >= this.#stepRegisters) {
+      this.#work = this.#run().catch(this.#onFailed);
+    }
+  }
+
+  noteMarks(): void {
+    this.#hasMarks = true;
+  }
+
+  /** Stops after the group that is being saved. */
+  async end(): Promise<void> {
+    this.#isEnding = true;
+    await this.#work;
+  }
+
+  /** Saves all changes after `end`, so that the next start has nothing to replay. */
+  async saveRest(): Promise<void> {
+    for (let group = 0; group < GROUPS; group += 1) {
+      if (this.#hasMarks || this.#grownAt[group] !== this.#grown) await this.#save(group);
+    }
+  }
+
+  get #stepRegisters(): number {
+    return Math.max(REPLAY_REGISTERS, this.#commits.begun.registers / REPLAY_SHARE) / GROUPS;
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isEnding && this.#owed >= this.#stepRegisters) {
+      this.#owed -= this.#stepRegisters;
+      await this.#save(this.#grownAt.indexOf(Math.min(...this.#grownAt)));
+    }
+    this.#work = undefined;
+  }
+
+  /**
+   * Copies a group of segments, and writes it once the commits that it refers to are on disk: a crash can lose them
+   * before.
+   */
+  async #save(group: number): Promise<void> {
+    const from = group * GROUP_SEGMENTS;
+    const copies = Array.from({ length: GROUP_SEGMENTS }, (_, at) => this.#keydir.segment(from + at).copy());
+    const last = this.#commits.begun;
+    this.#grownAt[group] = this.#grown;
+    this.#lasts[group] = last.commit;
+    await this.#commits.settled(Math.min(...this.#lasts));
+    await this.#file.write(from, last, copies);
+  }
 }

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { StoreFailedError } from '../../contract/errors.ts';
 import type { OpenProgress } from '../../contract/status.ts';
 import type { Checked } from '../check.ts';
-import { diskUsageOf } from '../disk-usage.ts';
+import { diskUsageOf } from '../files.ts';
 import { Journal } from '../journal/journal.ts';
 import type { Database } from '../sqlite/database.ts';
 import { writeIdentity } from '../sqlite/identity.ts';
