@@ -2,7 +2,7 @@ import type { NatsConnection } from 'nats';
 import { followStatus } from '../contract/connection-status.ts';
 import { decisionsStreamOf } from '../contract/decisions-stream.ts';
 import { type Denied, deniedIn } from '../contract/nats-errors.ts';
-import { DEFAULT_PREFIX, subjectsOf } from '../contract/subjects.ts';
+import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../contract/subjects.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 
 /** The subjects that a user may use, in the notation of NATS. */
@@ -20,7 +20,7 @@ const ANSWERS = ['_INBOX.>', '_R_.>'];
 /** Lists the permissions that a member needs, and no others. */
 export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX): Permissions {
   const stream = decisionsStreamOf({ prefix });
-  const { write, writes, batchWrites, read, reads, batchReads, decidedOf } = subjectsOf(prefix);
+  const { write, writes, batchWrites, read, reads, batchReads, decidedOf, inboxOf } = subjectsOf(prefix);
   const requests = [write, writes, batchWrites, read, reads, batchReads];
   return {
     // The sender is the last part of each subject between members, and the recipient the first.
@@ -28,11 +28,13 @@ export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX)
       `_${prefix}.*.*.*.${member}`,
       decidedOf('>'),
       ...ANSWERS,
+      // Finds the members of earlier releases.
+      `$SRV.STATS.${SERVICE_NAME}`,
       // The state of the stream of decisions.
       `$JS.API.STREAM.INFO.${stream}`,
       `$JS.API.DIRECT.GET.${stream}.>`,
     ],
-    subscribe: [`_${prefix}.${member}.>`, `_${prefix}.@.>`, ...requests, '$SRV.>'],
+    subscribe: [`_${prefix}.${member}.>`, `_${prefix}.@.>`, ...requests, inboxOf(member, '>'), '$SRV.>'],
   };
 }
 

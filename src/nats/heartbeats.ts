@@ -72,17 +72,26 @@ export interface Company {
   readonly members: readonly Presence[];
   /** Whether one of an earlier release said hello. NATS may not permit to ask which one. */
   readonly isGreeted: boolean;
+  /** Whether anybody answered the question for services. If not, NATS does not permit it. */
+  readonly isAnswered: boolean;
 }
 
 /**
  * Finds the members that serve on a prefix, of whatever release, for one that has not begun yet. If there is none,
  * NATS says so at once.
+ * @param isAnswerEnough whether to stop at the first answer, which shows that NATS permits the question.
  * @throws ConnectionClosedError
  */
-export async function lookAround(connection: NatsConnection, self: MemberId, prefix?: string): Promise<Company> {
+export async function lookAround(
+  connection: NatsConnection,
+  self: MemberId,
+  prefix?: string,
+  isAnswerEnough = false,
+): Promise<Company> {
   const subjects = subjectsOf(prefix);
   const members: Presence[] = [];
   let isGreeted = false;
+  let isAnswered = false;
   let end: () => void = () => undefined;
   const ended = new Promise<void>((resolve) => {
     end = resolve;
@@ -96,7 +105,11 @@ export async function lookAround(connection: NatsConnection, self: MemberId, pre
     isGreeted = true;
   };
   // The server itself answers without data where there is no service.
-  const onAnswer = (statistics: Uint8Array) => (statistics.length === 0 ? end() : earlier.hear(statistics));
+  const onAnswer = (statistics: Uint8Array) => {
+    isAnswered = true;
+    if (statistics.length === 0 || isAnswerEnough) end();
+    else earlier.hear(statistics);
+  };
   const hear = (subject: string, callback: (data: Uint8Array) => void) =>
     listen(connection, subject, { callback: (error, message) => error ?? callback(message.data) }, () => undefined);
   const subscriptions = [
@@ -113,7 +126,7 @@ export async function lookAround(connection: NatsConnection, self: MemberId, pre
   } finally {
     for (const subscription of subscriptions) subscription.unsubscribe();
   }
-  return { members, isGreeted };
+  return { members, isGreeted, isAnswered };
 }
 
 async function untilConnected(connection: NatsConnection): Promise<void> {

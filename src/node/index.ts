@@ -1,5 +1,6 @@
+import type { NatsConnection } from 'nats';
 import { problemWithServer } from '../contract/connection-status.ts';
-import { BadInputError, NatsUnfitError } from '../contract/errors.ts';
+import { BadInputError, NatsUnfitError, PrefixTakenError } from '../contract/errors.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
@@ -90,6 +91,7 @@ export async function createNode({
   const endings: Endings = [];
   try {
     if (observer) requireLearner(store);
+    else if (!store.enrolled) await requireNoUnknownMember(nats, store, prefix);
     const named = prefix === undefined ? {} : { prefix };
     return await assemble({ connection: nats, ...named, dataDir, settings: all, store, isObserver: observer }, endings);
   } catch (error) {
@@ -105,5 +107,18 @@ function requireLearner({ identity: { member, epoch } }: Store): void {
   if (epoch === NO_EPOCH) return;
   throw new BadInputError(
     `${member} is a member with a vote, which an observer cannot have. It was not started, and nothing was changed. Start it without --observer, or create a store for an observer with "stele init --learner".`,
+  );
+}
+
+/**
+ * Keeps a new store from founding a cluster beside one of an earlier release, where NATS does not permit to ask who
+ * serves. A member that may ask finds that cluster as it joins.
+ * @throws PrefixTakenError
+ */
+async function requireNoUnknownMember(nats: NatsConnection, { identity }: Store, prefix?: string): Promise<void> {
+  const { isGreeted, isAnswered } = await lookAround(nats, identity.member, prefix, true);
+  if (isAnswered || !isGreeted) return;
+  throw new PrefixTakenError(
+    `The prefix is taken: a member of an earlier release runs on it, and the store of ${identity.member} is new. Nothing was written. To upgrade that cluster, stop its members, and start this release on their directories. For a second cluster, use another --prefix.`,
   );
 }

@@ -126,3 +126,18 @@ test.skipIf(FIRST === undefined)(
     }
   },
 );
+
+test.skipIf(FIRST === undefined)(
+  'new members that may not ask for services do not serve beside the first release either (needs the history)',
+  async () => {
+    const member = '{ user: member, password: member, permissions: { publish: { deny: "$SRV.>" } } }';
+    const config = `authorization { users = [${member}, { user: admin, password: admin }] }`;
+    cluster = await startCluster({ main: main(), config, credentials: 'member:member' });
+    expect(await settleWrite(cluster.connection, 'a', 'first', 'a')).toMatchObject({ outcome: 'won' });
+    const dataDir = join(directory, 'restricted');
+    await initStore({ dataDir, member: 'n1', members: ['n1'] });
+    const fresh = cluster.start('n1', dataDir);
+    expect(await exitOf(fresh)).toBe(EXIT_STORE_REFUSED);
+    expect(fresh.log()).toContain('The prefix is taken: a member of an earlier release');
+  },
+);
