@@ -1,5 +1,5 @@
 /*
- * Every subscription of stele is created here, and every timer beside one. The NATS library calls back from the loop
+ * Every callback of a subscription or of a timer is guarded here. The NATS library calls back from the loop
  * that reads the connection. An exception there ends that loop, while the connection stays open: no message arrives
  * any more. An exception in a timer ends the process.
  */

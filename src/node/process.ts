@@ -2,16 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { attempt, type OnFailure } from '../contract/way-in.ts';
 import type { Clock } from '../ports.ts';
 
-/** The monotonic clock of this process. A change of the wall clock does not affect its timers. */
-export const systemClock: Clock = {
-  now: () => performance.now(),
-  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
-  clearTimeout: (handle) => clearTimeout(handle),
-};
-
-/** The same clock for a member. What a timer of it throws goes to `onBroken`, and does not end the process that embeds it. */
+/**
+ * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
+ * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
+ */
 export function clockOf(onBroken: OnFailure): Clock {
-  return { ...systemClock, setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken) };
+  return {
+    now: () => performance.now(),
+    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle) => clearTimeout(handle),
+  };
 }
 
 /** Waits until a promise settles, or `waitMs` have passed. Never rejects. */

@@ -1,6 +1,7 @@
 import { readdir, readlink, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { NoStoreError } from '../contract/errors.ts';
+import { every } from '../contract/way-in.ts';
 import { ifThere, storeFileOf } from './files.ts';
 
 const LOOK_MS = 1_000;
@@ -16,7 +17,7 @@ export function watchDeletion(dataDir: string, onDeleted: (error: NoStoreError) 
   const file = storeFileOf(resolve(dataDir));
   const opened = stat(file).catch(() => undefined);
   let isLooking = false;
-  const timer = setInterval(async () => {
+  const look = async () => {
     // A hanging disk would block one thread of libuv after the other.
     if (isLooking) return;
     isLooking = true;
@@ -24,11 +25,11 @@ export function watchDeletion(dataDir: string, onDeleted: (error: NoStoreError) 
     const isThere = await ifThere(stat(file)).catch(() => true);
     isLooking = false;
     if (isThere !== undefined) return;
-    clearInterval(timer);
+    stop();
     onDeleted(new NoStoreError(describeLoss(file, await findMoved((await opened)?.ino))));
-  }, LOOK_MS);
-  timer.unref();
-  return () => clearInterval(timer);
+  };
+  const stop = every(LOOK_MS, look, () => undefined);
+  return stop;
 }
 
 /** Finds the present path of an open file: `deleted` if there is none, undefined if the system does not say. */

@@ -231,6 +231,19 @@ describe('watch', () => {
     expect(seen).toEqual(['1,,7,2/n3/5,op-1', '2,bob,15,2/n3/5,op-1', '3,,7,2/n3/5,op-1']);
   });
 
+  test('gives decisions alone to such a loop also if it logs them', async () => {
+    const watch = registers.watch('orders.>');
+    const seen: unknown[] = [];
+    decide('orders.1');
+    for await (const item of watch) {
+      for (const logged of [inspect(item), JSON.stringify(item)]) expect(logged).toContain('decided');
+      if (seen.push(item.name) === 2) break;
+      await losesNats();
+      decide('orders.2');
+    }
+    expect(seen).toEqual(['orders.1', 'orders.2']);
+  });
+
   test('whose first item is a gap goes on in such a loop as well', async () => {
     const watch = registers.watch('orders.>');
     await losesNats();

@@ -18,7 +18,8 @@ async function strayCalls(folder: string, call: RegExp): Promise<string[]> {
 /** Events of a member are no messages of NATS. */
 const ON_CONNECTION = /(?<!\bmember)\??\.(?:subscribe|publish|publishMessage|respond|respondMessage|respondError)\(/g;
 const REQUESTS = /(?<!\(\) => .*)\bconnection\??\.request(?:Many)?\(/g;
-const TIMERS = /\b(?:setTimeout|setInterval)\(/g;
+/** The clock of a member guards its timers, and resolving a promise cannot throw. */
+const TIMERS = /(?<![cC]lock\.)\b(?:setTimeout|setInterval)\((?!attempt,|resolve,|callback:)/g;
 
 test.each(['nats', 'client', 'cli'])(
   'in src/%s all comes from NATS, and goes there, by the one way',
@@ -30,6 +31,6 @@ test.each(['nats', 'client', 'cli'])(
   },
 );
 
-test('beside the subscriptions of a member there is no timer that could end its process', async () => {
-  expect(await strayCalls('nats', TIMERS)).toEqual([]);
+test('no timer of a member or of the library can end the process that embeds it', async () => {
+  expect((await strayCalls('.', TIMERS)).filter((call) => !call.startsWith('./cli/'))).toEqual([]);
 });

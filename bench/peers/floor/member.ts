@@ -9,7 +9,7 @@ import { connect, type Msg, type MsgHdrs } from 'nats';
 import sqlite3 from 'sqlite3';
 import { readyHeaders } from '../../../src/contract/headers.ts';
 import { BatchQueue } from '../../../src/core/batches.ts';
-import { systemClock } from '../../../src/node/process.ts';
+import { clockOf } from '../../../src/node/process.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';
 
@@ -35,7 +35,7 @@ const { batchRegistersMax, batchBytesMax, openingsInFlightMax, fullBatchesInFlig
   DEFAULT_SETTINGS;
 const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: openingsInFlightMax, fullBatchesInFlightMax };
 const bytesOf = ({ name, value }: Entry) => name.length + value.length;
-const near = { clock: systemClock, distance: { nextBatchAfterMs: () => undefined } };
+const near = { clock: clockOf(console.error), distance: { nextBatchAfterMs: () => undefined } };
 const openings = new BatchQueue<Entry>(limits, bytesOf, open, near, gatherDelayMs);
 
 /** Openings that no other member has voted for yet. */

@@ -1,4 +1,5 @@
 import { BadInputError, SteleError } from '../../contract/errors.ts';
+import { attempt } from '../../contract/way-in.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 import type { DecisionsOptions } from '../options.ts';
@@ -135,7 +136,9 @@ export class Feed {
       // The loop may be busy with a message for any time. It gets the error when it asks for the next one.
       onClosed: (error) => this.end({ error }),
     });
-    this.#holding = setInterval(() => this.#consumer.acknowledge(this.#held, '+WPI'), HOLD_MS);
+    const hold = () => this.#consumer.acknowledge(this.#held, '+WPI');
+    // If that fails, JetStream delivers the messages again.
+    this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
     try {
       while (this.#end === undefined) {
         // The set also visits messages that arrive meanwhile.

@@ -1,4 +1,5 @@
 import { AnswerTooLargeError, RefusedError, SteleError, WaitTimeoutError } from '../../contract/errors.ts';
+import { attempt } from '../../contract/way-in.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
@@ -45,10 +46,8 @@ export async function waitUntilDecided(
   const subscription = subscribe(connection, subject, { onMessage: bell.ring, onRefused: bell.fail });
   const unfollow = ConnectionWatch.of(connection).follow({ onBack: bell.ring, onClosed: bell.fail });
   const letGo = hold(bell.fail);
-  const timer =
-    timeoutMs === undefined
-      ? undefined
-      : setTimeout(() => bell.fail(new WaitTimeoutError(name, timeoutMs, lastFailure)), timeoutMs);
+  const timeUp = () => bell.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
+  const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, bell.fail);
   const endAbort = onAbort(signal, () => bell.fail(signal?.reason));
   try {
     for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
@@ -113,7 +112,7 @@ class Bell {
         if (this.#failure === undefined) resolve();
         else reject(this.#failure.error);
       };
-      const timer = setTimeout(this.#wake, atMostMs);
+      const timer = setTimeout(attempt, atMostMs, this.#wake, reject);
       if (this.#hasRung || this.#failure !== undefined) this.#wake();
     });
   }

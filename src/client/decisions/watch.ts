@@ -1,7 +1,7 @@
 import { BadInputError, RefusedError } from '../../contract/errors.ts';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
-import { listen } from '../../contract/way-in.ts';
+import { attempt, listen } from '../../contract/way-in.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 import type { WatchOptions } from '../options.ts';
@@ -44,15 +44,16 @@ function readable(gap: WatchGap): WatchItem {
 
 /** Returns the item with a `type` that reports when it is read. */
 function noticing(item: WatchItem, onLook: () => void): WatchItem {
-  const { type } = item;
+  const plain = { ...item };
   const look = () => {
     onLook();
-    return type;
+    return plain.type;
   };
   return Object.defineProperties(item, {
     type: { get: look, enumerable: true },
-    // Without this, Node prints [Getter].
-    [Symbol.for('nodejs.util.inspect.custom')]: { value: () => ({ ...item }) },
+    // A loop that logs an item does not look at its type.
+    [Symbol.for('nodejs.util.inspect.custom')]: { value: () => plain },
+    toJSON: { value: () => plain },
   });
 }
 
@@ -159,7 +160,7 @@ export function startWatch(
   };
   const stop = () => end();
   const letGo = hold(stop);
-  const timer = timeoutMs === undefined ? undefined : setTimeout(stop, timeoutMs);
+  const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, stop, letGo);
   return subscriptionOver(withGapsForWhoLooks(mailbox.items(), expectsGaps), stop) as Watch;
 }
 

@@ -1,5 +1,6 @@
 import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntriesMax } from '../../contract/frame.ts';
 import { isWithin } from '../../contract/names.ts';
+import { attempt } from '../../contract/way-in.ts';
 import { untilAborted } from '../abort.ts';
 import { type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import type { Requester } from './requester.ts';
@@ -56,7 +57,10 @@ export class Gathering {
     if (this.#waiting.length === 0) {
       if (this.#underWay === 0) this.#onIdle();
     } else if (this.#underWay < UNDER_WAY_MAX) void this.#sendAfterTurn();
-    else if (this.#underWay < IMPATIENT_MAX) this.#patience ??= setTimeout(this.#sendAnother, PATIENCE_MS);
+    else if (this.#underWay < IMPATIENT_MAX) {
+      // If that fails, the calls leave after a message that is in flight.
+      this.#patience ??= setTimeout(attempt, PATIENCE_MS, this.#sendAnother, () => undefined);
+    }
   }
 
   async #sendAfterTurn(): Promise<void> {

@@ -65,7 +65,7 @@ export class Spell {
   /** Resolves with whether all were denied. With false after `waitMs`. */
   areAllDenied(waitMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), waitMs);
+      const timer = setTimeout(resolve, waitMs, false);
       this.#waiting.push((areAllDenied) => {
         clearTimeout(timer);
         resolve(areAllDenied);

@@ -83,13 +83,12 @@ function jitteredPauseMs(tries: number): number {
 
 /** Waits for a time, or until the signal is aborted. */
 async function pause(durationMs: number, signal: AbortSignal | undefined): Promise<void> {
-  let end: () => void = () => undefined;
-  const ended = new Promise<void>((resolve) => {
-    end = resolve;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let letGo: () => void = () => undefined;
+  await new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, durationMs);
+    letGo = onAbort(signal, resolve);
   });
-  const timer = setTimeout(end, durationMs);
-  const letGo = onAbort(signal, end);
-  await ended;
   clearTimeout(timer);
   letGo();
 }
