@@ -15,7 +15,7 @@ const program = new Command('upgrade')
   .option('--rate <n>', 'how many registers the clients of each release write a second', wholeNumber(1, 10_000), 500)
   .addHelpText(
     'after',
-    '\nExit codes:\n  0  every write won, and every register reads as it was written\n  1  otherwise',
+    '\nExit codes:\n  0  every write won, no second passed without one, and every register reads as it was written\n  1  otherwise',
   );
 
 const { from, rate } = program.parse().opts<{ from: string; rate: number }>();
@@ -27,6 +27,7 @@ try {
     to: { name: 'this', folder: ROOT },
     perSecond: rate,
     isWithReturn: true,
+    pauseMaxMs: 1_000,
     report: (line) => console.log(line),
   });
   console.log(`Problems: ${problems.length}.`);

@@ -6,6 +6,8 @@ export interface Report {
   readonly won: number;
   /** The time of the longest write. */
   readonly longestMs: number;
+  /** The longest time in which no write won. */
+  readonly pauseMs: number;
 }
 
 /** Clients that write registers at a steady pace, each one write after the other. */
@@ -18,6 +20,8 @@ export class Writers {
   #isStopping = false;
   #reported = 0;
   #longestMs = 0;
+  #pauseMs = 0;
+  #wonMs = performance.now();
 
   /**
    * @param scope where to write: no other run may have used it.
@@ -32,7 +36,12 @@ export class Writers {
 
   /** Says what became of the writes since it was last asked. */
   report(): Report {
-    const report = { won: this.#written.length - this.#reported, longestMs: this.#longestMs };
+    const report = {
+      won: this.#written.length - this.#reported,
+      longestMs: this.#longestMs,
+      pauseMs: Math.max(this.#pauseMs, performance.now() - this.#wonMs),
+    };
+    this.#pauseMs = 0;
     this.#reported = this.#written.length;
     this.#longestMs = 0;
     return report;
@@ -52,13 +61,19 @@ export class Writers {
     return [...this.#failures, ...wrong];
   }
 
+  #onWon(name: string): void {
+    this.#written.push(name);
+    this.#pauseMs = Math.max(this.#pauseMs, performance.now() - this.#wonMs);
+    this.#wonMs = performance.now();
+  }
+
   async #write(writer: number, intervalMs: number): Promise<void> {
     for (let number = 0; !this.#isStopping; number += 1) {
       const name = `${this.#scope}.${writer}.${number}`;
       const beganMs = performance.now();
       try {
         const { outcome } = await this.#registers.write(name, name);
-        if (outcome === 'won') this.#written.push(name);
+        if (outcome === 'won') this.#onWon(name);
         else this.#failures.push(`${name}: ${outcome}, though nobody else writes it.`);
       } catch (error) {
         this.#failures.push(`${name}: ${error}`);

@@ -4,9 +4,10 @@ import { headers } from 'nats';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { type Connection, createRegisters } from '../../src/index.ts';
 
-const ROUNDS = 500;
+/** In each of two halves. */
+const ROUNDS = 5_000;
 /** Far fewer than one a round, and more than comes and goes by itself. */
-const KEPT_MAX = ROUNDS / 5;
+const KEPT_MAX = 100;
 
 /** How many objects live, once all others have been collected. */
 const objects = () => queryObjects(Object, { format: 'count' });

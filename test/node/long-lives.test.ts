@@ -1,5 +1,6 @@
 import { queryObjects } from 'node:v8';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createRegisters } from '../../src/index.ts';
 import { Embedding, LASTING } from '../support/embedding.ts';
 
 const ROUNDS = 10;
@@ -25,4 +26,27 @@ test('a connection that lives on keeps nothing of the members that ran over it',
   };
   const before = await half();
   expect((await half()) - before).toBeLessThan(ROUNDS * KEPT_MAX_A_ROUND);
+});
+
+test('a member that lasts keeps nothing of ten thousand rounds of requests', async () => {
+  await embedding.node(await embedding.connect(LASTING));
+  const nats = await embedding.connect();
+  await createRegisters(nats).write('taken', 'first', { timeoutMs: 30_000 });
+  const outcomes = new Set<string | undefined>();
+  const round = async (number: number) => {
+    for (const subject of ['write.taken', 'read.taken', `read.free.${number}`, `write._refused.${number}`]) {
+      const { headers } = await nats.request(`register.${subject}`, 'second', { timeout: 30_000 });
+      outcomes.add(headers?.get('Register-Outcome'));
+    }
+  };
+  const half = async (first: number) => {
+    for (let from = first; from < first + 5_000; from += 100) {
+      await Promise.all(Array.from({ length: 100 }, (_, at) => round(from + at)));
+    }
+    return queryObjects(Object, { format: 'count' });
+  };
+  const before = await half(0);
+  // Fewer than one object in two rounds.
+  expect((await half(5_000)) - before).toBeLessThan(2_500);
+  expect([...outcomes]).toEqual(expect.arrayContaining(['lost', 'decided', 'empty', 'refused']));
 });

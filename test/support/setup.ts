@@ -1,3 +1,4 @@
+import './traced.ts';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { begin } from './programs.ts';
 import { undo, undoAfterFile } from './undo.ts';

@@ -19,6 +19,8 @@ export interface RollingOptions {
   readonly perSecond: number;
   /** Whether to go back once, and up again. */
   readonly isWithReturn: boolean;
+  /** The longest time in which the clients of a release may win no write. Unlimited by default: tests are not timed. */
+  readonly pauseMaxMs?: number;
   /** Receives a line for each member that was replaced. */
   readonly report: (line: string) => void;
   /** Called while both releases serve. */
@@ -27,32 +29,25 @@ export interface RollingOptions {
   readonly atEnd?: (cluster: Cluster) => Promise<void>;
 }
 
-const WRITERS = 4;
+/** The writes a second of one writer: it keeps its pace while a write takes up to 80 ms. */
+const WRITER_RATE = 12.5;
 
 /**
  * Replaces the members of a cluster one at a time by those of another release, while clients of both write and read.
  * @returns what went wrong, a sentence each.
  */
 export async function rollUpgrade(options: RollingOptions): Promise<readonly string[]> {
-  const { from, to, perSecond, isWithReturn, report, atMixture, atEnd } = options;
+  const { from, to, perSecond, isWithReturn, atMixture, atEnd } = options;
   const cluster = await startCluster({ main: mainOf(from) });
   const problems: string[] = [];
   try {
     await cluster.ready();
     const loads = await Promise.all([from, to].map((release) => startWriters(cluster, release, perSecond)));
-    for (const release of isWithReturn ? [to, from, to] : [to]) {
-      // The home comes last.
-      for (const member of cluster.members.toReversed()) {
-        const beganMs = performance.now();
+    for (const [pass, release] of (isWithReturn ? [to, from, to] : [to]).entries()) {
+      // The home comes last, as docs/UPGRADES.md advises, and first on the second way up.
+      for (const member of pass === 2 ? cluster.members : cluster.members.toReversed()) {
         problems.push(...(await replace(cluster, member, release)));
-        const reports = loads.map((load) => load.report());
-        const won = reports.reduce((sum, one) => sum + one.won, 0);
-        const longestMs = Math.max(...reports.map((one) => one.longestMs)).toFixed();
-        const seconds = ((performance.now() - beganMs) / 1_000).toFixed(1);
-        report(
-          `${member} runs ${release.name} after ${seconds} s: ${won} writes won, the longest took ${longestMs} ms`,
-        );
-        if (won === 0) problems.push(`No write won while ${member} was replaced by ${release.name}.`);
+        problems.push(...judge(loads, `${member} was replaced by ${release.name}`, options));
         if (member !== cluster.members[1]) continue;
         await atMixture?.(cluster);
         problems.push(...(await Promise.all([from, to].map((by) => tryCommands(cluster, by)))).flat());
@@ -66,12 +61,23 @@ export async function rollUpgrade(options: RollingOptions): Promise<readonly str
   return problems;
 }
 
+/** Reports what became of the writes during a step. @returns what went wrong. */
+function judge(loads: readonly Writers[], step: string, { report, pauseMaxMs }: RollingOptions): string[] {
+  const reports = loads.map((load) => load.report());
+  const won = reports.reduce((sum, one) => sum + one.won, 0);
+  const longestMs = Math.round(Math.max(...reports.map((one) => one.longestMs)));
+  const pauseMs = Math.round(Math.max(...reports.map((one) => one.pauseMs)));
+  report(`${step}: ${won} writes won, the longest took ${longestMs} ms, the longest pause ${pauseMs} ms`);
+  const isPaused = won === 0 || (pauseMaxMs !== undefined && pauseMs >= pauseMaxMs);
+  return isPaused ? [`No write won for ${pauseMs} ms while ${step}.`] : [];
+}
+
 /** Starts clients that use the library of a release. */
 async function startWriters({ connection }: Cluster, { name, folder }: Release, perSecond: number): Promise<Writers> {
   const library: { createRegisters: typeof createRegisters } = await import(
     pathToFileURL(join(folder, 'dist/index.js')).href
   );
-  return new Writers(library.createRegisters(connection), `by.${name}`, WRITERS, perSecond);
+  return new Writers(library.createRegisters(connection), `by.${name}`, Math.ceil(perSecond / WRITER_RATE), perSecond);
 }
 
 async function replace(cluster: Cluster, member: string, release: Release): Promise<string[]> {
