@@ -11,7 +11,7 @@ const CHANGE: Partial<Record<SettingName, string>> = {
   valueBytesMax: 'For larger values. Raise `max_payload` of the NATS servers too, to at least 4,096 bytes more.',
   pendingOperationsMax: 'Lower it if members run out of memory before they refuse clients.',
   pendingBytesMax: 'Lower it if members run out of memory before they refuse clients.',
-  operationTimeoutMs: 'Raise it if disks or the network need longer. Clients should wait longer than this.',
+  operationTimeoutMs: 'Raise it if disks or the network need longer. Clients should keep trying for longer.',
   phaseTimeoutMs: 'Raise it if disks need longer.',
   chargeSilentMs: 'Raise it if writes move between members while all of them run.',
   homeAwayMs: 'Raise it if your machines take longer to restart.',
@@ -26,7 +26,7 @@ const HEAD = `# Settings of a member
 
 Written from \`src/settings.ts\` by \`npm run settings\`.
 
-The defaults suit members in one region. Give all members the same settings, and restart them one
+Give all members the same settings, and restart them one
 after the other:
 
     stele node --data /var/lib/stele --setting operationTimeoutMs=3000 --setting phaseTimeoutMs=800

@@ -62,7 +62,12 @@ test('every entry of the runbook says what to do, step by step, and first of all
     );
     return first.startsWith('**Data at risk.**') ? [heading] : [];
   });
-  expect(atRisk).toEqual(['Most members are lost', 'All members come from snapshots', 'A rule is broken']);
+  expect(atRisk.toSorted()).toEqual([
+    'A rule is broken',
+    'All members come from snapshots',
+    'Most members are lost',
+    'Two clusters on one prefix',
+  ]);
 });
 
 test.each(PAGES)(

@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => undo.all());
 
 async function connectAs(user: string) {
-  const connection = await connect({ servers: groups.url, user, pass: user });
+  const connection = await connect({ servers: groups.url, user, pass: user, inboxPrefix: `_INBOX.${user}` });
   undo.add(() => connection.close());
   return connection;
 }
