@@ -62,16 +62,17 @@ export class Journal {
   }
 
   /**
-   * Reads the blocks of commits.
+   * Reads the blocks of commits, in the order given, whichever are in memory: a page of the journal continues at a
+   * place among its names.
    * @throws StoreCorruptError if one is missing or damaged.
    */
   async read(commits: Iterable<number>): Promise<ReadonlyMap<number, Block>> {
-    const blocks = new Map<number, Block>();
+    const blocks = new Map<number, Block | undefined>();
     const missing: number[] = [];
     for (const commit of new Set(commits)) {
       const block = this.inMemory(commit);
       if (block === undefined) missing.push(commit);
-      else blocks.set(commit, block);
+      blocks.set(commit, block);
     }
     for (let from = 0; from < missing.length; from += READ_BLOCKS) {
       const wanted = missing.slice(from, from + READ_BLOCKS);
@@ -83,7 +84,7 @@ export class Journal {
         this.keepInMemory(block);
       }
     }
-    return blocks;
+    return blocks as ReadonlyMap<number, Block>;
   }
 
   /**
