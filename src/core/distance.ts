@@ -4,6 +4,8 @@ import type { Settings } from '../settings.ts';
 
 /** How much longer the least time becomes with every answer. It doubles in four minutes, should the way have become longer. */
 const DRIFT = 1.003;
+/** The number of latest answers of a member that timeouts follow. The quickest one counts. */
+const LATEST_ANSWERS = 3;
 /** The shortest pause between two batches. */
 const PAUSE_MS_MIN = 1;
 /** The time beside the way from which on a batch was held up by busy members. */
@@ -12,6 +14,8 @@ const BUSY_MS = 50;
 const BATCHES_ON_WAY = 8;
 /** How many round trips a phase may take: members also save, and wait for their turn. */
 const PHASE_TRIPS = 8;
+/** The same in latest answers of the farthest member. These include such waits, and nearer members may be down. */
+const LATE_TRIPS = 3;
 
 /** How far the other members are, by how soon they answer a hello. */
 export class Distance {
@@ -20,7 +24,10 @@ export class Distance {
   /** The least time in which each member answered: it may be busy for long, and is no farther away then. */
   readonly #leastMs = new Map<MemberId, number>();
   #toMajorityMs = 0;
-  #toFarthestMs = 0;
+  /** Timeouts cannot wait minutes for a way that has become longer, so they follow the latest answers, of members that are up. */
+  readonly #latest: { readonly member: MemberId; readonly tookMs: number }[] = [];
+  #latelyToMajorityMs = 0;
+  #latelyToFarthestMs = 0;
 
   /** @param members the size of the cluster. */
   constructor(members: number, isFar: (roundTripMs: number) => boolean) {
@@ -31,10 +38,23 @@ export class Distance {
   /** Notes how long a member took to answer. */
   note(member: MemberId, tookMs: number): void {
     this.#leastMs.set(member, Math.min(tookMs, DRIFT * (this.#leastMs.get(member) ?? tookMs)));
-    const nearestFirst = [...this.#leastMs.values()].sort((a, b) => a - b);
-    // This member is part of the majority.
-    this.#toMajorityMs = nearestFirst[majority(this.#members) - 2] ?? 0;
-    this.#toFarthestMs = nearestFirst.at(-1) ?? 0;
+    this.#toMajorityMs = this.#ofMajority([...this.#leastMs.values()]);
+    if (this.#latest.push({ member, tookMs }) > LATEST_ANSWERS * Math.max(1, this.#members - 1)) this.#latest.shift();
+    const slowestFirst = this.#latest.toSorted((a, b) => b.tookMs - a.tookMs);
+    const latelyMs = [...new Map(slowestFirst.map((one) => [one.member, one.tookMs])).values()];
+    this.#latelyToMajorityMs = this.#ofMajority(latelyMs);
+    this.#latelyToFarthestMs = Math.max(...latelyMs);
+  }
+
+  /** Returns the time of the slowest member in the nearest majority, of which this member is a part. */
+  #ofMajority(timesMs: readonly number[]): number {
+    return timesMs.toSorted((a, b) => a - b)[majority(this.#members) - 2] ?? 0;
+  }
+
+  /** Returns the part of a time that was work, without the round trips of questions that were asked one after the other. */
+  workMs(tookMs: number, member: MemberId, questions: number): number {
+    const wayMs = this.#leastMs.get(member) ?? 0;
+    return this.#isFar(wayMs) ? Math.max(0, tookMs - questions * wayMs) : tookMs;
   }
 
   /**
@@ -54,14 +74,16 @@ export class Distance {
       leastMs: () => number,
     ) => ({
       enumerable: true,
-      get: () => (this.#isFar(this.#toMajorityMs) ? Math.max(settings[name], leastMs()) : settings[name]),
+      get: () => (this.#isFar(this.#latelyToFarthestMs) ? Math.max(settings[name], leastMs()) : settings[name]),
     });
     return Object.defineProperties(
       { ...settings },
       {
-        phaseTimeoutMs: atLeast('phaseTimeoutMs', () => PHASE_TRIPS * this.#toMajorityMs),
-        readGraceMs: atLeast('readGraceMs', () => this.#toFarthestMs),
-        backoffMinMs: atLeast('backoffMinMs', () => this.#toMajorityMs),
+        phaseTimeoutMs: atLeast('phaseTimeoutMs', () =>
+          Math.max(PHASE_TRIPS * this.#toMajorityMs, LATE_TRIPS * this.#latelyToFarthestMs),
+        ),
+        readGraceMs: atLeast('readGraceMs', () => this.#latelyToFarthestMs),
+        backoffMinMs: atLeast('backoffMinMs', () => this.#latelyToMajorityMs),
         backoffMaxMs: atLeast('backoffMaxMs', () => PHASE_TRIPS * this.#toMajorityMs),
       },
     );

@@ -7,6 +7,11 @@ import { GoneError, type Source } from './source.ts';
 
 /** The share of its time that a member may spend on looking for decisions that it most likely has. */
 const UNLIKELY_PERCENT = 2;
+/**
+ * The most questions that a step in a journal asks one after the other: for the page, for its states, and in the two phases of a
+ * read.
+ */
+const QUESTIONS = 4;
 /** How long a member hurries after it was told to. */
 const HURRY_MS = 3_000;
 
@@ -16,6 +21,7 @@ interface CatchUpContext extends FollowerContext {
     readonly heartbeatMs: number;
     readonly catchUpPercent: number;
   };
+  readonly distance: { workMs(tookMs: number, member: MemberId, questions: number): number };
   /** Stops the member, because its store failed or an invariant of the protocol broke. */
   readonly fail: (cause: unknown) => void;
 }
@@ -104,14 +110,16 @@ export class CatchUp {
 
   /** Takes one step in the journal of each peer, and then pauses in proportion. */
   async #step(): Promise<void> {
-    const { clock, settings } = this.#context;
-    const startedMs = clock.now();
+    const { clock, settings, distance } = this.#context;
+    let workMs = 0;
     let percent = 0;
     for (const [member, { storeId, commits }] of this.#parts.mayFollow() ? this.#parts.up() : []) {
       if (this.#isStopped) return;
+      const startedMs = clock.now();
       percent = Math.max(percent, await this.#follow(member, storeId, commits));
+      workMs += distance.workMs(clock.now() - startedMs, member, QUESTIONS);
     }
-    const pauseMs = percent === 0 ? settings.heartbeatMs : ((clock.now() - startedMs) * (100 - percent)) / percent;
+    const pauseMs = percent === 0 ? settings.heartbeatMs : (workMs * (100 - percent)) / percent;
     // A suspended process would otherwise pause endlessly.
     this.#continueAfter(Math.min(Math.max(1, pauseMs), settings.heartbeatMs));
   }

@@ -232,7 +232,11 @@ export class Peers {
   #onAnswer(answer: PeerMessage, tookMs: number): void {
     const peer = this.#known.get(answer.sender.member);
     if (this.#stopped) return;
-    if (answer.type === 'moved') this.onMoved(answer.epoch, answer.sender);
+    if (answer.type === 'moved') {
+      // A store that is behind gets no welcome, and has to copy a journal over this distance.
+      this.#context.distance.note(answer.sender.member, tookMs);
+      this.onMoved(answer.epoch, answer.sender);
+    }
     if (peer === undefined) return;
     // Members answer a learner with their epoch.
     const isLearner = this.#context.store.identity.epoch === NO_EPOCH;

@@ -84,16 +84,18 @@ export class Carryover {
     const { rules } = this.#context;
     const names = new Set<string>();
     const sources = sealed.map(this.#sourceOf);
-    for (const [at, { storeId }] of sealed.entries()) {
+    const look = async (source: Source, at: number) => {
       const others = sealed.filter((_, other) => other !== at);
-      const follows = others.map((other) => other.follows.find((one) => one.storeId === storeId));
-      const from = Math.min(...follows.map((one) => one?.commit ?? 0));
+      const follows = others.map((other) => other.follows.find((one) => one.storeId === sealed[at]?.storeId));
       for (const name of follows.flatMap((one) => one?.open ?? [])) names.add(name);
       // A lone member has nobody to differ from.
-      if (others.length === 0) continue;
-      const pages = pagesOf(sources[at] as Source, { commit: from, skip: 0 });
-      for await (const { registers } of pages) for (const { name } of registers) names.add(name);
-    }
+      if (others.length === 0) return;
+      const from = Math.min(...follows.map((one) => one?.commit ?? 0));
+      for await (const { registers } of pagesOf(source, { commit: from, skip: 0 })) {
+        for (const { name } of registers) names.add(name);
+      }
+    };
+    await Promise.all(sources.map(look));
     const open = [...names].filter((name) => !isOfEpochs(name));
     const states = await Promise.all(sources.map((source) => heldAt(source, open)));
     return open.flatMap((name): PulledRegister[] => {
@@ -105,16 +107,17 @@ export class Carryover {
   /** Writes a carryover into registers, and returns their names. */
   async #write(number: number, registers: readonly PulledRegister[]): Promise<readonly string[]> {
     const { settings, transport, credentials, rules } = this.#context;
-    const names: string[] = [];
-    for (const part of rules.carryoverParts(registers, batchBytesMaxOf(settings, transport) / 2)) {
-      this.#parts += 1;
-      // No name is ever used for two parts, nor by two members.
-      const name = `${registerOfEpoch(number)}.${credentials().session}.${this.#parts}`;
-      const value = encodePulled({ type: 'pulled', sender: credentials(), next: JOURNAL_START, registers: part });
-      names.push(name);
-      while (!this.#isStopped && !(await writeEpochRegister(this.#context, this.#tasks, name, value)));
-    }
-    return names;
+    const parts = rules.carryoverParts(registers, batchBytesMaxOf(settings, transport) / 2);
+    return await Promise.all(
+      parts.map(async (part) => {
+        this.#parts += 1;
+        // No name is ever used for two parts, nor by two members.
+        const name = `${registerOfEpoch(number)}.${credentials().session}.${this.#parts}`;
+        const value = encodePulled({ type: 'pulled', sender: credentials(), next: JOURNAL_START, registers: part });
+        while (!this.#isStopped && !(await writeEpochRegister(this.#context, this.#tasks, name, value)));
+        return name;
+      }),
+    );
   }
 }
 

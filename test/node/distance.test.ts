@@ -61,3 +61,20 @@ test('what waits for answers keeps its setting, and waits longer where the membe
     Math.max(backoffMaxMs, 1_200),
   ]);
 });
+
+test('timeouts follow a longer way after three answers, and forget a member that no longer answers', () => {
+  const distance = distanceOf(3, 2, 2);
+  const settings = distance.adapt(DEFAULT_SETTINGS);
+  const after = (...answers: (readonly [string, number])[]) =>
+    Array.from({ length: 3 }, () => {
+      for (const [member, tookMs] of answers) distance.note(member, tookMs);
+      return settings.phaseTimeoutMs;
+    });
+  expect(after(['n2', 2], ['n3', 300])).toEqual([400, 400, 900]);
+  expect(after(['n2', 2], ['n2', 2])).toEqual([900, 900, 400]);
+});
+
+test('the time on the way to a far member is no work', () => {
+  const distance = distanceOf(3, 0.5, 30);
+  expect(['n2', 'n3'].map((member) => distance.workMs(100, member, 3))).toEqual([100, 10]);
+});

@@ -137,10 +137,11 @@ export class SimulatedStore implements Store {
     return state.decided || this.#marked.has(name) ? (state.accepted ?? undefined) : undefined;
   }
 
-  /** Gives one commit or several. */
+  /** Gives far fewer commits than the real store, so that short journals have many pages: more where each takes longer. */
   savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
-    const upTo = Math.min(this.commits, Math.max(commit, last), commit + Math.ceil(this.#dice.between(0, 5)));
+    const most = 5 * (1 + Math.max(...this.#world.options.wayMs));
+    const upTo = Math.min(this.commits, Math.max(commit, last), commit + Math.ceil(this.#dice.between(0, most)));
     const page = { upTo, names: this.#disk.journal.slice(commit, upTo).flat() };
     return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
   }
