@@ -57,7 +57,7 @@ export interface BatchLimits {
 }
 
 /** The batches beyond the limit that may be on their way to members that are far. */
-export const FURTHER_BATCHES_MAX = 12;
+const FURTHER_BATCHES_MAX = 12;
 /** The smallest batch that counts as load. After a smaller one, the next batch does not wait. */
 const GATHER_ITEMS_MIN = 5;
 /**
@@ -257,14 +257,17 @@ export class Worker<Work> {
   }
 }
 
-/**
- * Creates the workers of one role.
- * @returns the free workers. Take one from the end; it returns there when its batch is over.
- */
-export function workers<Work>(role: string, logic: AnyActorLogic, count: number): Worker<Work>[] {
+/** Returns a function that takes a free worker of a role, or starts one more. The queues limit their number. */
+export function workerPool<Work>({ life }: MemberContext, role: string, logic: AnyActorLogic): () => Worker<Work> {
   const free: Worker<Work>[] = [];
-  for (let number = 0; number < count; number += 1) free.push(new Worker(`${role}.${number}`, logic, free));
-  return free;
+  let count = 0;
+  const start = () => {
+    const worker = new Worker(`${role}.${count}`, logic, free);
+    count += 1;
+    life.spawn(worker.child);
+    return worker;
+  };
+  return () => free.pop() ?? start();
 }
 
 /** A batch that a worker drives. It sends requests, counts the replies, and notifies the machine when a phase is over. */

@@ -42,7 +42,7 @@ export interface MemberContext {
   readonly isObserver: boolean;
   /** Returns the identity of this process, with the current count of commits. */
   readonly credentials: () => Credentials;
-  readonly life: Pick<Life, 'state' | 'hasMoved' | 'hasEnded' | 'send'>;
+  readonly life: Pick<Life, 'state' | 'hasMoved' | 'hasEnded' | 'send' | 'spawn'>;
   readonly emit: Emit;
   /** Stops the member, because its store failed or an invariant of the protocol broke. */
   readonly fail: (cause: unknown) => void;

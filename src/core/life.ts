@@ -24,13 +24,15 @@ export interface Child {
 export interface MemberInput {
   readonly emit: Emit;
   readonly drainTimeoutMs: number;
-  /** The machines of the acceptor, of the workers of the proposer and the reader, and of who is in charge. */
+  /** The machines of the acceptor, of who is in charge, and of changes of members. */
   readonly children: readonly Child[];
 }
 
 export type MemberMachineEvent =
   /** Enough members listen to this one: a majority that includes it, or more while its store is new. */
   | { type: 'ADMITTED' }
+  /** The proposer or the reader needs one more worker. */
+  | { type: 'SPAWN'; child: Child }
   /** The member was asked to leave. */
   | { type: 'DRAIN' }
   /** No request is under way any more. */
@@ -53,10 +55,11 @@ export const memberMachine = setup({
   actions: {
     emitState: ({ context, event }, { state }: { state: MemberState }) =>
       context.emit(event.type === 'FAILED' ? { type: 'state', state, reason: event.reason } : { type: 'state', state }),
-    spawnChildren: enqueueActions(({ context, enqueue }) => {
+    spawnChildren: enqueueActions(({ context, event, enqueue }) => {
       // XState's types accept only children that the setup names.
       const spawn = enqueue.spawnChild as (logic: AnyActorLogic, options: object) => void;
-      for (const { id, logic, input } of context.children) spawn(logic, { id, systemId: id, input });
+      const children = event.type === 'SPAWN' ? [event.child] : context.children;
+      for (const { id, logic, input } of children) spawn(logic, { id, systemId: id, input });
     }),
   },
   delays: { drainTimeout: ({ context }) => context.drainTimeoutMs },
@@ -65,7 +68,7 @@ export const memberMachine = setup({
   context: ({ input }) => input,
   entry: 'spawnChildren',
   initial: 'joining',
-  on: { FAILED: '.failed', MOVED: '.moved' },
+  on: { FAILED: '.failed', MOVED: '.moved', SPAWN: { actions: 'spawnChildren' } },
   states: {
     joining: {
       description: 'The store is open. The member waits until enough others listen to it.',
@@ -141,12 +144,20 @@ export class Life {
   /** Starts all machines, unless the member was told to stop before. */
   start(): void {
     this.#actor?.start();
+    for (const child of this.#children) this.#attach(child);
+  }
+
+  /** Starts one more machine. Not for actions of the member's own machine, which handles one event at a time. */
+  spawn(child: Child): void {
+    this.send({ type: 'SPAWN', child });
+    this.#attach(child);
+  }
+
+  #attach({ id, attach }: Child): void {
     if (this.hasEnded) return;
-    for (const { id, attach } of this.#children) {
-      const actor: AnyActorRef = this.#actor?.system.get(id);
-      // Drop answers of the store or of peers that arrive after the end.
-      attach({ send: (event) => this.hasEnded || actor.send(event) });
-    }
+    const actor: AnyActorRef = this.#actor?.system.get(id);
+    // Drop answers of the store or of peers that arrive after the end.
+    attach({ send: (event) => this.hasEnded || actor.send(event) });
   }
 
   send(event: MemberMachineEvent): void {

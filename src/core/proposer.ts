@@ -4,10 +4,9 @@ import type { Decide, Opening, Write } from '../protocol/messages.ts';
 import type { Round } from '../protocol/proposer.ts';
 import type { RegisterState } from '../protocol/register.ts';
 import { OpenedNames } from '../protocol/round-zero.ts';
-import { BatchQueue, FURTHER_BATCHES_MAX, Pace, type Worker, workers } from './batches.ts';
+import { BatchQueue, Pace, type Worker, workerPool } from './batches.ts';
 import type { MemberContext } from './context.ts';
 import type { Learner } from './learner.ts';
-import type { Child } from './life.ts';
 import { batchBytesMaxOf, type Messenger, openingLimits } from './messenger.ts';
 import { LastQuorum, OpeningBatch, type ProposerWork, proposerMachine, RoundBatch } from './rounds.ts';
 import type { Task } from './tasks.ts';
@@ -21,15 +20,13 @@ const CHOSEN_PER_MESSAGE_MAX = 256;
  * use rounds with both phases.
  */
 export class Proposer {
-  readonly children: readonly Child[];
   readonly #context: MemberContext;
   readonly #messenger: Messenger;
   readonly #learner: Learner;
   readonly #ballots: BallotSource;
   readonly #openings: BatchQueue<Task>;
   readonly #proposals: BatchQueue<Task>;
-  /** The free workers. */
-  readonly #workers: Worker<ProposerWork>[];
+  readonly #freeWorker: () => Worker<ProposerWork>;
   /** The ballot of all openings of this incarnation. */
   readonly #openingBallot: Ballot;
   readonly #unsavedOpenings = new OpenedNames();
@@ -42,25 +39,19 @@ export class Proposer {
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner) {
     const { self, settings, transport, clock, store, rules } = context;
-    const { openingsInFlightMax, batchesInFlightMax, fullBatchesInFlightMax, gatherDelayMs } = settings;
     this.#context = context;
     this.#messenger = messenger;
     this.#learner = learner;
     this.#openingBallot = rules.openingBallot(self, store.identity.incarnation);
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
-    const workersMax =
-      Math.max(openingsInFlightMax, fullBatchesInFlightMax) +
-      Math.max(batchesInFlightMax, fullBatchesInFlightMax) +
-      2 * FURTHER_BATCHES_MAX;
-    this.#workers = workers('proposer', proposerMachine, workersMax);
-    this.children = this.#workers.map(({ child }) => child);
+    this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
     const pace = new Pace(clock, settings.batchRegistersMax, settings.phaseTimeoutMs / 2);
     this.#openings = new BatchQueue(
       openingLimits(settings, transport, pace),
       (task) => task.bytes,
       (tasks) => pace.run(tasks.length, () => this.#openBatch(tasks)),
       context,
-      gatherDelayMs,
+      settings.gatherDelayMs,
     );
     this.#proposals = new BatchQueue(
       settings,
@@ -175,11 +166,6 @@ export class Proposer {
       this.#onOutcomes(tasks, outcomes, false);
     });
     return worker.run(batch, { type: 'PROPOSE' });
-  }
-
-  /** Takes a free worker. There is one, because the queues start no more batches than there are workers. */
-  #freeWorker(): Worker<ProposerWork> {
-    return this.#workers.pop() as Worker<ProposerWork>;
   }
 
   /**

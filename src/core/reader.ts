@@ -4,10 +4,9 @@ import type { MemberId } from '../protocol/ballot.ts';
 import type { Decide, Query, Reply } from '../protocol/messages.ts';
 import type { Finding, Inquiry } from '../protocol/reader.ts';
 import type { Decision, RegisterState } from '../protocol/register.ts';
-import { BatchQueue, FURTHER_BATCHES_MAX, type Worker, WorkerBatch, workers } from './batches.ts';
+import { BatchQueue, type Worker, WorkerBatch, workerPool } from './batches.ts';
 import type { MemberContext } from './context.ts';
 import type { Learner } from './learner.ts';
-import type { Child } from './life.ts';
 import { fitsMessage, type Messenger } from './messenger.ts';
 import { type Deadline, Deadlines, type TaskResult, type Tasks } from './tasks.ts';
 
@@ -145,7 +144,6 @@ interface SharedRead {
  * has members do all that.
  */
 export class QuorumReader {
-  readonly children: readonly Child[];
   readonly #context: MemberContext;
   readonly #messenger: Messenger;
   readonly #learner: Learner;
@@ -154,22 +152,16 @@ export class QuorumReader {
   readonly #joinable = new Map<string, SharedRead>();
   readonly #callers = new Set<Caller>();
   readonly #queue: BatchQueue<SharedRead>;
-  readonly #workers: Worker<ReaderWork>[];
+  readonly #freeWorker: () => Worker<ReaderWork>;
   readonly #deadlines: Deadlines<Caller>;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, tasks: Tasks) {
     const { settings, clock } = context;
-    const { batchesInFlightMax, fullBatchesInFlightMax } = settings;
     this.#context = context;
     this.#messenger = messenger;
     this.#learner = learner;
     this.#tasks = tasks;
-    this.#workers = workers(
-      'reader',
-      readerMachine,
-      Math.max(batchesInFlightMax, fullBatchesInFlightMax) + FURTHER_BATCHES_MAX,
-    );
-    this.children = this.#workers.map(({ child }) => child);
+    this.#freeWorker = workerPool(context, 'reader', readerMachine);
     this.#queue = new BatchQueue(
       settings,
       ({ name }) => name.length,
@@ -244,8 +236,7 @@ export class QuorumReader {
   }
 
   #askMembers(reads: readonly SharedRead[]): Promise<void> {
-    // There is a free worker, because the queue starts no more batches than there are workers.
-    const worker = this.#workers.pop() as Worker<ReaderWork>;
+    const worker = this.#freeWorker();
     const names = reads.map(({ name }) => name);
     const batch = new InquiryBatch(this.#context, this.#messenger, worker, names, (findings) =>
       this.#onFindings(reads, findings),

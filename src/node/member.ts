@@ -99,7 +99,7 @@ export class Member {
     const recipients = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
     this.#router = new Router(context, recipients, inOrder[0]);
 
-    this.#life.add(acceptor.child, inCharge.child, reconfiguration.child, ...proposer.children, ...reader.children);
+    this.#life.add(acceptor.child, inCharge.child, reconfiguration.child);
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { createActor, SimulatedClock } from 'xstate';
-import { workers } from '../../src/core/batches.ts';
+import { Worker } from '../../src/core/batches.ts';
 import { type ProposerEvent, type ProposerWork, proposerMachine } from '../../src/core/rounds.ts';
 
 /** One worker of a proposer, whose batches write down what they are asked to do. */
 function world() {
   const clock = new SimulatedClock();
   const log: string[] = [];
-  const free = workers<ProposerWork>('proposer', proposerMachine, 1);
-  const [only] = free;
-  if (only === undefined) throw new Error('there is no worker');
+  const free: Worker<ProposerWork>[] = [];
+  const only = new Worker('proposer', proposerMachine, free);
+  free.push(only);
   const actor = createActor(proposerMachine, { clock, input: { worker: only } }).start();
   only.child.attach(actor);
   /** Begins a batch. @returns what tells its worker of its verdicts. */

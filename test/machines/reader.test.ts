@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { createActor, SimulatedClock } from 'xstate';
-import { workers } from '../../src/core/batches.ts';
+import { Worker } from '../../src/core/batches.ts';
 import { type ReaderEvent, type ReaderWork, readerMachine } from '../../src/core/reader.ts';
 
 /** One worker of a reader, whose batches write down what they are asked to do. */
 function world() {
   const clock = new SimulatedClock();
   const log: string[] = [];
-  const free = workers<ReaderWork>('reader', readerMachine, 1);
-  const [only] = free;
-  if (only === undefined) throw new Error('there is no worker');
+  const free: Worker<ReaderWork>[] = [];
+  const only = new Worker('reader', readerMachine, free);
+  free.push(only);
   const actor = createActor(readerMachine, { clock, input: { worker: only } }).start();
   only.child.attach(actor);
   /** Begins a batch. @returns what tells its worker of its verdicts. */

@@ -79,6 +79,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
       hasMoved: false,
       hasEnded: false,
       send: ({ type }) => steps.push(type),
+      spawn: (child) => live(context, child),
     },
     emit: (event) => events.push(event),
     fail: (cause) => failures.push(cause),

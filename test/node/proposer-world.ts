@@ -5,7 +5,7 @@ import { Task, type Undecided } from '../../src/core/tasks.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../../src/protocol/messages.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
 import { proposal } from '../support/paxos.ts';
-import { contextOf, live } from './context.ts';
+import { contextOf } from './context.ts';
 import { settled } from './manual-clock.ts';
 
 interface Asked {
@@ -78,7 +78,6 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     onOwnChosen: () => undefined,
   };
   const proposer = new Proposer(context, messenger as unknown as Messenger, learning as unknown as Learner);
-  live(context, ...proposer.children);
   const tasks: Task[] = [];
   /** A task with writers of these values, the first of which is its own; or of one that is its name. */
   const task = (name: string, ...values: string[]) => {

@@ -8,7 +8,7 @@ import type { Decide, Reply, Request } from '../../src/protocol/messages.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { contextOf, live } from './context.ts';
+import { contextOf } from './context.ts';
 import { settled } from './manual-clock.ts';
 
 const { operationTimeoutMs, phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
@@ -51,7 +51,6 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
     learning as unknown as Learner,
     tasks as unknown as Tasks,
   );
-  live(context, ...reader.children);
   /** Begins a read; its answer, once it is there, is in the object that is returned. */
   const read = async (name = 'r') => {
     const answer: { results: (ReadResult | undefined)[] } = { results: [] };

@@ -16,4 +16,4 @@ export function traced(connection: NatsConnection): NatsConnection {
 }
 
 // `TRACED=1 npx vitest run` wraps every connection that the tests make.
-if (process.env.TRACED !== undefined) traced(NatsConnectionImpl.prototype);
+if (process.env.TRACED !== undefined) traced(NatsConnectionImpl.prototype as NatsConnection);
