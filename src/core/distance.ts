@@ -6,6 +6,8 @@ import type { Settings } from '../settings.ts';
 const DRIFT = 1.003;
 /** The number of latest answers of a member that timeouts follow. The quickest one counts. */
 const LATEST_ANSWERS = 3;
+/** An answer that took longer says nothing about the network: one of the processes was suspended. */
+const ANSWER_MS_MAX = 1_000;
 /** The shortest pause between two batches. */
 const PAUSE_MS_MIN = 1;
 /** The time beside the way from which on a batch was held up by busy members. */
@@ -37,6 +39,7 @@ export class Distance {
 
   /** Notes how long a member took to answer. */
   note(member: MemberId, tookMs: number): void {
+    if (tookMs <= 0 || tookMs > ANSWER_MS_MAX) return;
     this.#leastMs.set(member, Math.min(tookMs, DRIFT * (this.#leastMs.get(member) ?? tookMs)));
     this.#toMajorityMs = this.#ofMajority([...this.#leastMs.values()]);
     if (this.#latest.push({ member, tookMs }) > LATEST_ANSWERS * Math.max(1, this.#members - 1)) this.#latest.shift();

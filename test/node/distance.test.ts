@@ -78,3 +78,7 @@ test('the time on the way to a far member is no work', () => {
   const distance = distanceOf(3, 0.5, 30);
   expect(['n2', 'n3'].map((member) => distance.workMs(100, member, 3))).toEqual([100, 10]);
 });
+
+test('an answer that a suspended process heard a minute later changes no timeout', () => {
+  expect(distanceOf(3, 60_000, 60_000).adapt(DEFAULT_SETTINGS)).toEqual(DEFAULT_SETTINGS);
+});
