@@ -87,8 +87,10 @@ interface Ahead {
   readonly stops: (() => void)[];
 }
 
-/** The most probes to one member whose answers are still listened for. */
-const PROBES_MAX = 8;
+/** How long the answer to a probe is listened for, however many further probes leave meanwhile. */
+const PROBE_LISTEN_MS = 1_200;
+/** The least number of probes whose answers are listened for. */
+const PROBES_MIN = 8;
 /** How many times as long as its slowest answer a member may be silent before it is taken for gone. */
 const PATIENCE = 2;
 /** What is left of the slowest answer after another one. It halves in ten seconds. */
@@ -285,8 +287,8 @@ export class InCharge {
   }
 
   #probe(ahead: Ahead): void {
-    const { transport, clock } = this.#context;
-    if (ahead.stops.length >= PROBES_MAX) ahead.stops.shift()?.();
+    const { transport, clock, settings } = this.#context;
+    if (ahead.stops.length >= Math.max(PROBES_MIN, PROBE_LISTEN_MS / settings.probeDelayMs)) ahead.stops.shift()?.();
     const askedMs = clock.now();
     ahead.waitingSinceMs ??= askedMs;
     const stop = transport.askOne(
