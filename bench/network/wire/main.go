@@ -7,10 +7,9 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
 	"os"
-	"sync/atomic"
+	"strings"
 	"syscall"
 	"time"
 	"unsafe"
@@ -28,47 +27,67 @@ const (
 // Each packet comes with a header that says what a network card would still have to do. The other device takes it as it is,
 // so large packets cross in one piece, as they do between real cards and the programs behind them.
 const (
-	headerBytes      = 10
-	ipHeaderBytes    = 20
-	lastOfTargetAt   = headerBytes + 19
-	packetBytesMax   = headerBytes + 65_535
-	packetsQueuedMax = 4_096
+	headerBytes    = 10
+	ipHeaderBytes  = 20
+	lastOfTargetAt = headerBytes + 19
+	packetBytesMax = headerBytes + 65_535
 )
 
 type packet struct {
 	due   time.Time
+	to    int
 	bytes []byte
 }
 
+// From poll.h.
+const readable = 0x01
+
+type polled struct {
+	file           int32
+	wanted, events int16
+}
+
+// main is one loop on one thread: the wire shares the processor with what is measured, and goroutines that wake each other
+// for every packet take a large part of it.
 func main() {
-	var delay atomic.Int64
-	files := make([]int, len(os.Args)-1)
-	queues := make([]chan packet, len(files))
-	for host, name := range os.Args[1:] {
+	var polls []polled
+	for _, name := range os.Args[1:] {
 		file, err := open(name)
 		if err != nil {
 			fail("the network device "+name, err)
 		}
-		files[host] = file
-		queues[host] = make(chan packet, packetsQueuedMax)
+		polls = append(polls, polled{file: int32(file), wanted: readable})
 	}
-	for host, file := range files {
-		go take(file, &delay, queues)
-		go deliver(file, queues[host])
-	}
-	lines := bufio.NewScanner(os.Stdin)
-	for lines.Scan() {
-		wanted, err := time.ParseDuration(lines.Text())
-		if err != nil {
-			fail("the delay", err)
+	polls = append(polls, polled{file: int32(syscall.Stdin), wanted: readable})
+	hosts, input := polls[:len(polls)-1], &polls[len(polls)-1]
+	buffer := make([]byte, packetBytesMax)
+	var delay time.Duration
+	// All packets take the same time, so the first one is due first.
+	var queue []packet
+	for {
+		wait(polls, queue)
+		if input.events != 0 {
+			delay = readDelay(buffer)
 		}
-		delay.Store(int64(wanted))
+		for _, host := range hosts {
+			if host.events == 0 {
+				continue
+			}
+			bytes := buffer[:transfer(syscall.SYS_READ, host.file, buffer)]
+			if to := targetOf(bytes); to >= 0 && to < len(hosts) {
+				queue = append(queue, packet{time.Now().Add(delay), to, append([]byte(nil), bytes...)})
+			}
+		}
+		for ; len(queue) > 0 && time.Until(queue[0].due) <= 0; queue = queue[1:] {
+			// A host that is not up yet takes no packets, and they are lost.
+			transfer(syscall.SYS_WRITE, hosts[queue[0].to].file, queue[0].bytes)
+		}
 	}
 }
 
 // open makes a network device that lasts as long as this process.
 func open(name string) (int, error) {
-	file, err := syscall.Open("/dev/net/tun", syscall.O_RDWR, 0)
+	file, err := syscall.Open("/dev/net/tun", syscall.O_RDWR|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return 0, err
 	}
@@ -87,36 +106,48 @@ func open(name string) (int, error) {
 	return file, nil
 }
 
-// take queues what a host sends, for the host that it is sent to.
-func take(file int, delay *atomic.Int64, queues []chan packet) {
-	buffer := make([]byte, packetBytesMax)
-	for {
-		size, err := syscall.Read(file, buffer)
-		if err != nil {
-			fail("a network device", err)
-		}
-		isIPv4 := size >= headerBytes+ipHeaderBytes && buffer[headerBytes]>>4 == 4
-		if !isIPv4 {
-			continue
-		}
-		if to := int(buffer[lastOfTargetAt]) - 1; to >= 0 && to < len(queues) {
-			due := time.Now().Add(time.Duration(delay.Load()))
-			queues[to] <- packet{due, append([]byte(nil), buffer[:size]...)}
-		}
+// wait returns once a file is readable, or the first packet is due. Go's own timers are late by up to a millisecond.
+func wait(polls []polled, queue []packet) {
+	left := time.Second
+	if len(queue) > 0 {
+		left = time.Until(queue[0].due)
 	}
+	if left < 0 {
+		left = 0
+	}
+	timeout := syscall.NsecToTimespec(int64(left))
+	// If a signal ends it early, no file has events.
+	_, _, _ = syscall.RawSyscall6(syscall.SYS_PPOLL, uintptr(unsafe.Pointer(&polls[0])), uintptr(len(polls)), uintptr(unsafe.Pointer(&timeout)), 0, 0, 0)
 }
 
-// deliver hands packets to a host when they are due. Go's own timers are late by up to a millisecond.
-func deliver(file int, queue <-chan packet) {
-	for next := range queue {
-		// Signals of Go's scheduler end a sleep early.
-		for left := time.Until(next.due); left > 0; left = time.Until(next.due) {
-			pause := syscall.NsecToTimespec(int64(left))
-			_ = syscall.Nanosleep(&pause, nil)
-		}
-		// A host that is not up yet takes no packets, and they are lost.
-		_, _ = syscall.Write(file, next.bytes)
+// transfer reads or writes without waking Go's scheduler. It returns the number of bytes, 0 after an error.
+func transfer(call uintptr, file int32, bytes []byte) int {
+	size, _, code := syscall.RawSyscall(call, uintptr(file), uintptr(unsafe.Pointer(&bytes[0])), uintptr(len(bytes)))
+	if code != 0 {
+		return 0
 	}
+	return int(size)
+}
+
+// targetOf returns the host that a packet of IPv4 is sent to, and -1 for other packets.
+func targetOf(bytes []byte) int {
+	if len(bytes) < headerBytes+ipHeaderBytes || bytes[headerBytes]>>4 != 4 {
+		return -1
+	}
+	return int(bytes[lastOfTargetAt]) - 1
+}
+
+// readDelay returns the last delay on standard input, or ends the program at its end.
+func readDelay(buffer []byte) time.Duration {
+	words := strings.Fields(string(buffer[:transfer(syscall.SYS_READ, int32(syscall.Stdin), buffer)]))
+	if len(words) == 0 {
+		os.Exit(0)
+	}
+	delay, err := time.ParseDuration(words[len(words)-1])
+	if err != nil {
+		fail("the delay", err)
+	}
+	return delay
 }
 
 func fail(what string, err error) {
