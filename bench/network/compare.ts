@@ -29,13 +29,16 @@ export async function compareOverNetwork(local: Site, options: Options): Promise
   const startedAt = new Date().toISOString();
   const extent = extentOf(options, FULL);
   const network = await layNetwork(local);
+  // Members believe a shorter round trip at once, and a longer one after minutes: it could be load.
+  const longestFirst = options.roundTrip.toSorted((a, b) => b - a);
+  await network.setRoundTrip(longestFirst[0] ?? 0);
   const site = { ...local, ...network };
   const { plans, missing } = await start(site, options, extent);
   const contenders = plans.calls.everyone.map(({ id, label, note }) => ({ id, label, note }));
   const distances: Distance[] = [];
   const report: NetworkReport = { startedAt, machine: machineWords(), extent, contenders, missing, distances };
-  for (const roundTripMs of options.roundTrip) {
-    distances.push(await measureOver(roundTripMs, network, plans));
+  for (const roundTripMs of longestFirst) {
+    distances.unshift(await measureOver(roundTripMs, network, plans));
     // Saves the figures so far, in case the next part fails.
     await save(options.out, { 'network.md': networkMarkdown(report), 'network.json': json(report) });
   }
@@ -57,7 +60,9 @@ async function start(
   const known = everyone.filter(({ id }) => speaksEtcd || id !== 'etcd');
   const unknown = everyone.filter((contender) => !known.includes(contender));
   const asked = await prepare(site, client, known, options.quick);
-  const libraries = everyone.map((contender) => throughLibrary(contender, options, inFlightMax));
+  const libraries = everyone
+    .filter(({ id }) => id !== 'floor')
+    .map((contender) => throughLibrary(contender, options, inFlightMax));
   const called = await prepare(site, SERVICE, libraries, true);
   const plan = { site, everyone, ...extent };
   return {

@@ -32,7 +32,8 @@ const program = new Command('bench:network')
   )
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [...systemOptions(SYSTEMS), ...commonOptions('network', FULL)]) program.addOption(option);
+for (const option of [...systemOptions([...SYSTEMS, 'floor']), ...commonOptions('network', FULL)])
+  program.addOption(option);
 
 const options = program.parse().opts<Options>();
 process.exitCode = isApart()

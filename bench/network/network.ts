@@ -44,9 +44,8 @@ export async function layNetwork(site: Site): Promise<Network> {
   }
   const client: Host = { address: addressOf(SERVERS.length), enter: [] };
   for (const [index, host] of [...plan.hosts, client].entries()) await bringUp(host, SERVERS[index] ?? CLIENT);
+  const leastMs = await roundTripMs(addressOf(0));
   const setRoundTrip = async (ms: number) => {
-    wire.setDelay(0);
-    const leastMs = await roundTripMs(addressOf(0));
     wire.setDelay(Math.max(0, ms - leastMs) / 2);
     return roundTripMs(addressOf(0));
   };

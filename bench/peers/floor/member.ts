@@ -9,7 +9,9 @@ import { connect, type Msg, type MsgHdrs } from 'nats';
 import sqlite3 from 'sqlite3';
 import { readyHeaders } from '../../../src/contract/headers.ts';
 import { BatchQueue } from '../../../src/core/batches.ts';
+import { Distance } from '../../../src/core/distance.ts';
 import { clockOf } from '../../../src/node/process.ts';
+import { isFar } from '../../../src/protocol/home.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';
 
@@ -35,8 +37,14 @@ const { batchRegistersMax, batchBytesMax, openingsInFlightMax, fullBatchesInFlig
   DEFAULT_SETTINGS;
 const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: openingsInFlightMax, fullBatchesInFlightMax };
 const bytesOf = ({ name, value }: Entry) => name.length + value.length;
-const near = { clock: clockOf(console.error), distance: { nextBatchAfterMs: () => undefined } };
-const openings = new BatchQueue<Entry>(limits, bytesOf, open, near, gatherDelayMs);
+const distance = new Distance(members, isFar);
+const openings = new BatchQueue<Entry>(
+  limits,
+  bytesOf,
+  open,
+  { clock: clockOf(console.error), distance },
+  gatherDelayMs,
+);
 
 /** Openings that no other member has voted for yet. */
 const waiting = new Map<number, () => void>();
@@ -105,6 +113,13 @@ function writeBatch(message: Msg): void {
   }
 }
 
+/** Rejects while the other member has not started. */
+async function measureDistance(): Promise<void> {
+  const askedMs = performance.now();
+  await nats.request(`floor.${HOME + 1}.ready`);
+  distance.note('next', performance.now() - askedMs);
+}
+
 function listen(subject: string, take: (message: Msg) => void): void {
   nats.subscribe(subject, {
     queue: subject.startsWith('register') ? 'register' : '',
@@ -114,6 +129,7 @@ function listen(subject: string, take: (message: Msg) => void): void {
 
 listen(`floor.${self}.ready`, (message) => message.respond());
 if (self === HOME) {
+  setInterval(() => void measureDistance().catch(() => undefined), DEFAULT_SETTINGS.heartbeatMs);
   listen('floor.vote', ({ data }) => onVote(decodeVote(data)));
   listen('register.write', writeBatch);
   listen('register.write.>', (message) => {

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { drive, type Figure } from '../client.ts';
 import { freshPrefix } from '../prepare.ts';
 import { type Setting, startCluster } from './clusters.ts';
@@ -8,14 +9,19 @@ const IN_FLIGHT = 256;
 const TURNS_A_PHASE = 3;
 const BINS_PER_SECOND = 10;
 const WARMUP_SECONDS = 1;
+/** The time after which another member has become the home. */
+const REPLACED_SECONDS = DEFAULT_SETTINGS.homeAwayMs / 1_000 + 5;
 
 export interface Failover {
   readonly inFlight: number;
   readonly phaseSeconds: number;
+  /** How long the home is down. */
+  readonly downSeconds: number;
   readonly tryTimeoutSeconds: number;
-  /** Registers a second with all members up, with one killed, and after its restart. */
+  /** Registers a second with all members up, with the home killed, once it is replaced, and after its restart. */
   readonly before: number;
   readonly during: number;
+  readonly replaced: number;
   readonly after: number;
   /** The longest time from a request's first try to the answer that settled it. */
   readonly slowestMs: number;
@@ -28,9 +34,12 @@ export async function measureFailover(setting: Setting, tryTimeoutSeconds: numbe
   const { site, client, extent } = setting;
   const cluster = await startCluster(setting, 'failover', 3);
   const phaseSeconds = Math.ceil(extent.seconds * TURNS_A_PHASE);
+  const downSeconds = REPLACED_SECONDS + phaseSeconds;
   const [member] = cluster.members;
   if (member === undefined) throw new Error('a cluster without members');
-  site.tell(`${IN_FLIGHT} in flight; ${member.id} is killed after ${phaseSeconds} s, and started after as long again`);
+  site.tell(
+    `${IN_FLIGHT} in flight; ${member.id} is killed after ${phaseSeconds} s, and started ${downSeconds} s later`,
+  );
   const driven = drive(
     client,
     {
@@ -39,7 +48,7 @@ export async function measureFailover(setting: Setting, tryTimeoutSeconds: numbe
       prefix: freshPrefix(),
       inFlight: IN_FLIGHT,
       warmup: `${WARMUP_SECONDS}s`,
-      duration: `${3 * phaseSeconds}s`,
+      duration: `${2 * phaseSeconds + downSeconds}s`,
       retry: true,
       tryTimeout: `${tryTimeoutSeconds}s`,
       timeline: true,
@@ -49,18 +58,20 @@ export async function measureFailover(setting: Setting, tryTimeoutSeconds: numbe
   const faults = async () => {
     await sleep((WARMUP_SECONDS + phaseSeconds) * 1_000, undefined, { signal: site.signal });
     await member.server().kill();
-    await sleep(phaseSeconds * 1_000, undefined, { signal: site.signal });
+    await sleep(downSeconds * 1_000, undefined, { signal: site.signal });
     member.start();
   };
   const [figure] = await Promise.all([driven, faults()]);
-  const rate = (phase: number) => perSecond(figure, phase * phaseSeconds, (phase + 1) * phaseSeconds);
+  const rate = (fromSeconds: number) => perSecond(figure, fromSeconds, fromSeconds + phaseSeconds);
   return {
     inFlight: IN_FLIGHT,
     phaseSeconds,
+    downSeconds,
     tryTimeoutSeconds,
     before: rate(0),
-    during: rate(1),
-    after: rate(2),
+    during: rate(phaseSeconds),
+    replaced: rate(phaseSeconds + REPLACED_SECONDS),
+    after: rate(phaseSeconds + downSeconds),
     slowestMs: figure.maxMs,
     retries: figure.retries,
     figure,

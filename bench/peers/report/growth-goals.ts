@@ -7,7 +7,7 @@ const LARGE_STORE = 10_000_000;
 const LARGE_STORE_MIN = 0.8;
 const MEMORY_MAX_MIB = 300;
 const RESTART_MAX_MS = 3_000;
-const ONE_DOWN_MIN = 0.7;
+const ONE_DOWN_MIN = 0.8;
 const SLOWEST_MAX_MS = 2_000;
 const ONE_REGISTER_MAX = 3;
 const MIB_BYTES = 1_048_576;
@@ -53,11 +53,11 @@ function registerGoals({ registers, extent }: GrowthReport): string[][] {
 
 function failoverGoals({ failover }: GrowthReport): string[][] {
   if (failover === undefined) return [];
-  const ratio = failover.during / failover.before;
+  const ratio = failover.replaced / failover.before;
   const { slowestMs } = failover;
   return [
     [
-      'creates with one of three members down, ÷ before',
+      'creates with one of three members down for half a minute, ÷ before',
       `≥ ${ONE_DOWN_MIN} ×`,
       times(ratio),
       verdict(ratio, ratio >= ONE_DOWN_MIN),

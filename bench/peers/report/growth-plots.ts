@@ -35,9 +35,9 @@ export function growthPlots(report: GrowthReport): Record<string, string> {
   return plots;
 }
 
-function failoverPlot({ figure, phaseSeconds, inFlight }: Failover): string {
+function failoverPlot({ figure, phaseSeconds, downSeconds, inFlight }: Failover): string {
   const points = (figure.timeline ?? [])
-    .slice(0, Math.round((3 * phaseSeconds) / BIN_SECONDS))
+    .slice(0, Math.round((2 * phaseSeconds + downSeconds) / BIN_SECONDS))
     .map(({ operations }, bin): [number, number] => [(bin + 0.5) * BIN_SECONDS, operations / BIN_SECONDS]);
   return lineChart({
     title: 'Creates a second while one of three members is killed',
@@ -46,7 +46,7 @@ function failoverPlot({ figure, phaseSeconds, inFlight }: Failover): string {
     yLabel: 'creates a second',
     moments: [
       { x: phaseSeconds, label: 'killed' },
-      { x: 2 * phaseSeconds, label: 'started again' },
+      { x: phaseSeconds + downSeconds, label: 'started again' },
     ],
     series: [{ label: 'creates', points }],
   });
