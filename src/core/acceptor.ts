@@ -181,7 +181,9 @@ export class Acceptor implements AcceptorWork {
       opening,
       isDeferrable,
       respond: (replies) => {
-        this.#learner.onSaved(opening, replies);
+        const isChosen = this.#learner.onSaved(opening, replies);
+        // The home no longer listens for the votes on an opening that it has reported as chosen.
+        if (isChosen && isDeferrable) return;
         const opened = openedOf(opening, replies);
         if (opened !== undefined) respond(opened);
       },

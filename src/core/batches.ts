@@ -57,7 +57,7 @@ export interface BatchLimits {
 }
 
 /** The batches beyond the limit that may be on their way to members that are far. */
-const FURTHER_BATCHES_MAX = 12;
+const FURTHER_BATCHES_MAX = 24;
 /** The smallest batch that counts as load. After a smaller one, the next batch does not wait. */
 const GATHER_ITEMS_MIN = 5;
 /**

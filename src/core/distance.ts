@@ -13,7 +13,7 @@ const PAUSE_MS_MIN = 1;
 /** The time beside the way from which on a batch was held up by busy members. */
 const BUSY_MS = 50;
 /** How many batches are on their way at once to members that are far. */
-const BATCHES_ON_WAY = 8;
+const BATCHES_ON_WAY = 16;
 /** How many round trips a phase may take: members also save, and wait for their turn. */
 const PHASE_TRIPS = 8;
 /** The same in latest answers of the farthest member. These include such waits, and nearer members may be down. */
@@ -39,7 +39,7 @@ export class Distance {
 
   /** Notes how long a member took to answer. */
   note(member: MemberId, tookMs: number): void {
-    if (tookMs <= 0 || tookMs > ANSWER_MS_MAX) return;
+    if (tookMs < 0 || tookMs > ANSWER_MS_MAX) return;
     this.#leastMs.set(member, Math.min(tookMs, DRIFT * (this.#leastMs.get(member) ?? tookMs)));
     this.#toMajorityMs = this.#ofMajority([...this.#leastMs.values()]);
     if (this.#latest.push({ member, tookMs }) > LATEST_ANSWERS * Math.max(1, this.#members - 1)) this.#latest.shift();

@@ -87,19 +87,22 @@ export class Learner {
     this.#learner.onOpening(opening);
   }
 
-  onSaved(opening: Opening, replies: readonly Reply[]): void {
-    const ready = this.#learner.onSaved(opening, replies);
-    if (ready.markDecided.length === opening.writes.length) this.held.add(opening.ballot, opening.number);
-    this.#apply(ready);
+  /** @returns whether all writes of the opening are saved here, and known to be chosen. */
+  onSaved(opening: Opening, replies: readonly Reply[]): boolean {
+    const learned = this.#learner.onSaved(opening, replies);
+    const isHeld = learned.markDecided.length === opening.writes.length;
+    if (isHeld) this.held.add(opening.ballot, opening.number);
+    this.#apply(learned);
+    return isHeld;
   }
 
   /** Learns from the home which of its earlier openings were chosen. */
   onChosenNotice(opening: Opening): void {
     for (const number of opening.chosen) {
-      const ready = this.#learner.onChosen(opening, number);
-      const { decides, markDecided } = ready;
+      const learned = this.#learner.onChosen(opening, number);
+      const { decides, markDecided } = learned;
       if (decides.length > 0 && markDecided.length === decides.length) this.held.add(opening.ballot, number);
-      this.#apply(ready);
+      this.#apply(learned);
     }
   }
 

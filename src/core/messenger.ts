@@ -119,10 +119,13 @@ export class Messenger {
       },
     );
     let listening = true;
-    this.#acceptor.askOpening(self, opening, (opened) => {
-      onSaved();
-      if (listening) onOpened(self, opened);
-    });
+    // The NATS library writes to its socket in a microtask. The others have the longer way, so that comes first.
+    queueMicrotask(() =>
+      this.#acceptor.askOpening(self, opening, (opened) => {
+        onSaved();
+        if (listening) onOpened(self, opened);
+      }),
+    );
     return () => {
       listening = false;
       stop();

@@ -118,7 +118,8 @@ export async function lookAround(
     ...subjects.earlierHellosTo(self).map((subject) => hear(subject, onHello)),
   ];
   try {
-    await untilConnected(connection);
+    if (isAnswerEnough) earlier.ask();
+    await Promise.race([untilConnected(connection), ended]);
     earlier.ask();
     const stop = after(LOOK_AROUND_MS, end, end);
     await ended;

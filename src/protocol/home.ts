@@ -58,8 +58,8 @@ export function mayReplaceHome(missing: number, members: number): boolean {
 /**
  * Returns whether the members are so far apart that a message takes longer on its way than they do with a batch. This matters for speed
  * only.
- * @param roundTripMs the way to the nearest majority and back.
+ * @param roundTripMs the way to the nearest majority and back, as a hello measures it: with the work of both members.
  */
 export function isFar(roundTripMs: number): boolean {
-  return roundTripMs >= 1;
+  return roundTripMs >= 2;
 }

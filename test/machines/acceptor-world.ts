@@ -34,7 +34,8 @@ export function world({ queueMax = 100, bytesMax = 1_000, batchRequestsMax = 100
     },
   });
   const { context, store, clock, events, failures } = around;
-  const acceptor = new Acceptor(context, new Learner(context, new DecisionCache(1_000)));
+  const learner = new Learner(context, new DecisionCache(1_000));
+  const acceptor = new Acceptor(context, learner);
   const states = live(context, acceptor.child);
   const replies: Reply[][] = [];
   const send = (...requests: Request[]) => {
@@ -45,7 +46,7 @@ export function world({ queueMax = 100, bytesMax = 1_000, batchRequestsMax = 100
     acceptor.ask({ from: 'n2', requests, isDeferrable: true, respond: (answer) => replies.push([...answer]) });
   };
   const state = () => states().acceptor;
-  return { acceptor, state, store, clock, disk, saves, events, failures, replies, send, sendQuietly };
+  return { acceptor, learner, state, store, clock, disk, saves, events, failures, replies, send, sendQuietly };
 }
 
 /** Lets every promise that can go on do so. */

@@ -55,7 +55,7 @@ test('a batch holds no more items, and no more bytes, than it may', async () => 
   expect(byBytes.sizes()).toEqual([2, 2, 1]);
 });
 
-test('where the members are far, the next batch leaves after a short pause, and no more than a dozen beyond the limit', async () => {
+test('where the members are far, the next batch leaves after a short pause, and no more than two dozen beyond the limit', async () => {
   const { clock, add, end, sizes } = world({ nextBatchAfterMs: 3 });
   await add(1);
   await add(2);
@@ -64,13 +64,13 @@ test('where the members are far, the next batch leaves after a short pause, and 
   expect(sizes()).toEqual([1]);
   await clock.pass(1);
   expect(sizes()).toEqual([1, 5]);
-  for (let batch = 0; batch < 20; batch += 1) {
+  for (let batch = 0; batch < 32; batch += 1) {
     await add(1);
     await clock.pass(3);
   }
-  expect(sizes()).toHaveLength(13);
+  expect(sizes()).toHaveLength(25);
   await end();
-  expect(sizes().slice(12)).toEqual([1, 9]);
+  expect(sizes().slice(24)).toEqual([1, 9]);
 });
 
 describe('a queue that gathers', () => {

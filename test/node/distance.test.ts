@@ -17,16 +17,16 @@ describe('the next batch', () => {
     }
   });
 
-  test('leaves after an eighth of the way to a majority and back, and after a millisecond at least', () => {
+  test('leaves after a sixteenth of the way to a majority and back, and after a millisecond at least', () => {
     expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(5)).toBe(1);
-    expect(distanceOf(3, 80, 120).nextBatchAfterMs(5)).toBe(10);
-    expect(distanceOf(5, 2, 40, 60, 80).nextBatchAfterMs(5)).toBe(5);
+    expect(distanceOf(3, 80, 120).nextBatchAfterMs(5)).toBe(5);
+    expect(distanceOf(5, 2, 40, 60, 80).nextBatchAfterMs(5)).toBe(2.5);
   });
 
   test('waits for the one under way where that takes long though the way is short: the members are busy', () => {
     expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(50)).toBe(1);
     expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(100)).toBeUndefined();
-    expect(distanceOf(3, 80, 120).nextBatchAfterMs(200)).toBe(10);
+    expect(distanceOf(3, 80, 120).nextBatchAfterMs(200)).toBe(5);
   });
 
   test('is not kept apart by members that are busy for minutes, and follows a way that has become longer', () => {
@@ -37,7 +37,7 @@ describe('the next batch', () => {
     answer(20, 240);
     expect(distance.nextBatchAfterMs(5)).toBeUndefined();
     answer(20, 2_000);
-    expect(distance.nextBatchAfterMs(5)).toBe(2.5);
+    expect(distance.nextBatchAfterMs(5)).toBe(1.25);
     answer(0.3, 1);
     expect(distance.nextBatchAfterMs(5)).toBeUndefined();
   });

@@ -29,7 +29,7 @@ test('a connection that lives on keeps nothing of the members that ran over it',
 });
 
 test('a member that lasts keeps nothing of ten thousand rounds of requests', async () => {
-  await embedding.node(await embedding.connect(LASTING));
+  const { events } = await embedding.node(await embedding.connect(LASTING));
   const nats = await embedding.connect();
   await createRegisters(nats).write('taken', 'first', { timeoutMs: 30_000 });
   const outcomes = new Set<string | undefined>();
@@ -43,6 +43,7 @@ test('a member that lasts keeps nothing of ten thousand rounds of requests', asy
     for (let from = first; from < first + 5_000; from += 100) {
       await Promise.all(Array.from({ length: 100 }, (_, at) => round(from + at)));
     }
+    events.length = 0;
     return queryObjects(Object, { format: 'count' });
   };
   const before = await half(0);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Decide, Opening, Reply } from '../../src/protocol/messages.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
+import { settled } from './manual-clock.ts';
 import { openingOf, world } from './messenger-world.ts';
 import { processOf } from './process.ts';
 
@@ -48,16 +49,17 @@ describe('a question', () => {
 });
 
 describe('an opening', () => {
-  test('leaves before the own vote is saved, which counts once it is', () => {
+  test('leaves before the own vote is saved, which counts once it is', async () => {
     const home = world({ self: 'n1' });
     const { heard, saves } = opening(home, openingOf('r'));
     expect(home.asked.map(({ to, message }) => [to, message.type])).toEqual([[undefined, 'open']]);
     expect([heard, saves]).toEqual([[], []]);
+    await settled();
     home.jobs[0]?.respond([ACCEPTED]);
     expect([heard, saves]).toEqual([['n1'], ['saved']]);
   });
 
-  test('has the own refusal heard like that of another', () => {
+  test('has the own refusal heard like that of another', async () => {
     const home = world({ self: 'n1' });
     const heard: unknown[] = [];
     home.messenger.askOpening(
@@ -67,6 +69,7 @@ describe('an opening', () => {
       () => undefined,
     );
     const refusal: Reply = { type: 'rejected', name: 'r', ballot: ballotOf(0, 'n1', 3), promised: ballotOf(1, 'n2') };
+    await settled();
     home.jobs[0]?.respond([refusal]);
     home.asked[0]?.answer({ type: 'opened', sender: processOf('n3'), opened: { number: 1, refusals: [refusal] } });
     expect(heard).toEqual([
@@ -75,10 +78,11 @@ describe('an opening', () => {
     ]);
   });
 
-  test('is heard of no more by whoever wants no more answers, while its save is noted all the same', () => {
+  test('is heard of no more by whoever wants no more answers, while its save is noted all the same', async () => {
     const home = world({ self: 'n1' });
     const { heard, saves, stop } = opening(home, openingOf('r'));
     stop();
+    await settled();
     home.jobs[0]?.respond([ACCEPTED]);
     expect([heard, saves]).toEqual([[], ['saved']]);
     expect(home.asked.map(({ isStopped }) => isStopped)).toEqual([true]);

@@ -9,15 +9,20 @@ afterEach(() => vi.restoreAllMocks());
 
 describe('simulated clusters keep every promise', () => {
   // In the last ones a member must stand in soon for a home that was gone before, or answered while the member was suspended; and all
-  // must join again after a change of members that they had to end over a long way.
-  it.each([...Array.from({ length: SEEDS }, (_, index) => index + 1), 920_134, 941_602, 960_020])(
-    'with faults, seed %i',
-    async (seed) => {
-      const run = await simulate(drawOptions(seed));
-      expect([...explain(run)]).toEqual([]);
-      expect(run.calls.length).toBeGreaterThan(100);
-    },
-  );
+  // must join again after a change of members that they had to end over a long way. Timeouts and probes must follow such a way.
+  it.each([
+    ...Array.from({ length: SEEDS }, (_, index) => index + 1),
+    920_134,
+    941_602,
+    960_020,
+    100_533,
+    100_544,
+    401_474,
+  ])('with faults, seed %i', async (seed) => {
+    const run = await simulate(drawOptions(seed));
+    expect([...explain(run)]).toEqual([]);
+    expect(run.calls.length).toBeGreaterThan(100);
+  });
 
   it('without faults no operation is left unknown', async () => {
     const options = drawOptions(3);
