@@ -80,18 +80,19 @@ export const CLUSTER_CONTROLS: readonly Control[] = [
   {
     // Found by what is kept at an orderly stop, and by old copies that come back to whom nothing but hellos told of more.
     name: 'the live count of a hello dropped',
-    seed: 6,
+    seed: 7,
     tampering: { dropsLiveCounts: 'of hellos' },
     faults: { leaveMeanMs: 1_000 },
   },
   {
     name: 'an old copy let in by peers that only hellos told of more',
-    seed: 10,
+    seed: 11,
     tampering: { dropsLiveCounts: 'of all' },
     faults: { leaveMeanMs: 0, oldCopyMeanMs: 500 },
   },
   {
     name: 'what is known of peers forgotten at an orderly stop',
+    seed: 2,
     tampering: { forgetsPeersAtClose: true },
     faults: { leaveMeanMs: 1_000 },
   },

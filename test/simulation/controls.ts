@@ -31,7 +31,7 @@ export const CONTROLS: readonly Control[] = [
   { name: 'a quorum of one', rules: quorumOf(1) },
   {
     name: 'a promise forgotten at restart',
-    seed: 6,
+    seed: 10,
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, state] of registers) {
@@ -44,6 +44,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'an acceptance forgotten at restart',
+    seed: 2,
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, state] of registers) if (!state.decided) registers.set(name, { ...state, accepted: null });
@@ -71,7 +72,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'the lowest accepted in place of the highest',
-    seed: 26,
+    seed: 39,
     rules: { onReply: lowestFound },
     faults: { ...SCATTERED, lossShare: 0.2 },
     world: CROWDED,
@@ -93,7 +94,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a stale vote counted for a newer ballot',
-    seed: 3,
+    seed: 5,
     rules: { onReply: countsStale },
     tampering: { crossesAnswers: true },
     faults: { ...CALM, ...SCATTERED, lateShare: 0.3, duplicateShare: 0.3, lossShare: 0.3 },
@@ -123,6 +124,7 @@ export const CONTROLS: readonly Control[] = [
   { name: 'a write that had left reported as refused', seed: 6, rules: { outcomeInVain: () => 'refused' } },
   {
     name: 'a retry that loses to itself',
+    seed: 2,
     rules: { outcomeOf: (proposal, decision) => (decision.proposal === proposal ? 'won' : 'lost') },
   },
   {

@@ -29,7 +29,7 @@ const STREWN: Partial<Options> = {
 export const EPOCH_CONTROLS: readonly Control[] = [
   {
     name: 'a sealed member that goes on voting',
-    seed: 32,
+    seed: 97,
     rules: {
       onSealedRequest: (state, request) =>
         request.type === 'adopt' ? RULES.onSealedRequest(state, request) : onRequest(state, request),
@@ -39,7 +39,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an epoch that ends with one seal',
-    seed: 41,
+    seed: 51,
     rules: { hasEnded: (_, seals) => seals.length > 0, hasContinuing: () => true },
     faults: { ...CHANGES, changeMeanMs: 300 },
     world: STREWN,
@@ -52,7 +52,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover of what was accepted at the lowest ballot',
-    seed: 66,
+    seed: 94,
     rules: {
       carriedOver: (held) => {
         const accepted = held.flatMap((one): Accepted[] => (one?.accepted ? [one.accepted] : []));
@@ -71,7 +71,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover without what a sealed member had not followed',
-    seed: 6,
+    seed: 12,
     tampering: { boastsWhenSealed: true },
     faults: CHANGES,
   },
@@ -86,7 +86,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a seal forgotten at restart',
-    seed: 3,
+    seed: 25,
     tampering: {
       beforeStart: (disk) => {
         if (disk.epoch !== NO_EPOCH) disk.isSealed = false;
@@ -106,6 +106,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a sealed member that does not vote on the next members either',
+    seed: 2,
     rules: {
       onSealedRequest: (state, request) =>
         request.type === 'prepare' || request.type === 'accept'
@@ -128,6 +129,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'votes of an earlier epoch counted',
+    seed: 2,
     rules: { isOfEpoch: () => true },
     faults: { ...CHANGES, lateShare: 0.2 },
   },

@@ -54,6 +54,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a read that joins a question which has left',
+    seed: 2,
     rules: { mayJoin: () => true },
     world: CROWDED,
   },
@@ -64,6 +65,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a peer listened to before its record is on the disk',
+    seed: 2,
     tampering: { savesPeersEarly: true },
     faults: { crashMeanMs: 300, slowCommitShare: 0.2 },
   },

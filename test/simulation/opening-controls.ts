@@ -25,6 +25,7 @@ export const OPENING_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an opening without a look at the own store',
+    seed: 2,
     rules: { mayOpen: (_, isOpened) => !isOpened },
     faults: { crashMeanMs: 300 },
   },
@@ -51,6 +52,7 @@ export const OPENING_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an answer to an opening counted twice',
+    seed: 3,
     rules: { onOpened: openedTwice },
     faults: { duplicateShare: 0.4, openingStrikeShare: 0.05 },
     world: { members: 5 },
@@ -64,7 +66,7 @@ export const OPENING_CONTROLS: readonly Control[] = [
   },
   {
     name: 'news of an opening that was not chosen whole',
-    seed: 10,
+    seed: 11,
     rules: { isWhole: (outcomes) => outcomes.some((outcome) => outcome.phase === 'chosen' && outcome.isCounted) },
     faults: { ...SCATTERED, lossShare: 0.05 },
     world: WIDE,
