@@ -1,13 +1,33 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** The folders with the longest tests. They begin first, so that none of them is left for the end, alone. */
-const FIRST = ['torture', 'power-cut', 'simulation', 'system', 'store', 'cli'];
+/**
+ * The longest tests begin first, so that none of them is left for the end, alone. Those that compute take turns with those that wait.
+ */
+const FIRST = [
+  'torture/torture',
+  'system/disks',
+  'cli/dev.',
+  'simulation/controls',
+  'power-cut/',
+  'contract/pulse',
+  'cli/node-refused',
+  'explore/epochs',
+  'cli/node-nats',
+  'node/stopping',
+  'simulation/',
+  'upgrade/',
+  'explore/',
+  'system/',
+  'deploy/',
+  'store/',
+  'cli/',
+];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const placeOf = ({ moduleId }: TestSpecification) => {
-      const place = FIRST.findIndex((folder) => moduleId.includes(`/test/${folder}/`));
+      const place = FIRST.findIndex((path) => moduleId.includes(`/test/${path}`));
       return place === -1 ? FIRST.length : place;
     };
     return (await super.sort(files)).toSorted((a, b) => placeOf(a) - placeOf(b));

@@ -69,9 +69,9 @@ class QuietConnection implements Connection {
 }
 
 /** How many more objects live after the second half of the rounds than after the first. */
-async function keptBy(round: () => Promise<unknown> | undefined): Promise<number> {
+async function keptBy(round: () => Promise<unknown> | undefined, atOnce = 1): Promise<number> {
   const half = async () => {
-    for (let rounds = 0; rounds < ROUNDS; rounds += 1) await round();
+    for (let rounds = 0; rounds < ROUNDS; rounds += atOnce) await Promise.all(Array.from({ length: atOnce }, round));
     await turn();
     return objects();
   };
@@ -109,12 +109,13 @@ test('a connection, registers and a signal that last keep nothing of calls, wait
   const connection = new QuietConnection();
   const registers = createRegisters(connection);
   const { signal } = new AbortController();
-  const kept = await keptBy(async () => {
+  const round = async () => {
     await registers.read('a.b', { signal });
     registers.watch('a', { signal, timeoutMs: 1_000_000 }).stop();
     await registers.waitFor('a', { signal, timeoutMs: 1 }).catch(() => undefined);
     await createRegisters(connection).read('a');
-  });
+  };
+  const kept = await keptBy(round, 10);
   expect(kept).toBeLessThan(KEPT_MAX);
   expect(connection.heard.size).toBe(0);
 });

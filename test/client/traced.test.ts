@@ -1,17 +1,10 @@
 import { connect, type NatsConnection } from 'nats';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { startServiceWorld } from '../support/service-world.ts';
-import { SPAN, traced } from '../support/traced.ts';
+import { runTraced, SPAN } from '../support/traced.ts';
 
-/** Runs tests of the client again, with connections that a tracing agent has wrapped: on both sides. */
-vi.mock('nats', async (original) => {
-  const nats = await original<typeof import('nats')>();
-  return { ...nats, connect: async (options: object) => traced(await nats.connect(options)) };
-});
-
-await import('./write-read.test.ts');
-await import('./retries.test.ts');
+await runTraced('client/write-read.test.ts', 'client/retries.test.ts');
 
 async function startWorld(config?: string) {
   const world = await startServiceWorld(config === undefined ? {} : { config });

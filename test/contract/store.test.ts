@@ -38,7 +38,7 @@ async function simulated(): Promise<Kind> {
   const life = { isAlive: true, isTurnOn: () => true, plan, votes } as unknown as Life;
   const conduct = { onLoad: () => nothing, onSaved: nothing, onPeerSaved: nothing };
   const world = {
-    ...{ timeline, conduct, faults: NO_FAULTS, tampering: {}, options: { jitterMs: 0 } },
+    ...{ timeline, conduct, faults: NO_FAULTS, tampering: {}, options: { jitterMs: 0, wayMs: [0, 0] } },
     ...{ trace: { note: nothing }, count: nothing, onPeerSaved: nothing },
   } as unknown as World;
   const disk = emptyDisk({ cluster: 'stele', member: 'n1', members: MEMBERS }, 'of-n1');

@@ -1,16 +1,10 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding } from '../support/embedding.ts';
-import { SPAN, traced } from '../support/traced.ts';
+import { runTraced, SPAN } from '../support/traced.ts';
 
-/** Runs tests of an embedded member again, with connections that a tracing agent has wrapped. */
-vi.mock('nats', async (original) => {
-  const nats = await original<typeof import('nats')>();
-  return { ...nats, connect: async (options: object) => traced(await nats.connect(options)) };
-});
-
-await import('./create-node.test.ts');
+await runTraced('node/create-node.test.ts');
 
 test('the stream of decisions has what a member publishes, with what an agent appends', async () => {
   const { config, remove } = await jetStreamConfig();
@@ -19,7 +13,7 @@ test('the stream of decisions has what a member publishes, with what an agent ap
   onTestFinished(() => embedding.end());
   const client = await embedding.connect();
   await createDecisionsStream(client);
-  await embedding.node(traced(await embedding.connect()));
+  await embedding.node(await embedding.connect());
   const registers = createRegisters(client);
   const names = ['orders.1', 'orders.2', 'orders.3'];
   await Promise.all(names.map((name) => registers.write(name, name)));

@@ -1,4 +1,3 @@
-import './traced.ts';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { begin } from './programs.ts';
 import { undo, undoAfterFile } from './undo.ts';

@@ -1,19 +1,28 @@
-import { headers, type NatsConnection } from 'nats';
+import { headers } from 'nats';
 import { NatsConnectionImpl } from 'nats/lib/nats-base-client/nats.js';
+import { afterAll, beforeAll } from 'vitest';
 
-/** The header that `traced` appends. */
+/** The header that a traced connection appends. */
 export const SPAN = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
 
-/** Wraps a connection as tracing agents do: whatever is published has a header more, or headers where it had none. */
-export function traced(connection: NatsConnection): NatsConnection {
-  const own = connection.publish;
-  connection.publish = function (subject, payload, options = {}) {
-    options.headers ??= headers();
-    options.headers.append('traceparent', SPAN);
-    return own.call(this, subject, payload, options);
-  };
-  return connection;
+/**
+ * Wraps all connections as tracing agents do, while the calling file of tests runs: whatever is published has a header more, or
+ * headers where it had none.
+ * @param files tests to run once more in this way, by their paths below `test/`.
+ */
+export async function runTraced(...files: readonly string[]): Promise<void> {
+  const { prototype } = NatsConnectionImpl;
+  const own = prototype.publish;
+  beforeAll(() => {
+    prototype.publish = function (subject, payload, options = {}) {
+      options.headers ??= headers();
+      options.headers.append('traceparent', SPAN);
+      return own.call(this, subject, payload, options);
+    };
+  });
+  afterAll(() => {
+    prototype.publish = own;
+  });
+  // Files of tests share the modules that are loaded. With a query, a file that has run before declares its tests again.
+  for (const file of files) await import(new URL(`../${file}?traced`, import.meta.url).href);
 }
-
-// `TRACED=1 npx vitest run` wraps every connection that the tests make.
-if (process.env.TRACED !== undefined) traced(NatsConnectionImpl.prototype as NatsConnection);

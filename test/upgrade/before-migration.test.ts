@@ -58,7 +58,7 @@ test('a store stays as it was if a cluster of this release has the prefix', asyn
 });
 
 test('a store stays as it was if an earlier release is heard, and NATS does not permit to ask who it is', async () => {
-  const permissions = JSON.stringify(permissionsOf('n1'));
+  const permissions = JSON.stringify({ ...permissionsOf('n1'), publish: { deny: '$SRV.>' } });
   const users = `{ user: n1, password: n1, permissions: ${permissions} }, { user: n2, password: n2 }`;
   const server = await startNatsServer({ config: `authorization { users = [${users}] }` });
   undo.add(() => server.stop());
