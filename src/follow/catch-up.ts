@@ -14,6 +14,8 @@ const UNLIKELY_PERCENT = 2;
 const QUESTIONS = 4;
 /** How long a member hurries after it was told to. */
 const HURRY_MS = 3_000;
+/** Its pause at the end of the journals meanwhile. */
+const HURRY_PAUSE_MS = 200;
 
 interface CatchUpContext extends FollowerContext {
   readonly settings: {
@@ -96,6 +98,10 @@ export class CatchUp {
     this.#context.clock.clearTimeout(this.#timer);
   }
 
+  get #hurries(): boolean {
+    return this.#context.clock.now() < this.#hurriesUntilMs;
+  }
+
   get #isLearner(): boolean {
     return this.#context.store.identity.epoch === NO_EPOCH;
   }
@@ -116,10 +122,14 @@ export class CatchUp {
     for (const [member, { storeId, commits }] of this.#parts.mayFollow() ? this.#parts.up() : []) {
       if (this.#isStopped) return;
       const startedMs = clock.now();
-      percent = Math.max(percent, await this.#follow(member, storeId, commits));
+      const further = await this.#follow(member, storeId, commits);
+      percent = Math.max(percent, further);
       workMs += distance.workMs(clock.now() - startedMs, member, QUESTIONS);
+      // The other journals have the same registers. Once this one is copied, their names are enough.
+      if (further > 0 && this.#followerOf(member, storeId).isCopying) break;
     }
-    const pauseMs = percent === 0 ? settings.heartbeatMs : (workMs * (100 - percent)) / percent;
+    const idleMs = this.#hurries ? HURRY_PAUSE_MS : settings.heartbeatMs;
+    const pauseMs = percent === 0 ? idleMs : (workMs * (100 - percent)) / percent;
     // A suspended process would otherwise pause endlessly.
     this.#continueAfter(Math.min(Math.max(1, pauseMs), settings.heartbeatMs));
   }
@@ -138,7 +148,7 @@ export class CatchUp {
       if (cause instanceof GoneError) return 0;
       throw cause;
     }
-    if (this.#isLearner || this.#context.clock.now() < this.#hurriesUntilMs) return 100;
+    if (this.#isLearner || this.#hurries) return 100;
     const { catchUpPercent } = this.#context.settings;
     return follower.isLikelyBehind(commits) ? catchUpPercent : Math.min(catchUpPercent, UNLIKELY_PERCENT);
   }

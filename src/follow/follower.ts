@@ -116,6 +116,11 @@ export class Follower {
     return { storeId: this.replica.storeId, commit: this.#position.commit, open: [...this.#open.keys()] };
   }
 
+  /** Whether this member lacked most of the last page. */
+  get isCopying(): boolean {
+    return this.#lackedShare > 0.5;
+  }
+
   /** Returns whether this member most likely lacks a decision, or could not rule that out for a long time. */
   isLikelyBehind(commits: number): boolean {
     const { clock } = this.#context;
@@ -177,7 +182,7 @@ export class Follower {
   async #goThrough(): Promise<boolean> {
     const after = this.#position;
     if (this.#page === undefined) {
-      const withProposals = this.#lackedShare > 0.5;
+      const withProposals = this.isCopying;
       const { next, registers } = await this.#source({ type: 'pull', after, withProposals });
       const held = withProposals ? new Map<string, Held>(registers.map((one) => [one.name, one])) : undefined;
       const names = registers.map(({ name }) => name).filter((name) => !isOfEpochs(name));

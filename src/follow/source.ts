@@ -180,7 +180,7 @@ export class JournalPages {
     let room = Math.min(PAGE_BYTES_MAX, this.#context.transport.payloadBytesMax) - PULLED_AROUND_BYTES;
     for (let skip = after.skip; skip < names.length; skip += LOADED_MAX) {
       const some = names.slice(skip, skip + LOADED_MAX);
-      const held = await this.#load(some.filter(isWanted));
+      const held = await this.#load(some.filter((name) => !registers.has(name) && isWanted(name)));
       for (const [index, name] of some.entries()) {
         const register = held.get(name);
         if (register === undefined || registers.has(name)) continue;

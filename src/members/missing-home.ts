@@ -40,6 +40,8 @@ export class MissingHome {
   look(): void {
     const { transport, credentials, rules, members } = this.#context;
     this.#stopAsking();
+    // Rounds with both phases have to be compared one by one. That is cheapest while they are still in memory.
+    if (this.#context.settings.homeAwayMs > 0 && this.#isHomeSilent) this.#parts.catchUp.hurry();
     if (!this.#mustReplace) return;
     const missing = new Set<MemberId>();
     // To a stand-in ahead of it, a member answers whether the home is there.
@@ -55,6 +57,10 @@ export class MissingHome {
     return this.#context.store.identity.members[0] as MemberId;
   }
 
+  get #isHomeSilent(): boolean {
+    return this.#home !== this.#context.self && !this.#parts.peers.hears(this.#home);
+  }
+
   get #mustReplace(): boolean {
     const { rules, settings } = this.#context;
     return rules.mustReplaceHome(this.#parts.inCharge.standsInMs, settings.homeAwayMs);
@@ -62,8 +68,8 @@ export class MissingHome {
 
   /** Returns whether this member does not hear the home, and is ready for a change of members: it would not make the writes wait long. */
   #missesHome(): boolean {
-    const { peers, acceptor, catchUp } = this.#parts;
-    if (peers.hears(this.#home)) return false;
+    const { acceptor, catchUp } = this.#parts;
+    if (!this.#isHomeSilent) return false;
     catchUp.hurry();
     return acceptor.savingMs < DISK_SILENT_MS && (catchUp.behindMs ?? Number.POSITIVE_INFINITY) <= BEHIND_MS_MAX;
   }

@@ -13,7 +13,7 @@ import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 
 /** The most commits in one page of the journal. A page also ends at this number of names, or bytes of blocks. */
 const PAGE_COMMITS = 1_024;
-const PAGE_NAMES = 1_024;
+const PAGE_NAMES = 4_096;
 const PAGE_BYTES = 262_144;
 /** The number of commits that are read at once. */
 const PAGE_STEP = 8;

@@ -106,3 +106,13 @@ test('a member that misses the home hurries to hold what the others do, so that 
   inCharge.missesHome();
   expect(now.hurries).toBe(1);
 });
+
+test.each([
+  ['from the moment that the home is silent', { standsInMs: 0 }, 1],
+  ['not while the home is heard', { standsInMs: 0, hears: ['n1'] }, 0],
+  ['not where the home is never replaced', { homeAwayMs: 0 }, 0],
+])('a member keeps up with the journals of the others %s', (_, over, hurries) => {
+  const { now, missingHome } = standIn(over);
+  missingHome.look();
+  expect(now.hurries).toBe(hurries);
+});

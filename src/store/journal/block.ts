@@ -103,10 +103,10 @@ class BlockRegisters {
     return this.#text(this.names[index] as number);
   }
 
-  /** Compares the name of a register without creating a string. */
+  /** Compares the name of a register without creating a string: from its end, because most names begin alike. */
   isNamed(index: number, name: string): boolean {
     const start = this.names[index] as number;
-    for (let at = 0; at < name.length; at += 1) if (this.#bytes[start + at] !== name.charCodeAt(at)) return false;
+    for (let at = name.length - 1; at >= 0; at -= 1) if (this.#bytes[start + at] !== name.charCodeAt(at)) return false;
     return this.#endOf(start) === start + name.length;
   }
 
@@ -120,7 +120,7 @@ class BlockRegisters {
   }
 
   #endOf(start: number): number {
-    const end = this.#bytes.indexOf(SEPARATOR, start);
+    const end = this.#bytes.indexOf(SEPARATOR.charCodeAt(0), start);
     return end === -1 || end > this.#reader.textsEnd ? this.#reader.textsEnd : end;
   }
 }
