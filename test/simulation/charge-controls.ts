@@ -27,7 +27,7 @@ export const CHARGE_CONTROLS: readonly Control[] = [
   { name: 'a home that takes the writes though it hears nobody', rules: { mayTakeWrites: () => true } },
   {
     name: 'a home that is replaced although it comes back in time',
-    seed: 7,
+    seed: 9,
     rules: { mustReplaceHome: (standsInMs) => standsInMs > 0 },
     world: { settings: DEFAULT_SETTINGS },
   },

@@ -80,7 +80,7 @@ export const CLUSTER_CONTROLS: readonly Control[] = [
   {
     // Found by what is kept at an orderly stop, and by old copies that come back to whom nothing but hellos told of more.
     name: 'the live count of a hello dropped',
-    seed: 7,
+    seed: 8,
     tampering: { dropsLiveCounts: 'of hellos' },
     faults: { leaveMeanMs: 1_000 },
   },

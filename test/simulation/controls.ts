@@ -31,7 +31,7 @@ export const CONTROLS: readonly Control[] = [
   { name: 'a quorum of one', rules: quorumOf(1) },
   {
     name: 'a promise forgotten at restart',
-    seed: 10,
+    seed: 18,
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, state] of registers) {
@@ -94,7 +94,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a stale vote counted for a newer ballot',
-    seed: 5,
+    seed: 7,
     rules: { onReply: countsStale },
     tampering: { crossesAnswers: true },
     faults: { ...CALM, ...SCATTERED, lateShare: 0.3, duplicateShare: 0.3, lossShare: 0.3 },
@@ -129,7 +129,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'another value under the same operation id taken for the same operation',
-    seed: 28,
+    seed: 33,
     rules: { outcomeOf: ({ opId }, { proposal }) => (proposal.opId === opId ? 'won' : 'lost') },
   },
   {

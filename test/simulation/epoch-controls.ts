@@ -29,7 +29,7 @@ const STREWN: Partial<Options> = {
 export const EPOCH_CONTROLS: readonly Control[] = [
   {
     name: 'a sealed member that goes on voting',
-    seed: 97,
+    seed: 132,
     rules: {
       onSealedRequest: (state, request) =>
         request.type === 'adopt' ? RULES.onSealedRequest(state, request) : onRequest(state, request),
@@ -39,7 +39,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an epoch that ends with one seal',
-    seed: 51,
+    seed: 72,
     rules: { hasEnded: (_, seals) => seals.length > 0, hasContinuing: () => true },
     faults: { ...CHANGES, changeMeanMs: 300 },
     world: STREWN,
@@ -52,7 +52,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover of what was accepted at the lowest ballot',
-    seed: 94,
+    seed: 129,
     rules: {
       carriedOver: (held) => {
         const accepted = held.flatMap((one): Accepted[] => (one?.accepted ? [one.accepted] : []));
@@ -64,20 +64,20 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover of which only the first part is handed down',
-    seed: 87,
+    seed: 92,
     rules: { carryoverParts: (carryover, bytesMax) => RULES.carryoverParts(carryover, bytesMax).slice(0, 1) },
     faults: CHANGES,
     world: { payloadBytesMax: 4_200 },
   },
   {
     name: 'a carryover without what a sealed member had not followed',
-    seed: 12,
+    seed: 18,
     tampering: { boastsWhenSealed: true },
     faults: CHANGES,
   },
   {
     name: 'what was written early in an epoch passed over as if it were older',
-    seed: 5,
+    seed: 16,
     rules: {
       heldJournals: (choice, self) =>
         RULES.heldJournals(choice, self).map((journal) => ({ ...journal, commit: journal.commit + 100 })),
@@ -86,7 +86,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a seal forgotten at restart',
-    seed: 25,
+    seed: 28,
     tampering: {
       beforeStart: (disk) => {
         if (disk.epoch !== NO_EPOCH) disk.isSealed = false;
@@ -97,7 +97,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'what a store accepted before, kept in an epoch that began without it',
-    seed: 5,
+    seed: 15,
     rules: {
       onSealedRequest: (state, request) =>
         request.type === 'adopt' ? { state, reply: null } : RULES.onSealedRequest(state, request),
@@ -117,7 +117,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an epoch that nobody ends once its coordinator is gone',
-    seed: 6,
+    seed: 8,
     rules: { patienceMs: () => Number.MAX_SAFE_INTEGER },
     faults: RUSHED,
   },

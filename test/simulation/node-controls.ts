@@ -18,7 +18,7 @@ export const NODE_CONTROLS: readonly Control[] = [
     // Rounds that find nothing although somebody holds something, and last while readers come: the home alone has accepted, its
     // clients have given up, and promises are slow to come back.
     name: 'a reader that came after a round began told that the round found nothing',
-    seed: 8,
+    seed: 41,
     rules: { mayAnswerEmpty: (joinedAt, rounds) => joinedAt <= rounds },
     faults: { ...CALM, lostOpeningShare: 0.95, latePromiseShare: 1 },
     world: {
@@ -30,7 +30,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   {
     // What the members have accepted may be another proposal than the one that was chosen without them.
     name: 'a vote taken for a decision while catching up',
-    seed: 6,
+    seed: 106,
     rules: { mustTake: (own) => own === undefined || own.accepted === null },
   },
   {
@@ -40,7 +40,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a part of a journal passed over without all of its openings',
-    seed: 39,
+    seed: 122,
     rules: { mayPassOver: () => true },
   },
   {
@@ -65,7 +65,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a peer listened to before its record is on the disk',
-    seed: 2,
+    seed: 3,
     tampering: { savesPeersEarly: true },
     faults: { crashMeanMs: 300, slowCommitShare: 0.2 },
   },

@@ -19,7 +19,7 @@ export const OPENING_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a read that takes a majority of round 0 without the home for a quorum',
-    seed: 18,
+    seed: 23,
     rules: { findingOf: heldByAnyMajority },
     faults: { openingStrikeShare: 0.05 },
   },
@@ -66,7 +66,7 @@ export const OPENING_CONTROLS: readonly Control[] = [
   },
   {
     name: 'news of an opening that was not chosen whole',
-    seed: 11,
+    seed: 13,
     rules: { isWhole: (outcomes) => outcomes.some((outcome) => outcome.phase === 'chosen' && outcome.isCounted) },
     faults: { ...SCATTERED, lossShare: 0.05 },
     world: WIDE,
