@@ -110,7 +110,10 @@ function tell(event: RecordedEvent): Told | undefined {
     case 'healed':
       return as('Everybody hears everybody again', []);
     case 'members':
-      return as(`Epoch ${event.epoch} begins: ${listed(event.members)} vote`, event.members);
+      return as(
+        `Epoch ${event.epoch} begins: ${listed(event.members)} vote, and ${event.members[0]} is the home`,
+        event.members,
+      );
     case 'violated':
       return as(`Broken: ${event.property}. ${event.detail}`, [], 'bad');
     case 'lost':
