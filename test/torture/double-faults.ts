@@ -48,7 +48,7 @@ export async function copyAndStartTwice(world: World, planted?: string): Promise
     world.say(`${host.id}: copied its store; a second process on its directory`);
     const second = host.startOn(host.dataDir, world.options.servers.urls, planted);
     await expectTurnedAway(world, host, second);
-    if (second.hasOpened) world.flag('a second process never opens the store', host.id);
+    if (second.hasOpened && !host.hasLeft) world.flag('a second process never opens the store', host.id);
     const after = await stat(log).catch(() => undefined);
     if (!first.hasEnded && before?.ino !== after?.ino) world.flag('a refused process leaves the log', host.id);
     // What two processes wrote to is of no use to anyone, and tells nothing more.
@@ -84,12 +84,14 @@ async function expectTurnedAway(world: World, host: Host, second: Running): Prom
   try {
     // Where those who would turn it away are out of reach it waits for them: then it only must not serve.
     await world.until(() => second.hasEnded, REFUSED_WITHIN_MS);
+    if (second.hasServed) world.flag('a second process never serves', host.id);
+    // The operator took the member out meanwhile, which ends the first process and frees its store.
+    if (host.hasLeft) return;
     if (second.hasEnded) await expectRefusal(world, second, 'second process');
     else world.say(`${host.id}: the second process waits, and does not serve`);
     if (second.hasEnded && (await second.child.exit) !== EXIT_STORE_REFUSED) {
       world.flag('a second process exits with 4', `${host.id}: ${second.lastWords}`);
     }
-    if (second.hasServed) world.flag('a second process never serves', host.id);
     if (first?.hasEnded === true) world.flag('the first process goes on', `${host.id}: ${first.lastWords}`);
   } finally {
     await second.kill();

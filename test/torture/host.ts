@@ -28,6 +28,8 @@ export class Host {
   hasDamagedDisk = false;
   /** Whether the members are told to go on without its store: a process on it ends by itself once it hears of that. */
   isLeaving = false;
+  /** Whether its process has ended for that reason. */
+  hasLeft = false;
   running: Running | undefined;
   readonly #options: HostOptions;
 
@@ -53,6 +55,7 @@ export class Host {
     const logFile = join(logDir, `${id}.log`);
     return new Running({ id, dataDir, urls, logFile, planted }, (running, exit) => {
       const hasLeft = this.isLeaving && exit === EXIT_STORE_REFUSED && HAS_NO_VOTE.test(running.lastWords);
+      this.hasLeft ||= hasLeft;
       if (!running.isEnding && running.excuse === undefined && !hasLeft) onUncalledFor(running, exit);
     });
   }
