@@ -39,6 +39,7 @@ export class Charges {
     const { homeAwayMs } = options.settings;
     // A change of members that an operator had asked for may only begin now.
     await this.#expectInCharge(() => roster.home, 'the home');
+    await this.#settle();
     await this.#takeAway('is down', {
       go: (home) => home.vanish(),
       comeBack: (home) => home.comeBack(),
