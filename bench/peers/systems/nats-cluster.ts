@@ -55,9 +55,11 @@ export async function startNatsCluster(site: Site, options: NatsClusterOptions):
 }
 
 /** Checks that a message from each server reaches each other server. */
-async function routed(addresses: readonly string[]): Promise<true | undefined> {
-  const connections = await Promise.all(addresses.map((servers) => connect({ servers })));
+export async function routed(addresses: readonly string[]): Promise<true | undefined> {
+  const connections: NatsConnection[] = [];
   try {
+    // A server may not listen yet. Connections to the others must be closed then too, or the process never ends.
+    for (const servers of addresses) connections.push(await connect({ servers }));
     const heard = connections.map((connection) => {
       const subscription = connection.subscribe('bench.routed', { max: addresses.length });
       return (async () => {
