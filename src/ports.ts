@@ -216,6 +216,17 @@ export type Random = () => number;
  */
 export type PassOn = (name: string, done: (result: ReadResult) => void) => void;
 
+/**
+ * Finds names in the stream of decisions. They include every matching register that is decided and in this member's
+ * journal up to `commit`. Undefined if the stream cannot promise that, or has more than `namesMax` of them.
+ * @param isWorthIt called before JetStream is asked.
+ */
+export type FindInStream = (
+  pattern: string,
+  namesMax: number,
+  isWorthIt: () => Promise<boolean>,
+) => Promise<{ readonly names: readonly string[]; readonly commit: number } | undefined>;
+
 export interface Ports {
   readonly transport: Transport;
   readonly store: Store;
@@ -223,17 +234,20 @@ export interface Ports {
   readonly random: Random;
   /** Only an observer has it: a learner that answers reads of decided registers, and passes on all others. */
   readonly passOn?: PassOn | undefined;
+  readonly findInStream?: FindInStream | undefined;
 }
 
 /**
- * The durable stream of decisions, if the cluster has one. It is no part of the protocol, and not in the way of any
- * request. A rejection means that it could not be asked.
+ * The durable stream of decisions, if the cluster has one. It is no part of the protocol, and no request depends on
+ * it. A rejection means that it could not be asked.
  */
 export interface DecisionsStream {
   /** The largest payload that it can be sent at present, in bytes. */
   readonly payloadBytesMax: number;
   /** Returns undefined if there is no stream. */
   look(): Promise<StreamExtent | undefined>;
+  /** Returns the registers that match a pattern. Undefined if they are more than `namesMax`, or messages were deleted. */
+  find(pattern: string, namesMax: number): Promise<(StreamExtent & { readonly names: readonly string[] }) | undefined>;
   /** Returns at which sequences the stream holds the decisions of registers. Those that it lacks are left out. */
   sequencesOf(names: readonly string[]): Promise<ReadonlyMap<string, number>>;
   /**

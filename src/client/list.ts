@@ -1,5 +1,5 @@
 import { RefusedError } from '../contract/errors.ts';
-import { isWithin, literalIn } from '../contract/names.ts';
+import { isWithin, literalIn, RecentNames } from '../contract/names.ts';
 import type { ClientOperations } from './operations.ts';
 import type { CallOptions } from './options.ts';
 
@@ -36,33 +36,18 @@ export async function* namesOf(
     page.catch(() => undefined);
     return page;
   };
-  const isNew = newFilter();
+  const seen = new RecentNames(REMEMBERED_NAMES);
   for (let coming: Promise<ListReply> | undefined = begin(); coming !== undefined; ) {
     try {
       const { registers, after }: ListReply = await coming;
       coming = after === undefined ? undefined : begin(after);
-      yield* registers.map(({ register }) => register).filter(isNew);
+      yield* registers.map(({ register }) => register).filter((name) => seen.add(name));
     } catch (error) {
       if (isRefused(error, 400)) throw earlierRelease(error);
       if (!isRefused(error, 410)) throw error;
       coming = begin();
     }
   }
-}
-
-/** Returns a function that recognizes names that were not seen before. It forgets old names. */
-function newFilter(): (name: string) => boolean {
-  let latest = new Set<string>();
-  let earlier = new Set<string>();
-  return (name) => {
-    if (latest.has(name) || earlier.has(name)) return false;
-    if (latest.size === REMEMBERED_NAMES) {
-      earlier = latest;
-      latest = new Set();
-    }
-    latest.add(name);
-    return true;
-  };
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Emit } from '../events.ts';
-import type { Clock, PassOn, Ports, Random, Store, Transport } from '../ports.ts';
+import type { Ports, Random } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
@@ -25,7 +25,7 @@ export interface Hearing {
 }
 
 /** What every part of a member depends on. */
-export interface MemberContext {
+export interface MemberContext extends Ports {
   readonly self: MemberId;
   /** The size of the cluster, this member included. */
   readonly members: number;
@@ -33,11 +33,6 @@ export interface MemberContext {
   /** Adapted to how far the other members are. */
   readonly settings: Settings;
   readonly distance: Distance;
-  readonly transport: Transport;
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly passOn?: PassOn | undefined;
   /** Whether this is an observer: see `PassOn`. It never votes, and takes no writes. */
   readonly isObserver: boolean;
   /** Returns the identity of this process, with the current count of commits. */

@@ -2,7 +2,7 @@ import type { Follows } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import { Follower, type FollowerContext, type Target } from './follower.ts';
+import { Follower, type FollowerContext, type FollowingStore } from './follower.ts';
 import { GoneError, type Source } from './source.ts';
 
 /** The share of its time that a member may spend on looking for decisions that it most likely has. */
@@ -32,7 +32,7 @@ export interface CatchUpParts {
   /** Returns the peers that are up. */
   readonly up: () => ReadonlyMap<MemberId, PeerRecord>;
   readonly sourceOf: (replica: Replica) => Source;
-  readonly target: Target;
+  readonly target: FollowingStore;
   /** Returns whether this member may look for what it lacks now. */
   readonly mayFollow: () => boolean;
 }
@@ -153,15 +153,12 @@ export class CatchUp {
     return follower.isLikelyBehind(commits) ? catchUpPercent : Math.min(catchUpPercent, UNLIKELY_PERCENT);
   }
 
-  /** Returns the follower of a store, which continues at its last position, also after a restart. */
   #followerOf(member: MemberId, storeId: string): Follower {
     const known = this.#followers.get(member);
     if (known?.replica.storeId === storeId) return known;
-    const mark = this.#context.store.followed.get(member);
-    const commit = mark?.storeId === storeId ? mark.commit : 0;
     const { sourceOf, target } = this.#parts;
     const replica = { member, storeId };
-    const follower = new Follower(this.#context, replica, sourceOf(replica), target, commit);
+    const follower = new Follower(this.#context, replica, sourceOf(replica), target);
     this.#followers.set(member, follower);
     return follower;
   }

@@ -1,10 +1,10 @@
 import { JOURNAL_END, type JournalPosition, type Pulled } from '../contract/journal.ts';
-import type { ReadResult } from '../contract/outcomes.ts';
 import type { Clock, Follows, Store } from '../ports.ts';
-import { type Held, isOfEpochs, type Replica } from '../protocol/epochs.ts';
+import type { Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
-import { heldAt, type Source } from './source.ts';
+import { copyByReads, copyMarked, type Offer, offerOf, type QuorumRead, type Target } from './copy.ts';
+import { followedBy, offerAt, type Source } from './source.ts';
 
 /** The dependencies of a follower, which the context of a member has. */
 export interface FollowerContext {
@@ -15,14 +15,14 @@ export interface FollowerContext {
 }
 
 /** The store that follows a journal. */
-export interface Target {
+export interface FollowingStore {
   /** Saves decisions. Resolves once they are on disk. */
   take(decides: readonly Decide[]): Promise<void>;
   /**
    * Reads a register from all members. Undefined for a store without a vote, which waits until the journal knows
    * more.
    */
-  readonly read?: ((name: string, done: (result: ReadResult | undefined) => void) => void) | undefined;
+  readonly read?: QuorumRead | undefined;
   /** Returns whether this member has all writes of some openings of the home as decided. */
   holds(incarnation: number, first: number, last: number): boolean;
 }
@@ -39,18 +39,13 @@ const OPEN_MAX = 1_024;
 /** The number of registers that are read together at first, and at most. */
 const READS_INITIAL = 64;
 const READS_MAX = 2_048;
-/** The most decisions that are saved together, so that votes do not wait for long. */
-const TAKEN_MAX = 512;
 
-/**
- * Reads the journal of one store, until this member has everything that was decided in it. It trusts the mark of a
- * decision as a read trusts the reply `decided`, and reads registers without a mark from all members.
- */
+/** Copies the journal of one store, step by step, until this member has everything that was decided in it. */
 export class Follower {
   readonly replica: Replica;
   readonly #context: FollowerContext;
   readonly #source: Source;
-  readonly #target: Target;
+  readonly #target: FollowingStore & Target;
   /** The position up to which this member has everything, except open registers. */
   #position: JournalPosition;
   /** The commit from which this member continues after a restart. */
@@ -77,15 +72,18 @@ export class Follower {
   /** The registers that were not decided when they were read, each with the commit before its page. */
   readonly #open = new Map<string, number>();
 
-  /**
-   * Creates a follower.
-   * @param commit the commit up to which this member already had everything.
-   */
-  constructor(context: FollowerContext, replica: Replica, source: Source, target: Target, commit: number) {
+  /** Creates a follower that continues at the last position, also after a restart. */
+  constructor(context: FollowerContext, replica: Replica, source: Source, target: FollowingStore) {
+    const { store, rules } = context;
+    const commit = followedBy(store, replica);
+    const lacking = async (names: readonly string[]) => {
+      const own = await store.load(names);
+      return names.filter((name) => rules.mustTake(own.get(name)));
+    };
     this.#context = context;
     this.replica = replica;
     this.#source = source;
-    this.#target = target;
+    this.#target = { ...target, lacking };
     this.#position = { commit, skip: 0 };
     this.#noted = commit;
   }
@@ -149,7 +147,7 @@ export class Follower {
     const next = this.#next;
     if (next === undefined) return false;
     const { rules } = this.#context;
-    const holds = this.#target.holds.bind(this.#target);
+    const { holds } = this.#target;
     if (this.#held !== undefined && this.#page === undefined && rules.mayPassOver(this.#held, next, holds)) {
       this.#moveTo({ commit: next.commit, skip: 0 });
     } else if (this.#position.commit < next.commit && !(await this.#goThrough())) return false;
@@ -184,11 +182,10 @@ export class Follower {
     if (this.#page === undefined) {
       const withProposals = this.isCopying;
       const { next, registers } = await this.#source({ type: 'pull', after, withProposals });
-      const held = withProposals ? new Map<string, Held>(registers.map((one) => [one.name, one])) : undefined;
-      const names = registers.map(({ name }) => name).filter((name) => !isOfEpochs(name));
-      const { lacking, open } = await this.#take(names, held);
+      const names = registers.map(({ name }) => name);
+      const { lacking, unmarked } = await this.#copy(withProposals ? offerOf(registers) : offerAt(this.#source, names));
       this.#lackedShare = lacking / Math.max(1, names.length);
-      this.#page = { next, unread: open };
+      this.#page = { next, unread: unmarked };
     }
     const page = this.#page;
     const some = page.unread.slice(0, this.#readsMax);
@@ -202,7 +199,7 @@ export class Follower {
   async #lookAtOpen(): Promise<void> {
     if (this.#open.size === 0) return;
     const since = new Map([...this.#open].slice(0, this.#target.read === undefined ? OPEN_MAX : this.#readsMax));
-    const { open } = await this.#take([...since.keys()]);
+    const { unmarked: open } = await this.#copy(offerAt(this.#source, [...since.keys()]));
     // Registers that stay open move to the end, so that each has its turn.
     for (const name of since.keys()) this.#open.delete(name);
     for (const name of open) this.#open.set(name, since.get(name) ?? 0);
@@ -210,31 +207,8 @@ export class Follower {
     this.#note();
   }
 
-  /**
-   * Saves the decisions that this member lacks and the journal has.
-   * @param sent the states in the page, if it had any.
-   * @returns the number of decisions that this member lacked, and those registers that are open: the journal has no
-   * decision.
-   */
-  async #take(
-    names: readonly string[],
-    sent?: ReadonlyMap<string, Held>,
-  ): Promise<{ readonly lacking: number; readonly open: readonly string[] }> {
-    const { store, rules } = this.#context;
-    const own = await store.load(names);
-    const lacking = names.filter((name) => rules.mustTake(own.get(name)));
-    const held = sent ?? (await heldAt(this.#source, lacking));
-    const decides: Decide[] = [];
-    const open: string[] = [];
-    for (const name of lacking) {
-      const decision = rules.decisionIn(held.get(name));
-      if (decision === null) open.push(name);
-      else decides.push({ type: 'decide', name, decision });
-    }
-    for (let from = 0; from < decides.length; from += TAKEN_MAX) {
-      await this.#target.take(decides.slice(from, from + TAKEN_MAX));
-    }
-    return { lacking: lacking.length, open };
+  #copy(offer: Offer): ReturnType<typeof copyMarked> {
+    return copyMarked(offer, this.#target, this.#context.rules);
   }
 
   /**
@@ -245,23 +219,16 @@ export class Follower {
    */
   async #settle(names: readonly string[], since: (name: string) => number): Promise<boolean> {
     if (names.length === 0) return true;
-    const { read } = this.#target;
+    const { read = (_, done) => done({ outcome: 'empty' }) } = this.#target;
     const { clock, settings } = this.#context;
     const startedMs = clock.now();
-    const results =
-      read === undefined
-        ? names.map((): ReadResult => ({ outcome: 'empty' }))
-        : await Promise.all(names.map((name) => new Promise<ReadResult | undefined>((done) => read(name, done))));
-    const decides: Decide[] = [];
-    let isWhole = true;
-    for (const [at, name] of names.entries()) {
-      const result = results[at];
-      if (result?.outcome === 'decided') decides.push({ type: 'decide', name, decision: result.decision });
-      else if (result?.outcome === 'empty') this.#open.set(name, this.#open.get(name) ?? since(name));
-      else isWhole = false;
+    const { open, failed } = await copyByReads(names, this.#target, read);
+    const stillOpen = new Set(open);
+    for (const name of names) {
+      if (stillOpen.has(name)) this.#open.set(name, this.#open.get(name) ?? since(name));
+      else if (!failed.has(name)) this.#open.delete(name);
     }
-    if (decides.length > 0) await this.#target.take(decides);
-    for (const { name } of decides) this.#open.delete(name);
+    const isWhole = failed.size === 0;
     if (!isWhole) this.#readsMax = Math.max(1, this.#readsMax >> 1);
     else if (clock.now() - startedMs < settings.phaseTimeoutMs / 4) {
       this.#readsMax = Math.min(READS_MAX, this.#readsMax + (this.#readsMax >> 3) + 1);

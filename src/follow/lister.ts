@@ -1,42 +1,34 @@
 import { JOURNAL_START, type JournalPosition, type PulledRegister } from '../contract/journal.ts';
 import { matcherOf } from '../contract/names.ts';
 import type { Listed, ListRequest, ListResult, ReadResult, Refused } from '../contract/outcomes.ts';
-import type { Clock, Store } from '../ports.ts';
+import type { FindInStream } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isOfEpochs, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import type { Decide } from '../protocol/messages.ts';
-import type { Rules } from '../protocol/rules.ts';
-import { GoneError, heldAt, pagesOf, type Source } from './source.ts';
+import type { CatchUpParts } from './catch-up.ts';
+import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
+import { Follower, type FollowerContext } from './follower.ts';
+import { GoneError, offerAt, type Source } from './source.ts';
 
-interface SurveyContext {
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly rules: Rules;
-  readonly settings: { readonly operationTimeoutMs: number };
+interface ListContext extends FollowerContext {
+  readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
+  readonly findInStream?: FindInStream | undefined;
 }
 
-export interface SurveyParts {
-  /** Returns the peers that are up. */
-  readonly up: () => ReadonlyMap<MemberId, PeerRecord>;
-  readonly sourceOf: (replica: Replica) => Source;
-  /** Saves decisions. Resolves once they are on disk. */
-  readonly take: (decides: readonly Decide[]) => Promise<void>;
-  readonly read: (name: string, done: (result: ReadResult | undefined) => void) => void;
-}
+type SurveyParts = Omit<CatchUpParts, 'mayFollow'>;
 
 /**
  * Completes the journal of this member with every decided register. It reads the journals of a majority, from the
  * last known position of each to its present end.
  */
 export class Survey {
-  readonly #context: SurveyContext;
+  readonly #context: ListContext;
   readonly #parts: SurveyParts;
   /** The last survey, and the one that waits for its end. */
   #last: Promise<boolean> = Promise.resolve(true);
   #next: Promise<boolean> | undefined;
 
-  constructor(context: SurveyContext, parts: SurveyParts) {
+  constructor(context: ListContext, parts: SurveyParts) {
     this.#context = context;
     this.#parts = parts;
   }
@@ -78,46 +70,15 @@ export class Survey {
    * @returns whether that was possible in time.
    */
   async #goThrough(replica: Replica, endMs: number): Promise<boolean> {
-    const { store, clock } = this.#context;
-    const followed = store.followed.get(replica.member);
-    const commit = followed?.storeId === replica.storeId ? followed.commit : 0;
-    const source = this.#parts.sourceOf(replica);
+    const { sourceOf, target } = this.#parts;
+    const follower = new Follower(this.#context, replica, sourceOf(replica), target);
     try {
-      for await (const { registers } of pagesOf(source, { commit, skip: 0 })) {
-        const names = registers.map(({ name }) => name).filter((name) => !isOfEpochs(name));
-        if (clock.now() >= endMs || !(await this.#takeLacking(source, names))) return false;
-      }
-      return true;
+      while (this.#context.clock.now() < endMs && (await follower.follow(Number.POSITIVE_INFINITY)));
+      return follower.heldMs !== undefined;
     } catch (cause) {
       if (cause instanceof GoneError) return false;
       throw cause;
     }
-  }
-
-  /**
-   * Saves the decisions of registers that the journal of this member lacks.
-   * @returns whether the outcome of each is known.
-   */
-  async #takeLacking(source: Source, names: readonly string[]): Promise<boolean> {
-    const { store, rules } = this.#context;
-    const own = await store.load(names);
-    const lacking = names.filter((name) => (own.get(name)?.accepted ?? null) === null);
-    if (lacking.length === 0) return true;
-    const held = await heldAt(source, lacking);
-    const find = (name: string): ReadResult | Promise<ReadResult | undefined> => {
-      const decision = rules.decisionIn(held.get(name));
-      if (decision !== null) return { outcome: 'decided', decision };
-      return new Promise((done) => this.#parts.read(name, done));
-    };
-    const results = await Promise.all(lacking.map(find));
-    const decides: Decide[] = [];
-    for (const [at, name] of lacking.entries()) {
-      const result = results[at];
-      if (result?.outcome === 'decided') decides.push({ type: 'decide', name, decision: result.decision });
-      else if (result?.outcome !== 'empty') return false;
-    }
-    if (decides.length > 0) await this.#parts.take(decides);
-    return true;
   }
 }
 
@@ -128,17 +89,17 @@ const PAGES_MAX = 16;
 /** An upper bound for the bytes around a name, and around a value with its ballot and operation. */
 const NAME_AROUND_BYTES = 16;
 const VALUE_AROUND_BYTES = 256;
-
-interface ListerContext {
-  readonly store: Store;
-  readonly clock: Clock;
-}
+/** The number of commits that show whether a pattern matches few registers. A journal that short is read at once. */
+const SAMPLED_COMMITS = 64;
+/** The number of the stream's registers that are looked up at once, and the time for their page. */
+const LOOKED_UP_MAX = 256;
+const STREAM_PAGE_MS = 1_500;
 
 export interface ListerParts {
   readonly sourceOf: (replica: Replica) => Source;
   /** See `Survey.run`. */
   readonly survey: () => Promise<boolean>;
-  readonly read: (name: string, done: (result: ReadResult | undefined) => void) => void;
+  readonly read: QuorumRead;
 }
 
 /** The position of a page, in the journal of the member that began the list. */
@@ -152,11 +113,11 @@ interface ListCursor extends Replica {
 
 /** Lists the decided registers. All pages come from the journal of the first member, which has every one of them. */
 export class Lister {
-  readonly #context: ListerContext;
+  readonly #context: ListContext;
   readonly #parts: ListerParts;
   #pages = 0;
 
-  constructor(context: ListerContext, parts: ListerParts) {
+  constructor(context: ListContext, parts: ListerParts) {
     this.#context = context;
     this.#parts = parts;
   }
@@ -170,7 +131,9 @@ export class Lister {
     this.#pages += 1;
     try {
       const place = request.after === undefined ? await this.#begin() : placeIn(request.after);
-      return 'outcome' in place ? place : await this.#page(request, place);
+      if ('outcome' in place) return place;
+      const found = request.after === undefined ? await this.#pageFromStream(request, place) : undefined;
+      return found ?? (await this.#page(request, place));
     } catch (cause) {
       if (cause instanceof GoneError) return GONE;
       throw cause;
@@ -184,6 +147,60 @@ export class Lister {
     if (!(await this.#parts.survey())) return BEHIND;
     const { member, storeId } = store.identity;
     return { member, storeId, position: JOURNAL_START, passed: 0, last: store.commits };
+  }
+
+  /**
+   * Lists the part of the journal that the stream of decisions covers, by JetStream's index of subjects. The stream
+   * only supplies names: anybody may have published there.
+   * @returns undefined if the journal must be read instead: for one, if the registers do not fit into one page.
+   */
+  async #pageFromStream(request: ListRequest, place: ListCursor): Promise<ListResult | undefined> {
+    const { clock, rules, findInStream } = this.#context;
+    const { pattern, withValues, bytesMax } = request;
+    const source = this.#parts.sourceOf(place);
+    const endMs = clock.now() + STREAM_PAGE_MS;
+    const found = await findInStream?.(pattern, bytesMax / NAME_AROUND_BYTES, () => this.#isNarrow(request, place));
+    if (found === undefined) return undefined;
+    const registers: Listed[] = [];
+    let room = bytesMax;
+    const page: Target = {
+      lacking: (names) => names,
+      take: (decides) => {
+        for (const { name, decision } of decides) {
+          registers.push({ name, decision: withValues ? decision : undefined });
+          room -= bytesOf({ name, decision }, withValues);
+        }
+      },
+    };
+    for (let from = 0; from < found.names.length; from += LOOKED_UP_MAX) {
+      const { unmarked } = await copyMarked(
+        offerAt(source, found.names.slice(from, from + LOOKED_UP_MAX)),
+        page,
+        rules,
+      );
+      const { failed } = await copyByReads(unmarked, page, this.#parts.read);
+      if (failed.size > 0 || room < 0 || clock.now() > endMs) return undefined;
+    }
+    const { commit } = found;
+    return listed(registers, commit >= place.last ? undefined : { ...place, position: { commit, skip: 0 } });
+  }
+
+  /**
+   * Returns whether a pattern seems to match few registers of a long journal. JetStream collects all matching subjects
+   * in memory before it answers, so it must not be asked for millions.
+   */
+  async #isNarrow({ pattern, bytesMax }: ListRequest, { last }: ListCursor): Promise<boolean> {
+    if (last <= SAMPLED_COMMITS) return false;
+    const commits = Array.from({ length: SAMPLED_COMMITS }, (_, at) => Math.floor((at * last) / SAMPLED_COMMITS));
+    const matches = matcherOf(pattern);
+    const counts: number[] = [];
+    for (const commit of commits) {
+      const { names } = await this.#context.store.savedAfter(commit, commit + 1);
+      counts.push(names.filter(matches).length);
+    }
+    // One commit with matches may be chance.
+    const sampled = counts.reduce((sum, count) => sum + count) - Math.max(...counts);
+    return (sampled * last) / SAMPLED_COMMITS <= bytesMax / NAME_AROUND_BYTES;
   }
 
   async #page(request: ListRequest, from: ListCursor): Promise<ListResult> {
@@ -213,7 +230,7 @@ export class Lister {
     const source = this.#parts.sourceOf(place);
     const matches = matcherOf(pattern);
     const isWanted = (name: string) => !isOfEpochs(name) && matches(name);
-    const page = await source({ type: 'pull', after: position, withProposals: withValues }, isWanted);
+    const page = await source({ type: 'pull', after: position, withProposals: withValues }, { isWanted });
     // An old copy of the store has replaced it.
     if (page.sender.commits < last) throw new GoneError(place.member);
     const all = page.registers.filter(({ name }) => isWanted(name));

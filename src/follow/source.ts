@@ -12,15 +12,20 @@ import type { Clock, Respond, Store, Transport } from '../ports.ts';
 import type { JournalEnd } from '../protocol/catch-up.ts';
 import type { Held, Replica } from '../protocol/epochs.ts';
 import type { Credentials } from '../protocol/membership.ts';
+import type { Offer } from './copy.ts';
 
 /**
  * Returns pages of a journal, and the states of registers by name. The journal is that of this member, of a peer, or
  * of a member that a tool asks.
  */
-export type Source = (pull: Pull, isWanted?: IsWanted) => Promise<Pulled>;
+export type Source = (pull: Pull, filter?: PageFilter) => Promise<Pulled>;
 
-/** Returns whether a register is wanted. A source may send others too. */
-export type IsWanted = (name: string) => boolean;
+/** Narrows a page. Only the journal of this member applies it: a peer sends the whole page. */
+export interface PageFilter {
+  readonly isWanted?: (name: string) => boolean;
+  /** The last commit that the page may include. */
+  readonly last?: number;
+}
 
 /** The error for a peer that does not answer. */
 export class GoneError extends Error {}
@@ -60,6 +65,17 @@ export async function heldAt(source: Source, names: readonly string[]): Promise<
     from += page.next.skip;
   }
   return held;
+}
+
+/** Offers registers by name. The source is asked for the states of those that a target lacks. */
+export function offerAt(source: Source, names: readonly string[]): Offer {
+  return { names, statesOf: (lacking) => heldAt(source, lacking) };
+}
+
+/** Returns the commit up to which a store has every decision in the journal of another one. */
+export function followedBy({ followed }: Store, { member, storeId }: Replica): number {
+  const mark = followed.get(member);
+  return mark?.storeId === storeId ? mark.commit : 0;
 }
 
 interface SourceContext {
@@ -161,17 +177,18 @@ export class JournalPages {
   }
 
   /** Reads a page. See `Source`. */
-  async read(pull: Pull, isWanted: IsWanted = () => true): Promise<Pulled> {
-    const page = await this.#read(pull, isWanted);
+  async read(pull: Pull, filter: PageFilter = {}): Promise<Pulled> {
+    const page = await this.#read(pull, filter);
     return { type: 'pulled', sender: this.#context.credentials(), ...page };
   }
 
   async #read(
     { after, withProposals, names: asked }: Pull,
-    isWanted: IsWanted,
+    { isWanted = () => true, last }: PageFilter,
   ): Promise<Pick<Pulled, 'next' | 'end' | 'registers'>> {
     const { store } = this.#context;
-    const { upTo, names } = asked === undefined ? await store.savedAfter(after.commit) : { upTo: 0, names: asked };
+    const { upTo, names } =
+      asked === undefined ? await store.savedAfter(after.commit, last) : { upTo: 0, names: asked };
     if (names.length === 0) {
       const end = { ...this.#acceptor.journalEnd, registers: store.registers };
       return { next: { commit: upTo, skip: 0 }, end, registers: [] };

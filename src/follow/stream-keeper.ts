@@ -1,9 +1,9 @@
 import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stream.ts';
-import type { ReadResult } from '../contract/outcomes.ts';
-import type { Clock, DecisionsStream, Store, StreamExtent } from '../ports.ts';
-import { decisionIn } from '../protocol/catch-up.ts';
-import { isOfEpochs } from '../protocol/epochs.ts';
-import type { Decision } from '../protocol/register.ts';
+import { matcherOf, RecentNames } from '../contract/names.ts';
+import type { Clock, DecisionsStream, FindInStream, Store, StreamExtent } from '../ports.ts';
+import type { Decide } from '../protocol/messages.ts';
+import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
+import type { PageFilter, Source } from './source.ts';
 
 /**
  * The number of registers that are looked up in the stream at once, and the pause after them: at most 12,800 a
@@ -13,11 +13,12 @@ const AT_ONCE = 256;
 const PAUSE_MS = 20;
 
 export interface SweepParts {
-  readonly store: Pick<Store, 'savedAfter' | 'load' | 'commits'>;
+  readonly store: Pick<Store, 'commits'>;
+  /** The journal of that store. */
+  readonly source: Source;
   readonly stream: DecisionsStream;
   readonly clock: Clock;
-  /** Reads a register, as for a client. */
-  readonly read: (name: string, done: (result: ReadResult) => void) => void;
+  readonly read: QuorumRead;
 }
 
 /** A decision in the stream, and its sequence. */
@@ -27,112 +28,72 @@ export interface StoredDecision {
 }
 
 /** Returns the decision with the higher sequence. */
-export function laterOf<One extends StoredDecision | undefined>(one: One, other: One): One {
+function laterOf<One extends StoredDecision | undefined>(one: One, other: One): One {
   return (one?.sequence ?? 0) < (other?.sequence ?? 0) ? other : one;
 }
 
-/** A page of the journal that was compared with the stream. */
-export interface SweptPage {
-  readonly upTo: number;
-  /** The decided registers that the stream lacked. After a repair, those that were published. */
-  readonly lacking: readonly string[];
-  /** The last decision among those that the stream had. */
-  readonly lastHeld: StoredDecision | undefined;
-  /** Whether a value was skipped because it is larger than NATS carries at present. */
-  readonly isTooLarge: boolean;
-}
-
-export interface PageOptions {
-  /** The commit that the page follows, and the last one that it may include. */
-  readonly after: number;
-  readonly last: number;
-  /** Whether to publish the decisions that the stream lacks. */
-  readonly repairs: boolean;
-  /** Returns whether the stream is known to have a register. */
-  readonly isStored?: (name: string) => boolean;
-}
-
 /**
- * Compares a page of the journal with the stream. If the stream lacks a register that this store does not know to be
- * decided, it is read first: its proposal may have been accepted here and never chosen.
- *
- * The page is complete once nothing is lacking, so the caller repeats it after a repair, and needs no
- * acknowledgements.
- * @throws if the stream or a register gave no answer. The page can be repeated.
+ * Copies one page of the journal to the stream. The page is complete once nothing is missing, so the caller repeats it
+ * after a repair, and needs no acknowledgements.
  */
-export async function sweepPage(
-  parts: SweepParts,
-  { after, last, repairs, isStored }: PageOptions,
-): Promise<SweptPage> {
-  const { store, stream, clock, read } = parts;
-  const page = await store.savedAfter(after, last);
-  const names = [...new Set(page.names)].filter((name) => !isStored?.(name) && !isOfEpochs(name));
-  const lacking: string[] = [];
-  let lastHeld: StoredDecision | undefined;
-  let isTooLarge = false;
-  for (let from = 0; from < names.length; from += AT_ONCE) {
-    if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
-    const asked = names.slice(from, from + AT_ONCE);
-    const held = await stream.sequencesOf(asked);
-    lastHeld = [...held].map(([name, sequence]) => ({ name, sequence })).reduce(laterOf, lastHeld);
-    const missing = asked.filter((name) => !held.has(name));
-    const own = await store.load(missing);
-    const find = (name: string): SweptRegister | Promise<SweptRegister> => {
-      const decision = decisionIn(own.get(name));
-      return decision === null ? decisionOn(name, read) : { name, decision };
-    };
-    const found = await Promise.all(missing.map(find));
-    for (const { name, decision } of found) {
-      if (decision === 'none') continue;
-      if (decision !== 'too large' && (!repairs || stream.publish(name, decision))) lacking.push(name);
-      else isTooLarge = true;
+class Sweep implements Target {
+  /** The decided registers that the stream lacked. After a repair, those that were published. */
+  readonly missing = new Set<string>();
+  /** The registers that have a vote here, and are not decided. */
+  readonly open: string[] = [];
+  /** The last decision among those that the stream had. */
+  lastHeld: StoredDecision | undefined;
+  /** Whether a value was skipped because it is larger than NATS carries at present. */
+  isTooLarge = false;
+  readonly #parts: SweepParts;
+  readonly #repairs: boolean;
+
+  /** @param repairs whether to publish the decisions that the stream lacks. */
+  constructor(parts: SweepParts, repairs: boolean) {
+    this.#parts = parts;
+    this.#repairs = repairs;
+  }
+
+  /**
+   * Compares the page after a commit.
+   * @returns its last commit.
+   * @throws if the stream or a register gave no answer. The page can be repeated.
+   */
+  async run(commit: number, filter: PageFilter): Promise<number> {
+    const { source, clock } = this.#parts;
+    let after = { commit, skip: 0 };
+    do {
+      const { registers, next } = await source({ type: 'pull', after, withProposals: true }, filter);
+      for (let from = 0; from < registers.length; from += AT_ONCE) {
+        if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
+        await this.#read((await copyMarked(offerOf(registers.slice(from, from + AT_ONCE)), this)).unmarked);
+      }
+      after = next;
+    } while (after.skip > 0);
+    return after.commit;
+  }
+
+  async lacking(names: readonly string[]): Promise<readonly string[]> {
+    const held = await this.#parts.stream.sequencesOf(names);
+    this.lastHeld = [...held].map(([name, sequence]) => ({ name, sequence })).reduce(laterOf, this.lastHeld);
+    return names.filter((name) => !held.has(name));
+  }
+
+  take(decides: readonly Decide[]): void {
+    for (const { name, decision } of decides) {
+      if (!this.#repairs || this.#parts.stream.publish(name, decision)) this.missing.add(name);
+      else this.isTooLarge = true;
     }
   }
-  return { upTo: page.upTo, lacking, lastHeld, isTooLarge };
-}
 
-interface SweptRegister {
-  readonly name: string;
-  readonly decision: Decision | 'none' | 'too large';
-}
-
-/** Reads a register. Members cannot settle one whose value is larger than NATS carries between them. */
-function decisionOn(name: string, read: SweepParts['read']): Promise<SweptRegister> {
-  return new Promise((resolve, reject) => {
-    read(name, (result) => {
-      if (result.outcome === 'decided') resolve({ name, decision: result.decision });
-      else if (result.outcome === 'empty') resolve({ name, decision: 'none' });
-      else if ('heldBytes' in result) resolve({ name, decision: 'too large' });
-      else reject(new Error(`Register ${name} could not be read (${result.outcome}).`));
-    });
-  });
-}
-
-/** A set of recent names, with between half of the limit and all of it. */
-export class RecentNames {
-  readonly #halfMax: number;
-  #newer = new Set<string>();
-  #older: ReadonlySet<string> = new Set();
-
-  constructor(max: number) {
-    this.#halfMax = max / 2;
-  }
-
-  add(name: string): void {
-    if (this.#newer.size >= this.#halfMax) {
-      this.#older = this.#newer;
-      this.#newer = new Set();
+  async #read(names: readonly string[]): Promise<void> {
+    const { open, failed } = await copyByReads(names, this, this.#parts.read);
+    this.open.push(...open);
+    for (const [name, result] of failed) {
+      // Members cannot settle a register whose value is larger than NATS carries between them.
+      if (result !== undefined && 'heldBytes' in result) this.isTooLarge = true;
+      else throw new Error(`Register ${name} could not be read (${result?.outcome}).`);
     }
-    this.#newer.add(name);
-  }
-
-  has(name: string): boolean {
-    return this.#newer.has(name) || this.#older.has(name);
-  }
-
-  clear(): void {
-    this.#newer = new Set();
-    this.#older = new Set();
   }
 }
 
@@ -148,8 +109,13 @@ const STORING_MS_MAX = 60_000;
 const SAVE_AGAIN_MS = 30_000;
 /** The time by which a replica of the stream may be behind its acknowledgements. */
 const REPLICA_MS = 1_000;
-const STORED_NAMES_MAX = 131_072;
+const STORED_NAMES = 65_536;
 const NAMES_SHOWN = 20;
+/** The most open registers that a position names. With more, lists do not use the stream. */
+const OPEN_MAX = 10_000;
+/** The time that a list waits for JetStream, and for which lists do without it if it took longer. */
+const FIND_MS = 1_000;
+const SLOW_MS = 60_000;
 
 /** The position up to which the journal was compared with a stream: every decided register up to `commit` is in it. */
 export interface StreamPosition extends StreamExtent {
@@ -159,6 +125,13 @@ export interface StreamPosition extends StreamExtent {
    * place, it has the others too.
    */
   readonly witness?: StoredDecision | undefined;
+  /**
+   * The registers up to `commit` that were open when they were compared. Their decision may take no commit, so the
+   * journal does not show it.
+   */
+  readonly open: readonly string[];
+  /** The `commit` at which `open` was saved. Earlier releases move the one without the other. */
+  readonly openAt?: number;
 }
 
 /** Keeps the position for the next start. Losing it costs work, never a decision. */
@@ -172,7 +145,7 @@ export interface StreamKeeperOptions extends SweepParts {
   readonly isHome: () => boolean;
 }
 
-const NOWHERE: StreamPosition = { created: '', lastSequence: 0, commit: 0 };
+const NOWHERE: StreamPosition = { created: '', lastSequence: 0, commit: 0, open: [] };
 const NEVER_SAVED = { atMs: Number.NEGATIVE_INFINITY, commit: -1 };
 
 /**
@@ -183,9 +156,12 @@ const NEVER_SAVED = { atMs: Number.NEGATIVE_INFINITY, commit: -1 };
 export class StreamKeeper {
   readonly #options: StreamKeeperOptions;
   /** Registers whose decision the stream has acknowledged to all members. */
-  readonly #stored = new RecentNames(STORED_NAMES_MAX);
+  readonly #stored = new RecentNames(STORED_NAMES);
   #lastStored: StoredDecision | undefined;
   #hasLost = false;
+  /** The number of times that it began again, because the stream had lost messages. */
+  #losses = 0;
+  #slowUntilMs = Number.NEGATIVE_INFINITY;
   #position = NOWHERE;
   /** The position of the first value that was larger than NATS carried, and the limit at that time. */
   #tooLarge: { readonly after: number; readonly bytesMax: number } | undefined;
@@ -204,7 +180,8 @@ export class StreamKeeper {
     const { positions, isHome, store } = this.#options;
     const position = await positions.read();
     // An older copy of the store may have been restored.
-    if (position !== undefined && position.commit <= store.commits) this.#position = position;
+    if (position !== undefined && position.commit <= store.commits && position.openAt === position.commit)
+      this.#position = position;
     const pauseMs = isHome() ? HOME_PAUSE_MS : OTHERS_PAUSE_MS;
     while (!this.#isOver) {
       // A failed store stops the member. Any other error may be temporary.
@@ -229,9 +206,31 @@ export class StreamKeeper {
   /** Compares one page of the journal with the stream, without relying on earlier acknowledgements. */
   async check({ after, repairs }: StreamCheckRequest): Promise<StreamCheck> {
     const { commits } = this.#options.store;
-    const { upTo, lacking } = await sweepPage(this.#options, { after, last: commits, repairs });
-    return { upTo, commits, lacking: lacking.length, names: lacking.slice(0, NAMES_SHOWN) };
+    const sweep = new Sweep(this.#options, repairs);
+    const upTo = await sweep.run(after, { last: commits });
+    return { upTo, commits, lacking: sweep.missing.size, names: [...sweep.missing].slice(0, NAMES_SHOWN) };
   }
+
+  /** See `FindInStream`. */
+  readonly find: FindInStream = async (pattern, namesMax, isWorthIt) => {
+    const { stream, clock } = this.#options;
+    const { created, witness, open } = this.#position;
+    const commit = this.#tooLarge?.after ?? this.#position.commit;
+    const losses = this.#losses;
+    if (witness === undefined || open.length > OPEN_MAX || clock.now() < this.#slowUntilMs) return undefined;
+    if (!(await isWorthIt())) return undefined;
+    const ask = async () => {
+      const found = await stream.find(pattern, namesMax);
+      if (found?.created !== created || found.lastSequence < witness.sequence) return undefined;
+      if (!(await this.#holds(witness)) || this.#hasLost || this.#losses !== losses) return undefined;
+      return { commit, names: [...new Set([...found.names, ...open.filter(matcherOf(pattern))])] };
+    };
+    const timeUp = new Promise<'slow'>((resolve) => clock.setTimeout(() => resolve('slow'), FIND_MS));
+    const found = await Promise.race([ask().catch(() => undefined), timeUp]);
+    if (found !== 'slow') return found;
+    this.#slowUntilMs = clock.now() + SLOW_MS;
+    return undefined;
+  };
 
   /**
    * Compares the new part of the journal with the stream.
@@ -248,7 +247,7 @@ export class StreamKeeper {
     if (!isWhole) this.#forget();
     this.#position = isWhole
       ? { ...this.#position, ...extent, commit: this.#resumeAt(commit) }
-      : { ...extent, commit: 0 };
+      : { ...NOWHERE, ...extent };
     // A start after a crash must not trust the old position once the stream has grown again.
     if (!isWhole) await this.#savePosition();
     const last = this.#settled;
@@ -268,6 +267,7 @@ export class StreamKeeper {
 
   /** Forgets the acknowledgements of another stream, or of messages that were lost. */
   #forget(): void {
+    this.#losses += 1;
     this.#stored.clear();
     this.#lastStored = undefined;
     this.#hasLost = false;
@@ -278,32 +278,28 @@ export class StreamKeeper {
   /** Returns whether the stream still has the decisions that the position covers. */
   async #holdsWitness(): Promise<boolean> {
     const { witness } = this.#position;
-    if (witness === undefined) return true;
-    const isHeld = async () =>
-      (await this.#options.stream.sequencesOf([witness.name])).get(witness.name) === witness.sequence;
-    if (await isHeld()) return true;
+    if (witness === undefined || (await this.#holds(witness))) return true;
     await this.#pause(REPLICA_MS);
-    return await isHeld();
+    return await this.#holds(witness);
+  }
+
+  async #holds({ name, sequence }: StoredDecision): Promise<boolean> {
+    return (await this.#options.stream.sequencesOf([name])).get(name) === sequence;
   }
 
   async #sweepUpTo(last: number): Promise<void> {
-    const isStored = (name: string) => this.#stored.has(name);
+    const isWanted = (name: string) => !this.#stored.has(name);
     let storingMs = STORING_MS;
     while (this.#position.commit < last && !this.#isOver) {
       const after = this.#position.commit;
-      const { upTo, lacking, lastHeld, isTooLarge } = await sweepPage(this.#options, {
-        after,
-        last,
-        repairs: true,
-        isStored,
-      });
-      if (isTooLarge) this.#tooLarge ??= { after, bytesMax: this.#options.stream.payloadBytesMax };
-      if (lacking.length === 0) {
+      const sweep = new Sweep(this.#options, true);
+      const upTo = await sweep.run(after, { last, isWanted });
+      if (sweep.isTooLarge) this.#tooLarge ??= { after, bytesMax: this.#options.stream.payloadBytesMax };
+      if (sweep.missing.size === 0) {
         // A later witness must not hide that an earlier one was lost.
         if (!(await this.#holdsWitness())) this.#hasLost = true;
         if (this.#hasLost) return;
-        const witness = laterOf(this.#position.witness, laterOf(lastHeld, this.#lastStored));
-        this.#position = { ...this.#position, commit: upTo, witness };
+        this.#moveTo(upTo, sweep);
         await this.#savePosition();
         storingMs = STORING_MS;
       } else {
@@ -314,6 +310,13 @@ export class StreamKeeper {
     }
   }
 
+  #moveTo(commit: number, sweep: Sweep): void {
+    const before = this.#position;
+    const witness = laterOf(before.witness, laterOf(sweep.lastHeld, this.#lastStored));
+    const open = [...new Set([...before.open, ...sweep.open])].filter((name) => !this.#stored.has(name));
+    this.#position = { ...before, commit, witness, open: before.open.length > OPEN_MAX ? before.open : open };
+  }
+
   async #savePosition(): Promise<void> {
     const { clock, positions } = this.#options;
     const commit = this.#tooLarge?.after ?? this.#position.commit;
@@ -321,7 +324,7 @@ export class StreamKeeper {
     if (this.#hasLost || commit === savedCommit || clock.now() - atMs < SAVE_AGAIN_MS) return;
     this.#saved = { atMs: clock.now(), commit };
     const lastSequence = Math.max(this.#position.lastSequence, this.#lastStored?.sequence ?? 0);
-    await positions.write({ ...this.#position, lastSequence, commit });
+    await positions.write({ ...this.#position, lastSequence, commit, openAt: commit });
   }
 
   #pause(forMs: number): Promise<void> {

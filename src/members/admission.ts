@@ -1,3 +1,4 @@
+import { RecentNames } from '../contract/names.ts';
 import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
@@ -10,7 +11,6 @@ import type {
   PeerRecord,
   Refusal,
 } from '../protocol/membership.ts';
-import { Once } from './once.ts';
 
 /** The state of another member, as far as this one knows it. */
 export interface Peer {
@@ -152,7 +152,7 @@ export class Admission {
   readonly #context: MemberContext;
   readonly #peers: KnownPeers;
   readonly #onMet: () => void;
-  readonly #told = new Once();
+  readonly #told = new RecentNames();
   #last: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -256,6 +256,6 @@ export class Admission {
 
   /** Reports a refused process once, however often it says hello. */
   #tellOfRefused({ member, session }: Credentials, refusal: Refusal): void {
-    if (this.#told.isNew(`${session} ${refusal}`)) this.#context.emit({ type: 'peer-refused', member, refusal });
+    if (this.#told.add(`${session} ${refusal}`)) this.#context.emit({ type: 'peer-refused', member, refusal });
   }
 }

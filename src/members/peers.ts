@@ -1,4 +1,5 @@
 import { NotAdmittedError } from '../contract/errors.ts';
+import { RecentNames } from '../contract/names.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
@@ -8,7 +9,6 @@ import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { Credentials, Foreign, Hello, PeerRecord, Refusal } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
 import { Admission, KnownPeers, type Peer } from './admission.ts';
-import { Once } from './once.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';
 
 /** Refusals that are based on the refuser's own records, not on its configuration. One of them is enough. */
@@ -26,7 +26,7 @@ export class Peers {
   readonly #admission: Admission;
   readonly #openedCommits: number;
   readonly #startedMs: number;
-  readonly #told = new Once();
+  readonly #told = new RecentNames();
   /** The hellos whose answers are still listened for, each with how to stop that. */
   readonly #hellos: { readonly saidMs: number; readonly stop: () => void }[] = [];
   #timer: unknown;
@@ -94,7 +94,7 @@ export class Peers {
   /** Answers the hello of another member. */
   onHello({ sender, hello }: Extract<PeerMessage, { readonly type: 'hello' }>, respond: Respond): void {
     // Its answer to this member's own hello tells who the members are now.
-    if (sender.epoch > this.#context.store.identity.epoch && this.#told.isNew(sender.session)) this.beat();
+    if (sender.epoch > this.#context.store.identity.epoch && this.#told.add(sender.session)) this.beat();
     void this.#admission.consider(sender, hello).then((refusal) => {
       if (this.#stopped || refusal === 'no-answer') return;
       if (refusal === 'earlier-epoch') {
@@ -264,7 +264,7 @@ export class Peers {
     if (rules.believesRefusal(store.enrolled, peer.record, refuser, refusal)) {
       peer.refusal = refusal;
       this.#weighRefusals(refuser.member, refusal);
-    } else if (this.#told.isNew(`${refuser.session} ${refusal}`)) {
+    } else if (this.#told.add(`${refuser.session} ${refusal}`)) {
       const what = describePassedOver(store.identity.member, refuser, refusal);
       emit({ type: 'trouble', what, runbook: runbookOf('other-cluster') });
     }

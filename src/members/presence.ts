@@ -1,10 +1,10 @@
 import { PrefixTakenError } from '../contract/errors.ts';
+import { RecentNames } from '../contract/names.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import { Once } from './once.ts';
 import type { Peers } from './peers.ts';
 import { type Clash, describeClash, describeSources } from './refusals.ts';
 
@@ -67,9 +67,9 @@ export class PrefixWatch {
   /** The strangers by session. */
   readonly #strangers: Map<string, Stranger>;
   readonly #learners: HeardLearners;
-  readonly #told = new Once();
+  readonly #told = new RecentNames();
   /** The sessions that said goodbye. */
-  readonly #gone = new Once();
+  readonly #gone = new RecentNames();
   /** Whether it has served, in this epoch or before. Then it need not listen first, nor leave the prefix to others. */
   #hasServed: boolean;
   #stage: Stage = 'joining';
@@ -77,7 +77,7 @@ export class PrefixWatch {
   /** The sessions of peers that served on the prefix while this member joined. */
   readonly #companions: Set<string>;
   /** The sessions that belong to another cluster. */
-  readonly #foreign = new Once();
+  readonly #foreign = new RecentNames();
   /** The clash with a stranger that answered this process, and so was there after this process had started. */
   #answer: string | undefined;
   #clash: string | null = null;
@@ -153,7 +153,7 @@ export class PrefixWatch {
     const { identity } = this.#context.store;
     const { sender, hello, stage } = message;
     const { session } = sender;
-    if (stage === 'left') this.#gone.isNew(session);
+    if (stage === 'left') this.#gone.add(session);
     // Messages that a process sent before its goodbye may arrive after it.
     else if (this.#gone.has(session)) return;
     this.#peers.trusts(sender);
@@ -165,14 +165,14 @@ export class PrefixWatch {
       this.#look();
       return;
     }
-    this.#foreign.isNew(session);
+    this.#foreign.add(session);
     this.#companions.delete(session);
     if (stage !== 'joining') this.#strangers.delete(session);
     if (stage === 'serving') {
       const what = describeClash(identity, hello, clash);
       this.#strangers.set(session, { clash: what, heardMs: clock.now() });
       if (isAnswer) this.#answer = what;
-    } else if (stage === 'joining' && this.#told.isNew(session)) {
+    } else if (stage === 'joining' && this.#told.add(session)) {
       const what = `Passed over: ${describeStranger(message)} tries to join on this prefix.${describeSources(identity.cluster, sender.cluster)}`;
       emit({ type: 'trouble', what, runbook: runbookOf('other-cluster') });
     }
@@ -233,7 +233,7 @@ export class PrefixWatch {
   #noteRival(message: Presence): void {
     const { clock, emit } = this.#context;
     this.#rivalMs = message.stage === 'left' ? Number.NEGATIVE_INFINITY : clock.now();
-    if (!this.#told.isNew(`rival ${message.sender.session}`)) return;
+    if (!this.#told.add(`rival ${message.sender.session}`)) return;
     const what = `This store is new, and ${describeStranger(message)} runs under the same id. It does not join until that is gone: stop one of the two, or give it another --prefix.`;
     emit({ type: 'trouble', what, runbook: runbookOf('new-store') });
   }
@@ -246,7 +246,7 @@ export class PrefixWatch {
       if (stage === 'serving' && isPeer) this.#companions.add(session);
       return;
     }
-    if (!this.#told.isNew(`earlier ${storeId}`)) return;
+    if (!this.#told.add(`earlier ${storeId}`)) return;
     const what = `Member ${member} of this cluster runs an earlier release, and neither hears the other. So this member serves once a majority runs this release: stop the others, and start them with it. Nothing that was decided is lost.`;
     this.#context.emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
   }

@@ -11,7 +11,7 @@ import type { Proposer } from '../core/proposer.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
 import type { CatchUp } from '../follow/catch-up.ts';
-import { GoneError, heldAt, type Source } from '../follow/source.ts';
+import { followedBy, GoneError, heldAt, type Source } from '../follow/source.ts';
 import type { Follows, PeerMessage, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import {
@@ -95,7 +95,7 @@ export const reconfigurationMachine = setup({
 });
 
 /** The parts of a member that a change of members needs. */
-export interface Movers {
+export interface ReconfigurationParts {
   readonly peers: Peers;
   readonly presence: PrefixWatch;
   readonly inCharge: InCharge;
@@ -126,7 +126,7 @@ export class Reconfiguration implements ReconfigurationWork {
   readonly child: Child;
   readonly patienceMs: number;
   readonly #context: MemberContext;
-  readonly #parts: Movers;
+  readonly #parts: ReconfigurationParts;
   readonly #carryover: Carryover;
   readonly #transfer: StateTransfer;
   readonly #missingHome: MissingHome;
@@ -146,7 +146,7 @@ export class Reconfiguration implements ReconfigurationWork {
   #send: (event: ReconfigurationEvent) => void = () => undefined;
 
   /** @param before the same part of this member in the epoch before. */
-  constructor(context: MemberContext, parts: Movers, before?: Reconfiguration) {
+  constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
     this.#met = before === undefined ? NO_EPOCH : before.#met;
     this.#context = context;
     this.#parts = parts;
@@ -265,7 +265,8 @@ export class Reconfiguration implements ReconfigurationWork {
   #hearOfLater(later: Later): void {
     const known = this.#later;
     const isKnown = known?.epoch.number === later.epoch.number;
-    if (!isKnown || this.#transfer.followed(later.source) >= this.#transfer.followed(known.source)) this.#later = later;
+    const { store } = this.#context;
+    if (!isKnown || followedBy(store, later.source) >= followedBy(store, known.source)) this.#later = later;
   }
 
   choose(): void {
@@ -416,7 +417,7 @@ export class Reconfiguration implements ReconfigurationWork {
     const { self, store, rules } = this.#context;
     this.#parts.catchUp.stop();
     for (const { member, storeId, commit } of rules.heldJournals(choice, self)) {
-      if (commit > this.#transfer.followed({ member, storeId })) store.noteFollowed(member, { storeId, commit });
+      if (commit > followedBy(store, { member, storeId })) store.noteFollowed(member, { storeId, commit });
     }
   }
 

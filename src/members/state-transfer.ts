@@ -10,7 +10,7 @@ import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
-import { heldAt, pagesOf, type Source } from '../follow/source.ts';
+import { followedBy, heldAt, pagesOf, type Source } from '../follow/source.ts';
 import type { Follows } from '../ports.ts';
 import {
   type Adopt,
@@ -153,12 +153,6 @@ export class StateTransfer {
     this.#isStopped = true;
   }
 
-  /** The commit up to which this store holds all that was decided in the journal of another one. */
-  followed({ member, storeId }: Replica): number {
-    const mark = this.#context.store.followed.get(member);
-    return mark?.storeId === storeId ? mark.commit : 0;
-  }
-
   /**
    * Takes over everything that a member of the later epoch holds, in place of what this store accepted before. If that one falls
    * silent on the way, the next attempt goes on from there.
@@ -179,7 +173,11 @@ export class StateTransfer {
       }
     }
     // This store holds what it followed.
-    const theirs = pagesOf(source, this.#startOf(replica.storeId, replica, this.followed(replica)), true);
+    const theirs = pagesOf(
+      source,
+      this.#startOf(replica.storeId, replica, followedBy(this.#context.store, replica)),
+      true,
+    );
     for await (const { registers, next } of theirs) {
       if (this.#isStopped) return;
       await this.#adopt(

@@ -8,6 +8,7 @@ import {
   OP_ID_HEADER,
   readyHeaders,
 } from '../contract/headers.ts';
+import { problemWithName } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { ask, listen } from '../contract/way-in.ts';
@@ -73,6 +74,7 @@ function unpublished(name: string, cause: Error): Error {
 const ANSWER_TIMEOUT_MS = 5_000;
 const STREAM_NOT_FOUND = 10_059;
 const WRONG_LAST_SEQUENCE = 10_071;
+const PAST_ALL_SUBJECTS = 2 ** 31 - 1;
 const NO_MESSAGE = 404;
 const NO_RESPONDERS = 503;
 /** The interval at which a lasting refusal of the stream is reported. */
@@ -193,6 +195,25 @@ export class NatsDecisionsStream implements DecisionsStream {
     }
   }
 
+  async find(pattern: string, namesMax: number): ReturnType<DecisionsStream['find']> {
+    if (!this.#isThere) return undefined;
+    const subjectsFrom = async (offset: number) => {
+      const request = JSON.stringify({ subjects_filter: this.#subjects.decidedOf(pattern), offset });
+      return (await this.#ask(`$JS.API.STREAM.INFO.${this.#stream}`, request)).json<StreamInfo>();
+    };
+    // Counts first: an answer with all subjects could take megabytes of the connection that votes share.
+    if (((await subjectsFrom(PAST_ALL_SUBJECTS)).total ?? 0) > namesMax) return undefined;
+    const { error, created, state, total } = await subjectsFrom(0);
+    if (error !== undefined || state.messages !== state.last_seq) return undefined;
+    const names = Object.keys(state.subjects ?? {}).map((subject) => this.#subjects.nameIn(subject));
+    if (names.length !== total) return undefined;
+    return {
+      created,
+      lastSequence: state.last_seq,
+      names: names.filter((name) => problemWithName(name) === undefined),
+    };
+  }
+
   async sequencesOf(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
     const sequences = await Promise.all(names.map(async (name) => [name, await this.#sequenceOf(name)] as const));
     return new Map(sequences.filter((entry): entry is [string, number] => entry[1] !== undefined));
@@ -208,11 +229,11 @@ export class NatsDecisionsStream implements DecisionsStream {
     );
   }
 
-  async #ask(subject: string): Promise<Msg> {
+  async #ask(subject: string, payload?: string): Promise<Msg> {
     const reply = this.#subjects.answerTo(this.#member, nuid.next());
     try {
       const options = { timeout: ANSWER_TIMEOUT_MS, noMux: true, reply };
-      const request = () => this.#connection.request(subject, undefined, options);
+      const request = () => this.#connection.request(subject, payload, options);
       return await ask(this.#connection, request, (error) => this.#drop(subject, error));
     } catch (error) {
       if (natsFaultOf(error) !== 'timeout') throw error;
@@ -315,5 +336,7 @@ function sentence(error: unknown): string {
 interface StreamInfo {
   readonly error?: { readonly err_code: number; readonly description: string };
   readonly created: string;
-  readonly state: { readonly last_seq: number };
+  readonly state: { readonly last_seq: number; readonly messages: number; readonly subjects?: object };
+  /** The number of subjects that match the filter of the request. */
+  readonly total?: number;
 }

@@ -18,7 +18,7 @@ import { createNatsTransport, type Garbage, type NatsTransportOptions } from '..
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
-import type { Store } from '../ports.ts';
+import type { FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/home.ts';
 import type { Settings } from '../settings.ts';
@@ -116,7 +116,7 @@ export async function assemble(
     }
   };
   // A member that threw half way through a step must not vote on. The process that embeds it lives on.
-  const onBroken = (error: unknown) => member.abort(asSteleError(error));
+  const onBroken = (error: unknown) => member.current.abort(asSteleError(error));
   const clock = clockOf(onBroken);
   const listening: Pick<NatsTransportOptions, 'onGarbage' | 'onBroken' | 'isDenied'> = {
     onGarbage,
@@ -126,7 +126,8 @@ export async function assemble(
   endings.push(closeTransport);
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = isObserver ? createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken }) : undefined;
-  const member = new Epochs(settings, { newTransport, store, clock, random: randomFraction, passOn });
+  const findInStream: FindInStream = (...asked) => keeper.find(...asked);
+  const member = new Epochs(settings, { newTransport, store, clock, random: randomFraction, passOn, findInStream });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(error instanceof Error ? error.message : String(error), runbook);
@@ -153,26 +154,27 @@ export async function assemble(
   member.subscribe(stream.publisher);
   const keeper = new StreamKeeper({
     store,
+    source: (pull, filter) => member.current.journal(pull, filter),
     stream,
     clock,
     read: (name, done) => member.read(name, done),
     positions: new StreamPositionFile(dataDir, storeId),
     isHome: () => isHome(id, store.identity.members),
   });
-  endings.push(watchDeletion(dataDir, (error) => member.abort(error)));
+  endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
   const report: Parameters<typeof serveTrace>[2] = (samples) => reportOf(member, metrics, samples, sharedNow());
   endings.push(serveTrace(nats.connection, tracer, report, nats.prefix, onFailure));
   const service = await KeptService.start({
     ...nats,
     member: new TracedRequests(member, tracer),
-    coversSilent: () => member.coversSilent,
+    coversSilent: () => member.current.coversSilent,
     isObserver,
     settings,
     newOpId: createOpIds(randomBytes(16).toString('base64url')),
     version: VERSION,
     counterOf: metrics.requests.counterOf,
     onFailure,
-    onRefused: (error) => member.abort(error),
+    onRefused: (error) => member.current.abort(error),
   });
   endings.push(() => service.stop());
   let isOpen = false;
@@ -195,7 +197,7 @@ export async function assemble(
   const onClosed = (reason: Parameters<typeof connectionClosed>[0]) => {
     // Requests under way can no longer be answered. For a member that was leaving, a lost connection is no failure.
     if (isLeaving) void member.drain();
-    member.abort(connectionClosed(reason));
+    member.current.abort(connectionClosed(reason));
   };
   endings.push(followClosed(nats.connection, onClosed));
   const done = member.done.finally(() => endAll(endings));
@@ -208,7 +210,7 @@ export async function assemble(
     subscribe: (listener) => member.subscribe(listener),
     drain: () => {
       isLeaving = true;
-      void member
+      void member.current
         .leaveWrites()
         .then(() => within(service.stop(), END_MS))
         .then(() => void member.drain());

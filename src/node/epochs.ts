@@ -1,6 +1,5 @@
-import type { SteleError } from '../contract/errors.ts';
 import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
-import type { Topic } from '../contract/runbook.ts';
+import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import type { Listener, MemberState } from '../events.ts';
 import type { Load } from '../observe/health.ts';
@@ -96,9 +95,9 @@ export class Epochs {
     return this.#member.state;
   }
 
-  /** See `InCharge`. */
-  get coversSilent(): boolean {
-    return this.#member.coversSilent;
+  /** The member of the present epoch. */
+  get current(): Member {
+    return this.#member;
   }
 
   status(): MemberStatus {
@@ -117,25 +116,22 @@ export class Epochs {
     return this.#listeners.subscribe(listener);
   }
 
-  leaveWrites(): Promise<void> {
-    return this.#member.leaveWrites();
-  }
-
   drain(): Promise<void> {
     void this.#member.drain().catch(() => undefined);
     return this.done;
   }
 
-  abort(error: SteleError): void {
-    this.#member.abort(error);
-  }
-
+  /**
+   * Reports trouble in the member's surroundings as an event.
+   * @param runbook where operators find what to do.
+   */
   report(what: string, runbook?: string): void {
-    this.#member.report(what, runbook);
+    this.#listeners.emit({ type: 'trouble', what, runbook });
   }
 
+  /** Reports trouble that lasts, so that later listeners receive it too. */
   reportLasting(what: string, topic: Topic): void {
-    this.#member.reportLasting(what, topic);
+    this.#listeners.emitLasting({ type: 'trouble', what, runbook: runbookOf(topic) });
   }
 
   /** Runs one member after the other. */

@@ -48,7 +48,7 @@ export class Journals {
       target: { take, holds, read: isLearner ? undefined : read },
       mayFollow: () => isLearner || (life.state === 'serving' && rules.mayServe(presence.clash !== null)),
     });
-    const survey = new Survey(context, { up, sourceOf, take, read });
+    const survey = new Survey(context, { up, sourceOf, target: { take, holds, read } });
     this.lister = new Lister(context, { sourceOf: this.sourceOf, survey: () => survey.run(), read });
   }
 
@@ -59,8 +59,7 @@ export class Journals {
 
   /** Returns the journal of a store, whoever votes with it. */
   readonly sourceOf = (replica: Replica): Source => {
-    if (replica.storeId === this.#context.store.identity.storeId)
-      return (pull, isWanted) => this.own.read(pull, isWanted);
+    if (replica.storeId === this.#context.store.identity.storeId) return (pull, filter) => this.own.read(pull, filter);
     return this.#sourceAt(replica, () => true);
   };
 

@@ -1,6 +1,5 @@
 import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { ListRequest, ListResult, ReadResult, WriteResult } from '../contract/outcomes.ts';
-import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { Acceptor } from '../core/acceptor.ts';
 import { type MemberContext, newContext } from '../core/context.ts';
@@ -13,6 +12,7 @@ import { QuorumReader } from '../core/reader.ts';
 import { Requests } from '../core/requests.ts';
 import { Tasks } from '../core/tasks.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
+import type { Source } from '../follow/source.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { Reconfiguration } from '../members/reconfiguration.ts';
@@ -157,6 +157,11 @@ export class Member {
     }
   }
 
+  /** The journal of this member. */
+  get journal(): Source {
+    return this.#journals.sourceOf(this.#context.store.identity);
+  }
+
   get state(): MemberState {
     return this.#life.state;
   }
@@ -215,19 +220,6 @@ export class Member {
   abort(error: SteleError): void {
     if (this.state === 'draining') this.#life.send({ type: 'DRAINED' });
     else if (!this.#life.hasEnded) this.#fail(error);
-  }
-
-  /**
-   * Reports trouble in the member's surroundings as an event.
-   * @param runbook where operators find what to do.
-   */
-  report(what: string, runbook?: string): void {
-    this.#emit({ type: 'trouble', what, runbook });
-  }
-
-  /** Reports trouble that lasts, so that later listeners receive it too. */
-  reportLasting(what: string, topic: Topic): void {
-    this.#listeners.emitLasting({ type: 'trouble', what, runbook: runbookOf(topic) });
   }
 
   /**

@@ -1,3 +1,4 @@
+import { RecentNames } from '../contract/names.ts';
 import type { ListRequest, ListResult, ReadResult, WriteResult } from '../contract/outcomes.ts';
 import type { RecordedMessage } from '../contract/recording.ts';
 import type { MemberStatus } from '../contract/status.ts';
@@ -105,7 +106,7 @@ export interface TracerOptions {
  */
 export class Tracer {
   readonly #options: TracerOptions;
-  readonly #registers = new Set<string>();
+  readonly #registers = new RecentNames(REGISTERS_MAX);
   #describer = new Describer((name) => this.wants(name));
   #samples: Sample[] = [];
   #watch: TraceRequest | undefined;
@@ -172,8 +173,6 @@ export class Tracer {
     if (this.#begunInSecond >= TRACE_LIMITS.traceRegistersPerSecondMax) return false;
     this.#begunInSecond += 1;
     this.#registers.add(register);
-    const [oldest] = this.#registers;
-    if (this.#registers.size > REGISTERS_MAX && oldest !== undefined) this.#registers.delete(oldest);
     return true;
   }
 

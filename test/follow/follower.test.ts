@@ -61,7 +61,7 @@ function following(registers: number, { inTimeMax = Number.POSITIVE_INFINITY, is
       store.registersHeld.set(name, { promised: decision.ballot, accepted: decision, decided: true });
   };
   const target = { take, read: isLearner ? undefined : read, holds: () => false };
-  const follower = new Follower(context, { member: 'n2', storeId: 'disk' }, source, target, 0);
+  const follower = new Follower(context, { member: 'n2', storeId: 'disk' }, source, target);
   return { follower, store, decided, readNames };
 }
 

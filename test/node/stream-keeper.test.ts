@@ -1,10 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { JournalPages, type Source } from '../../src/follow/source.ts';
 import { StreamKeeper, type StreamPosition } from '../../src/follow/stream-keeper.ts';
 import type { DecisionsStream } from '../../src/ports.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { ManualClock } from './manual-clock.ts';
 import { MemoryStore } from './memory-store.ts';
+import { processOf } from './process.ts';
 
 const MINUTE_MS = 60_000;
 const decisionOf = (bytes: number): Decision => ({
@@ -26,6 +28,11 @@ class FakeStream implements DecisionsStream {
   async look() {
     if (this.isAway) throw new Error('no answer');
     return { created: this.created, lastSequence: this.messages.length };
+  }
+
+  async find() {
+    const names = [...this.messages];
+    return { ...(await this.look()), names };
   }
 
   async sequencesOf(names: readonly string[]) {
@@ -57,6 +64,17 @@ class World {
   position: StreamPosition | undefined;
   #keeper: StreamKeeper | undefined;
 
+  readonly source: Source = (pull, filter) => {
+    const transport = { payloadBytesMax: 1_048_576 };
+    const context = { store: this.store, transport, credentials: () => processOf('n1'), fail: () => undefined };
+    const journalEnd = { commit: this.store.commits, openingsAfter: 0, incarnation: 0, opening: 0 };
+    return new JournalPages(context, { journalEnd }).read(pull, filter);
+  };
+
+  async find() {
+    return await this.#keeper?.find('>', 1_000, async () => true);
+  }
+
   start(): void {
     this.#keeper?.stop();
     const positions = {
@@ -69,8 +87,8 @@ class World {
       const decision = this.decided.get(name);
       done(decision === undefined ? { outcome: 'empty' } : { outcome: 'decided', decision });
     };
-    const { store, stream, clock } = this;
-    const keeper = new StreamKeeper({ store, stream, clock, read, positions, isHome: () => true });
+    const { store, source, stream, clock } = this;
+    const keeper = new StreamKeeper({ store, source, stream, clock, read, positions, isHome: () => true });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
     this.#keeper = keeper;
     void keeper.run();
@@ -216,4 +234,51 @@ test('a check counts what the stream lacks, and publishes it only for a repair',
   expect(await keeper.check({ after: 0, repairs: true })).toMatchObject({ lacking: 1 });
   expect(world.stream.messages).toEqual(['a']);
   expect(await keeper.check({ after: 0, repairs: true })).toMatchObject({ lacking: 0 });
+});
+
+test('whatever is lost, the names for a list have every decision up to their commit, or there are none', async () => {
+  const steps: typeof STEPS = {
+    ...STEPS,
+    'decide without a commit or a message': ({ decided, store }, count) =>
+      count <= store.commits && decided.set(`r${count - 1}`, decisionOf(1)),
+  };
+  const step = fc.tuple(fc.constantFrom(...Object.keys(steps)), fc.integer({ min: 1, max: 9 }));
+  let answers = 0;
+  const property = fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (taken) => {
+    const world = new World();
+    world.start();
+    for (const [name, count] of taken) {
+      await steps[name]?.(world, count);
+      const found = await world.find();
+      if (found === undefined) continue;
+      answers += 1;
+      const covered = [...world.decided.keys()].filter((decided) => Number(decided.slice(1)) < found.commit);
+      expect(found.names).toEqual(expect.arrayContaining(covered));
+    }
+  });
+  await fc.assert(property, { numRuns: 300, seed: 1 });
+  expect(answers).toBeGreaterThan(100);
+});
+
+test('a position that an earlier release has moved does not hide an open register from lists', async () => {
+  const world = new World();
+  await world.write('open', { isDecided: false });
+  await world.write('decided');
+  const witness = { name: 'decided', sequence: 1 };
+  world.position = { created: 'first', lastSequence: 1, commit: 2, witness, open: [], openAt: 0 };
+  world.start();
+  await world.clock.pass(MINUTE_MS);
+  expect(await world.find()).toEqual({ commit: 2, names: ['decided', 'open'] });
+});
+
+test('a stream that does not answer holds up one list for a second, and the next one not at all', async () => {
+  const world = new World();
+  world.start();
+  await world.write('a');
+  await world.clock.pass(MINUTE_MS);
+  world.stream.find = () => new Promise(() => undefined);
+  const first = world.find();
+  await world.clock.pass(0);
+  await world.clock.pass(1_000);
+  expect([await first, await world.find()]).toEqual([undefined, undefined]);
 });

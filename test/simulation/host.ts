@@ -115,7 +115,7 @@ export class Host {
     if (!life?.isAlive || life.isPaused) return;
     this.#world.trace.note(`${life} is asked to leave`);
     life.enter(() => {
-      void process?.leaveWrites().then(() => life.enter(() => void process.drain().catch(() => undefined)));
+      void process?.current.leaveWrites().then(() => life.enter(() => void process.drain().catch(() => undefined)));
     });
   }
 

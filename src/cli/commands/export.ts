@@ -5,6 +5,7 @@ import { UnavailableError } from '../../contract/errors.ts';
 import { matcherOf, problemWithPattern } from '../../contract/names.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
+import type { ExportedRegister } from '../journal/parse-line.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { onReaderGone, say } from '../output.ts';
 
@@ -53,7 +54,7 @@ export function addExportCommand(program: Command): void {
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { interruptible } = await import('../interruption.ts');
-  const { findDecided, openOutput } = await import('../journal/export.ts');
+  const { copyDecided, openOutput } = await import('../journal/export.ts');
   const { formatLine } = await import('../journal/lines.ts');
   const { Progress } = await import('../progress.ts');
   const output = await openOutput(flags.to);
@@ -65,10 +66,11 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
     const matches = matcherOf(pattern);
     const isWanted = (name: string) => matches(name) && !output.has(name);
     const onProgress = (share: number) => progress.show(count, share);
-    for await (const batch of findDecided({ connection, registers, statuses }, isWanted, onProgress)) {
+    const write = async (batch: readonly ExportedRegister[]) => {
       await output.write(batch.map(formatLine).join(''));
       count += batch.length;
-    }
+    };
+    await copyDecided({ connection, registers, statuses }, isWanted, write, onProgress);
     await output.finish();
     return EXIT.ok;
   };

@@ -6,6 +6,7 @@ import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import type { Pulled } from '../../contract/journal.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
+import { copyMarked, offerOf, type Target } from '../../follow/copy.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { exists, sync } from '../../store/files.ts';
 import { diskFailure } from '../disk-failure.ts';
@@ -137,28 +138,32 @@ export interface Cluster {
 }
 
 /**
- * Finds all decided registers in the journals of a majority: at least one member of any majority has accepted each
+ * Copies all decided registers in the journals of a majority: at least one member of any majority has accepted each
  * decision. Registers that none of them knows to be decided are read, as by a client.
  * @param onProgress receives the part of the journals that was pulled, from 0 to 1.
  * @throws UnavailableError if fewer than a majority send their journals, or a register cannot be read.
  */
-export async function* findDecided(
+export async function copyDecided(
   cluster: Cluster,
   isWanted: (name: string) => boolean,
+  write: (registers: readonly ExportedRegister[]) => Promise<void>,
   onProgress: (share: number) => void,
-): AsyncGenerator<readonly ExportedRegister[]> {
+): Promise<void> {
   const found = new Set<string>();
-  const undecided = new Set<string>();
-  for await (const { registers } of pullMajority(cluster, onProgress)) {
-    const fresh = registers.filter(({ name }) => !found.has(name) && isWanted(name));
-    for (const { name, decided } of fresh) (decided ? found : undecided).add(name);
-    yield fresh.flatMap(({ name, accepted, decided }) =>
-      decided && accepted !== null ? [{ name, bytes: accepted.proposal.value, opId: accepted.proposal.opId }] : [],
+  const unmarked = new Set<string>();
+  const lacking = (names: readonly string[]) => names.filter((name) => !found.has(name) && isWanted(name));
+  const take: Target['take'] = (decides) => {
+    for (const { name } of decides) found.add(name);
+    return write(
+      decides.map(({ name, decision: { proposal } }) => ({ name, bytes: proposal.value, opId: proposal.opId })),
     );
+  };
+  for await (const { registers } of pullMajority(cluster, onProgress)) {
+    for (const name of (await copyMarked(offerOf(registers), { lacking, take })).unmarked) unmarked.add(name);
   }
-  for await (const read of cluster.registers.readMany([...undecided].filter((name) => !found.has(name)))) {
+  for await (const read of cluster.registers.readMany(lacking([...unmarked]))) {
     if (read.outcome === 'failed') throw read.error;
-    if (read.outcome === 'decided') yield [{ name: read.name, bytes: read.bytes, opId: read.winner }];
+    if (read.outcome === 'decided') await write([{ name: read.name, bytes: read.bytes, opId: read.winner }]);
   }
 }
 

@@ -35,7 +35,7 @@ export async function waitUntilDecided(
   { timeoutMs, signal }: WaitOptions,
 ): Promise<Decided> {
   signal?.throwIfAborted();
-  const bell = new Bell();
+  const wakeup = new Wakeup();
   let lastFailure: unknown;
   const look = () =>
     find().catch((error: unknown) => {
@@ -43,18 +43,18 @@ export async function waitUntilDecided(
       lastFailure = error;
       return undefined;
     });
-  const subscription = subscribe(connection, subject, { onMessage: bell.ring, onRefused: bell.fail });
-  const unfollow = ConnectionWatch.of(connection).follow({ onBack: bell.ring, onClosed: bell.fail });
-  const letGo = hold(bell.fail);
-  const timeUp = () => bell.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
-  const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, bell.fail);
-  const endAbort = onAbort(signal, () => bell.fail(signal?.reason));
+  const subscription = subscribe(connection, subject, { onMessage: wakeup.notify, onRefused: wakeup.fail });
+  const unfollow = ConnectionWatch.of(connection).follow({ onBack: wakeup.notify, onClosed: wakeup.fail });
+  const letGo = hold(wakeup.fail);
+  const timeUp = () => wakeup.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
+  const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, wakeup.fail);
+  const endAbort = onAbort(signal, () => wakeup.fail(signal?.reason));
   try {
     for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
-      bell.quiet();
-      const found = await bell.unlessFailed(look());
+      wakeup.reset();
+      const found = await wakeup.unlessFailed(look());
       if (found !== undefined) return found;
-      await bell.rung(pauseMs * (0.75 + Math.random() / 4));
+      await wakeup.notified(pauseMs * (0.75 + Math.random() / 4));
     }
   } finally {
     endAbort();
@@ -75,13 +75,13 @@ function mayPass(error: unknown): boolean {
  * Wakes a waiter. Each wait has a promise of its own, because a long-lived one would leak memory in every race that
  * it takes part in.
  */
-class Bell {
+class Wakeup {
   #failure: { readonly error: unknown } | undefined;
-  #hasRung = false;
+  #isNotified = false;
   #wake: () => void = () => undefined;
 
-  readonly ring = (): void => {
-    this.#hasRung = true;
+  readonly notify = (): void => {
+    this.#isNotified = true;
     this.#wake();
   };
 
@@ -91,11 +91,11 @@ class Bell {
     this.#wake();
   };
 
-  quiet(): void {
-    this.#hasRung = false;
+  reset(): void {
+    this.#isNotified = false;
   }
 
-  /** Settles like the promise, or rejects as soon as the bell fails. */
+  /** Settles like the promise, or rejects as soon as `fail` is called. */
   unlessFailed<Found>(promise: Promise<Found>): Promise<Found> {
     return new Promise((resolve, reject) => {
       this.#wake = () => this.#failure !== undefined && reject(this.#failure.error);
@@ -104,8 +104,8 @@ class Bell {
     });
   }
 
-  /** Resolves when it rings, if it has rung since `quiet()`, or after `atMostMs`. Rejects once it has failed. */
-  rung(atMostMs: number): Promise<void> {
+  /** Resolves once `notify` has been called since `reset`, or after `atMostMs`. Rejects once it has failed. */
+  notified(atMostMs: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#wake = () => {
         clearTimeout(timer);
@@ -113,7 +113,7 @@ class Bell {
         else reject(this.#failure.error);
       };
       const timer = setTimeout(attempt, atMostMs, this.#wake, reject);
-      if (this.#hasRung || this.#failure !== undefined) this.#wake();
+      if (this.#isNotified || this.#failure !== undefined) this.#wake();
     });
   }
 }

@@ -1,0 +1,82 @@
+/*
+ * The one way in which decisions are copied out of a journal. The target says which registers of a page it lacks. It
+ * takes those that the journal marks as decided, and the others are read from all members.
+ */
+import type { PulledRegister } from '../contract/journal.ts';
+import type { ReadResult } from '../contract/outcomes.ts';
+import { decisionIn } from '../protocol/catch-up.ts';
+import { type Held, isOfEpochs } from '../protocol/epochs.ts';
+import type { Decide } from '../protocol/messages.ts';
+
+/** Receives a copy: this member's acceptor, the stream of decisions, a list, or a file. */
+export interface Target {
+  /** Returns those of the registers whose decision it still needs. */
+  lacking(names: readonly string[]): readonly string[] | Promise<readonly string[]>;
+  /** Takes decisions. The copy waits for a promise that it returns. */
+  take(decides: readonly Decide[]): unknown;
+}
+
+/** Reads a register from all members. The result is undefined if the member continues in another epoch. */
+export type QuorumRead = (name: string, done: (result: ReadResult | undefined) => void) => void;
+
+/** Some registers of a journal, and a way to their states. */
+export interface Offer {
+  readonly names: readonly string[];
+  statesOf(names: readonly string[]): ReadonlyMap<string, Held> | Promise<ReadonlyMap<string, Held>>;
+}
+
+/** The most decisions that are taken together, so that an acceptor's votes do not wait for long. */
+const TAKEN_MAX = 512;
+
+/** Offers the registers of a page that came with its proposals. */
+export function offerOf(registers: readonly PulledRegister[]): Offer {
+  const states = new Map(registers.map((register) => [register.name, register]));
+  return { names: [...states.keys()], statesOf: () => states };
+}
+
+/**
+ * Copies the decisions that the target lacks and the journal marks. Registers of epochs mean nothing elsewhere.
+ * @returns the number of registers that the target lacked, and those of them that are left to `copyByReads`.
+ */
+export async function copyMarked(
+  { names, statesOf }: Offer,
+  target: Target,
+  rules = { decisionIn },
+): Promise<{ readonly lacking: number; readonly unmarked: readonly string[] }> {
+  const lacking = await target.lacking(names.filter((name) => !isOfEpochs(name)));
+  const states = await statesOf(lacking);
+  const decides: Decide[] = [];
+  const unmarked: string[] = [];
+  for (const name of lacking) {
+    const decision = rules.decisionIn(states.get(name));
+    if (decision === null) unmarked.push(name);
+    else decides.push({ type: 'decide', name, decision });
+  }
+  for (let from = 0; from < decides.length; from += TAKEN_MAX) await target.take(decides.slice(from, from + TAKEN_MAX));
+  return { lacking: lacking.length, unmarked };
+}
+
+/**
+ * Reads registers, and copies those that are decided.
+ * @returns the registers that are still open, and the results of the reads that failed.
+ */
+export async function copyByReads(
+  names: readonly string[],
+  target: Pick<Target, 'take'>,
+  read: QuorumRead,
+): Promise<{ readonly open: readonly string[]; readonly failed: ReadonlyMap<string, ReadResult | undefined> }> {
+  const results = await Promise.all(
+    names.map((name) => new Promise<ReadResult | undefined>((done) => read(name, done))),
+  );
+  const decides: Decide[] = [];
+  const open: string[] = [];
+  const failed = new Map<string, ReadResult | undefined>();
+  for (const [at, name] of names.entries()) {
+    const result = results[at];
+    if (result?.outcome === 'decided') decides.push({ type: 'decide', name, decision: result.decision });
+    else if (result?.outcome === 'empty') open.push(name);
+    else failed.set(name, result);
+  }
+  if (decides.length > 0) await target.take(decides);
+  return { open, failed };
+}
