@@ -4,8 +4,8 @@ import type { AnyStateMachine, StateNode } from 'xstate';
 import { acceptorMachine } from '../src/core/acceptor.ts';
 import { inChargeMachine } from '../src/core/in-charge.ts';
 import { memberMachine } from '../src/core/life.ts';
+import { proposerMachine } from '../src/core/proposer.ts';
 import { readerMachine } from '../src/core/reader.ts';
-import { proposerMachine } from '../src/core/rounds.ts';
 import { reconfigurationMachine } from '../src/members/reconfiguration.ts';
 import { acceptorChart, roundChart } from './paper-charts.ts';
 

@@ -7,7 +7,7 @@ import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messag
 import type { RegisterState } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { Learner } from './learner.ts';
-import type { Child } from './life.ts';
+import { Child } from './life.ts';
 
 /** The work behind the acceptor's machine. The machine decides the order. */
 export interface AcceptorWork {
@@ -122,7 +122,7 @@ const NO_BATCH: Batch = { jobs: [], ready: { save: [], answer: [] }, isSaved: fa
 
 /** The acceptor of a member. Messages wait in its inbox, and its machine answers them in batches. */
 export class Acceptor implements AcceptorWork {
-  readonly child: Child;
+  readonly child: Child<AcceptorEvent>;
   readonly #context: MemberContext;
   readonly #learner: Learner;
   readonly #inbox: Inbox<Job>;
@@ -142,7 +142,6 @@ export class Acceptor implements AcceptorWork {
   #savingSinceMs: number | undefined;
   /** The same for the seal of the store. */
   #sealingSinceMs: number | undefined;
-  #send: (event: AcceptorEvent) => void = () => undefined;
 
   constructor(context: MemberContext, learner: Learner) {
     this.#context = context;
@@ -151,14 +150,7 @@ export class Acceptor implements AcceptorWork {
     const { commits, isSealed } = context.store;
     this.#isSealed = isSealed;
     this.#journalEnd = { commit: commits, openingsAfter: commits, incarnation: 0, opening: 0 };
-    this.child = {
-      id: 'acceptor',
-      logic: acceptorMachine,
-      input: { work: this },
-      attach: (actor) => {
-        this.#send = (event) => actor.send(event);
-      },
-    };
+    this.child = new Child('acceptor', acceptorMachine, { work: this });
   }
 
   /** @returns false if the message was dropped, because too many wait. */
@@ -282,7 +274,7 @@ export class Acceptor implements AcceptorWork {
       const openings = batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
       emit({ type: 'committed', registers: batch.ready.save.length, tookMs: clock.now() - startedMs });
-      this.#send({ type: 'SAVED' });
+      this.child.send({ type: 'SAVED' });
     }, this.#fail);
   }
 
@@ -312,10 +304,10 @@ export class Acceptor implements AcceptorWork {
   }
 
   #wake(isJobUrgent: boolean): void {
-    if (isJobUrgent) this.#send({ type: 'URGENT' });
+    if (isJobUrgent) this.child.send({ type: 'URGENT' });
     else if (!this.#isLingering) {
       this.#isLingering = true;
-      this.#send({ type: 'DEFERRABLE' });
+      this.child.send({ type: 'DEFERRABLE' });
     }
   }
 
@@ -330,13 +322,13 @@ export class Acceptor implements AcceptorWork {
         this.#isSealed ? onSealedRequest : (state, request) => onRequest(state, request as Request),
       );
       this.#batch = { jobs, ready, isSaved: false };
-      this.#send({ type: 'DECIDED' });
+      this.child.send({ type: 'DECIDED' });
     } catch (cause) {
       this.#fail(cause);
     }
   }
 
-  readonly #fail = (cause: unknown): void => this.#send({ type: 'FAILED', cause });
+  readonly #fail = (cause: unknown): void => this.child.send({ type: 'FAILED', cause });
 }
 
 function namesIn(jobs: readonly Job[]): readonly string[] {
@@ -348,12 +340,7 @@ function namesIn(jobs: readonly Job[]): readonly string[] {
   return [...names];
 }
 
-/** A queued message. */
-interface QueuedJob {
-  readonly requests: readonly (Request | Adopt)[];
-  readonly isDeferrable?: boolean;
-  readonly onSaved?: () => void;
-}
+type QueuedJob = Pick<Job, 'requests' | 'isDeferrable' | 'onSaved'>;
 
 /** The queue of an acceptor. It is bounded, and adding a message costs the same however many wait. */
 export class Inbox<Job extends QueuedJob> {

@@ -2,7 +2,7 @@ import type { AnyActorLogic, EventObject } from 'xstate';
 import type { Clock } from '../ports.ts';
 import type { MemberContext } from './context.ts';
 import type { Distance } from './distance.ts';
-import type { Child } from './life.ts';
+import { Child } from './life.ts';
 
 /** The size of the first batch, and the least that slow batches lead to. */
 const REGISTERS_MIN = 128;
@@ -217,18 +217,10 @@ export class Worker<Work> {
   readonly #free: Worker<Work>[];
   #work: Work | undefined;
   #onDone: () => void = () => undefined;
-  #send: (event: EventObject) => void = () => undefined;
 
   constructor(id: string, logic: AnyActorLogic, free: Worker<Work>[]) {
     this.#free = free;
-    this.child = {
-      id,
-      logic,
-      input: { worker: this },
-      attach: (actor) => {
-        this.#send = (event) => actor.send(event);
-      },
-    };
+    this.child = new Child(id, logic, { worker: this });
   }
 
   /** The current batch. It is set whenever the machine is not idle. */
@@ -241,13 +233,13 @@ export class Worker<Work> {
     this.#work = work;
     return new Promise((resolve) => {
       this.#onDone = resolve;
-      this.#send(event);
+      this.child.send(event);
     });
   }
 
   /** Sends the machine an event of a batch. Ignored if the worker has moved on to another batch. */
   notify(work: Work, event: EventObject): void {
-    if (this.#work === work) this.#send(event);
+    if (this.#work === work) this.child.send(event);
   }
 
   release(): void {

@@ -2,7 +2,7 @@ import { setup } from 'xstate';
 import type { PeerMessage, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import type { Child } from './life.ts';
+import { Child } from './life.ts';
 
 export interface InChargeInput {
   /** Whether this member is the home, which is in charge whenever it serves. */
@@ -104,7 +104,7 @@ const HAND_OVER_TIMEOUT_MS = 600;
  * the third waits for the second. A member that hears no majority leaves the writes to the others.
  */
 export class InCharge {
-  readonly child: Child;
+  readonly child: Child<InChargeEvent>;
   /** Returns whether this member misses the home: asked by a stand-in ahead of this one, which may take the place of the home. */
   missesHome: () => boolean = () => false;
   readonly #context: MemberContext;
@@ -123,9 +123,8 @@ export class InCharge {
   /** Called when another member takes the writes while this one leaves. */
   #onSuccessor: () => void = () => undefined;
   #timer: unknown;
-  #send: (event: InChargeEvent) => void = () => undefined;
 
-  /** @param succession see `protocol/home.ts`. */
+  /** @param succession see `protocol/round-zero.ts`. */
   constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing) {
     this.#context = context;
     this.#peers = peers;
@@ -134,14 +133,10 @@ export class InCharge {
       .slice(0, place)
       .reverse()
       .map((member) => ({ member, state: 'unknown', waitingSinceMs: undefined, slowestMs: 0, stops: [] }));
-    this.child = {
-      id: 'inCharge',
-      logic: inChargeMachine,
-      input: { isHome: place === 0, takeWrites: (takes: boolean) => this.#takeWrites(takes) },
-      attach: (actor) => {
-        this.#send = (event) => actor.send(event);
-      },
-    };
+    this.child = new Child('inCharge', inChargeMachine, {
+      isHome: place === 0,
+      takeWrites: (takes: boolean) => this.#takeWrites(takes),
+    });
   }
 
   get takesWrites(): boolean {
@@ -164,7 +159,7 @@ export class InCharge {
   start(): void {
     if (this.#isLeaving) return;
     this.#isServing = true;
-    this.#send({ type: 'SERVING' });
+    this.child.send({ type: 'SERVING' });
     this.#watchAhead();
   }
 
@@ -194,7 +189,7 @@ export class InCharge {
     this.#isLeaving = true;
     this.#isServing = false;
     this.#stopWatching();
-    this.#send({ type: 'LEAVING' });
+    this.child.send({ type: 'LEAVING' });
   }
 
   #handOver(): Promise<void> {
@@ -252,7 +247,7 @@ export class InCharge {
     for (const ahead of this.#ahead.slice(asked.length)) this.#reset(ahead);
     const isGone = this.#ahead.map(({ state }) => state === 'gone');
     const standsIn = !this.#isCutOff && rules.mustStandIn(isGone, this.#takesWrites);
-    this.#send({ type: standsIn ? 'AHEAD_GONE' : 'AHEAD_BACK' });
+    this.child.send({ type: standsIn ? 'AHEAD_GONE' : 'AHEAD_BACK' });
     this.#countStandingIn(standsIn && this.#ahead.length > 0);
   }
 
@@ -269,7 +264,7 @@ export class InCharge {
   #noteHearing(hearsMajority: boolean): void {
     if (this.#isCutOff !== hearsMajority) return;
     this.#isCutOff = !hearsMajority;
-    this.#send({ type: hearsMajority ? 'HEARING' : 'CUT_OFF' });
+    this.child.send({ type: hearsMajority ? 'HEARING' : 'CUT_OFF' });
   }
 
   #isGone(ahead: Ahead): boolean {

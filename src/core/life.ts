@@ -12,13 +12,27 @@ import type { Clock } from '../ports.ts';
 import type { Settings } from '../settings.ts';
 
 /** A machine that lives as long as its member. */
-export interface Child {
+export class Child<Event extends EventObject = EventObject> {
   /** Its name in the member's actor system. */
   readonly id: string;
   readonly logic: AnyActorLogic;
   readonly input: unknown;
-  /** Called once the machine runs, with its actor to send events to. */
-  readonly attach: (actor: { send(event: EventObject): unknown }) => void;
+  #actor: { send(event: EventObject): unknown } | undefined;
+
+  constructor(id: string, logic: AnyActorLogic, input: unknown) {
+    this.id = id;
+    this.logic = logic;
+    this.input = input;
+  }
+
+  /** Called once the machine runs. */
+  attach(actor: { send(event: EventObject): unknown }): void {
+    this.#actor = actor;
+  }
+
+  send(event: Event): void {
+    this.#actor?.send(event);
+  }
 }
 
 export interface MemberInput {
@@ -153,11 +167,11 @@ export class Life {
     this.#attach(child);
   }
 
-  #attach({ id, attach }: Child): void {
+  #attach(child: Child): void {
     if (this.hasEnded) return;
-    const actor: AnyActorRef = this.#actor?.system.get(id);
+    const actor: AnyActorRef = this.#actor?.system.get(child.id);
     // Drop answers of the store or of peers that arrive after the end.
-    attach({ send: (event) => this.hasEnded || actor.send(event) });
+    child.attach({ send: (event) => this.hasEnded || actor.send(event) });
   }
 
   send(event: MemberMachineEvent): void {

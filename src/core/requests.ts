@@ -6,42 +6,6 @@ import type { DecisionCache } from './learner.ts';
 import type { QuorumReader } from './reader.ts';
 import type { TaskResult, Tasks } from './tasks.ts';
 
-/** Counts the requests of clients that are under way, and limits them. */
-export class PendingOperations {
-  readonly #operationsMax: number;
-  readonly #bytesMax: number;
-  #operations = 0;
-  #bytes = 0;
-
-  /** @param bytesMax the limit for the total size of their values. */
-  constructor(operationsMax: number, bytesMax: number) {
-    this.#operationsMax = operationsMax;
-    this.#bytesMax = bytesMax;
-  }
-
-  get count(): number {
-    return this.#operations;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  get isFull(): boolean {
-    return this.#operations >= this.#operationsMax || this.#bytes >= this.#bytesMax;
-  }
-
-  begin(bytes: number): void {
-    this.#operations += 1;
-    this.#bytes += bytes;
-  }
-
-  end(bytes: number): void {
-    this.#operations -= 1;
-    this.#bytes -= bytes;
-  }
-}
-
 /**
  * The least time over which the member counts what it finishes. It outlasts a slow commit, after which a whole batch finishes at
  * once.
@@ -134,27 +98,22 @@ export class Requests {
   readonly #tasks: Tasks;
   readonly #reader: QuorumReader;
   readonly #decisions: DecisionCache;
-  readonly #pending: PendingOperations;
+  /** The requests under way, and the size of their values. */
+  readonly pending = { count: 0, bytes: 0 };
   readonly #writes: Backlog;
   readonly #reads: Backlog;
   /** How often a decision was at hand when a request came, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
 
   constructor(context: MemberContext, prefix: Prefix, tasks: Tasks, reader: QuorumReader, decisions: DecisionCache) {
-    const { pendingOperationsMax, pendingBytesMax, operationTimeoutMs } = context.settings;
+    const { operationTimeoutMs } = context.settings;
     this.#context = context;
     this.#prefix = prefix;
     this.#tasks = tasks;
     this.#reader = reader;
     this.#decisions = decisions;
-    this.#pending = new PendingOperations(pendingOperationsMax, pendingBytesMax);
     this.#writes = new Backlog(context.clock, operationTimeoutMs / 2);
     this.#reads = new Backlog(context.clock, operationTimeoutMs / 2);
-  }
-
-  /** The requests under way. */
-  get pending(): Pick<PendingOperations, 'count' | 'bytes'> {
-    return this.#pending;
   }
 
   /** Writes a register: see `Member.write`. */
@@ -169,7 +128,8 @@ export class Requests {
       done(answer);
       return;
     }
-    this.#pending.begin(bytes);
+    this.pending.count += 1;
+    this.pending.bytes += bytes;
     this.#writes.begin();
     this.#tasks.write(name, proposal, (result) => {
       this.#writes.end(result.type === 'decided');
@@ -193,7 +153,7 @@ export class Requests {
       done(answer);
       return;
     }
-    this.#pending.begin(0);
+    this.pending.count += 1;
     this.#reads.begin();
     this.#reader.read(name, (result) => {
       this.#reads.end(result?.outcome === 'decided' || result?.outcome === 'empty');
@@ -215,17 +175,18 @@ export class Requests {
   }
 
   #finish(bytes: number): void {
-    this.#pending.end(bytes);
+    this.pending.count -= 1;
+    this.pending.bytes -= bytes;
     this.#endIfDrained();
   }
 
   #endIfDrained(): void {
     const { life } = this.#context;
-    if (life.state === 'draining' && this.#pending.count === 0) life.send({ type: 'DRAINED' });
+    if (life.state === 'draining' && this.pending.count === 0) life.send({ type: 'DRAINED' });
   }
 
   #refusal(backlog: Backlog): Refused | undefined {
-    const { self, rules, life } = this.#context;
+    const { self, rules, life, settings } = this.#context;
     const { clash } = this.#prefix;
     if (life.state !== 'serving') {
       return refused(
@@ -239,7 +200,9 @@ export class Requests {
         `${clash} Until then both refuse all requests, so nothing was started: send it again once that is mended.`,
       );
     }
-    if (!this.#pending.isFull && backlog.hasRoom()) return undefined;
+    const { count, bytes } = this.pending;
+    if (count < settings.pendingOperationsMax && bytes < settings.pendingBytesMax && backlog.hasRoom())
+      return undefined;
     return refused(
       429,
       `Member ${self} has as much under way as it may. Nothing was started: send it again after a pause.`,

@@ -1,12 +1,11 @@
 import { NotAdmittedError } from '../contract/errors.ts';
 import { RecentNames } from '../contract/names.ts';
 import { runbookOf } from '../contract/runbook.ts';
-import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../protocol/epochs.ts';
-import type { Credentials, Foreign, Hello, PeerRecord, Refusal } from '../protocol/membership.ts';
+import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
 import { Admission, KnownPeers, type Peer } from './admission.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';
@@ -18,11 +17,10 @@ const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-cop
  * Introduces this member to the others. It says hello with every heartbeat, and joins once enough of them
  * accept its messages.
  */
-export class Peers {
+export class Peers extends KnownPeers {
   /** Called when a member says that it votes in a later epoch. */
   onMoved: (epoch: Epoch, by: Credentials) => void = () => undefined;
   readonly #context: MemberContext;
-  readonly #known: KnownPeers;
   readonly #admission: Admission;
   readonly #openedCommits: number;
   readonly #startedMs: number;
@@ -37,11 +35,11 @@ export class Peers {
   #commitsAtBeat: number | undefined;
 
   constructor(context: MemberContext) {
+    super(context);
     this.#context = context;
-    this.#known = new KnownPeers(context);
     // A process that this member has just met may have started after the last hello. Say hello again, rather
     // than wait for the next heartbeat.
-    this.#admission = new Admission(context, this.#known, () => this.#admitted || this.beat());
+    this.#admission = new Admission(context, this, () => this.#admitted || this.beat());
     this.#openedCommits = context.store.commits;
     this.#startedMs = context.clock.now();
   }
@@ -61,14 +59,6 @@ export class Peers {
     this.#admission.stop();
     this.#context.clock.clearTimeout(this.#timer);
     this.#stopListening();
-  }
-
-  /**
-   * Returns whether the sender of a message is the process that this member accepts for its id. Records that
-   * it was heard.
-   */
-  trusts(sender: Credentials): boolean {
-    return this.#known.trusts(sender);
   }
 
   /** Returns why a process belongs to another cluster, or undefined if nothing shows that it does. */
@@ -115,7 +105,7 @@ export class Peers {
   /** The epoch in which this member votes. A member whose store it does not know for certain has `UNKNOWN_STORE`. */
   get epoch(): Epoch {
     const { member: self, members, storeId, epoch } = this.#context.store.identity;
-    const stores = new Map(this.#known.stores().flatMap((one) => (one.enrolled ? [[one.member, one.storeId]] : [])));
+    const stores = new Map(this.stores().flatMap((one) => (one.enrolled ? [[one.member, one.storeId]] : [])));
     stores.set(self, storeId);
     return {
       number: epoch,
@@ -125,36 +115,17 @@ export class Peers {
 
   /** Returns whether this member has met a peer on this store, or heard of it from another one. */
   hasMet(storeId: string): boolean {
-    return this.#known.stores().some((one) => one.storeId === storeId);
+    return this.stores().some((one) => one.storeId === storeId);
   }
 
   /** Returns whether it is also known that the store is enrolled. */
   isEnrolled(storeId: string): boolean {
-    return this.#known.stores().some((one) => one.enrolled && one.storeId === storeId);
-  }
-
-  /** Returns the records of the peers that are up. */
-  up(): ReadonlyMap<MemberId, PeerRecord> {
-    return this.#known.up();
-  }
-
-  /** Notes that a process ends, before its silence tells. */
-  leaves(sender: Credentials): void {
-    this.#known.leaves(sender);
+    return this.stores().some((one) => one.enrolled && one.storeId === storeId);
   }
 
   /** Returns whether this member hears enough others to decide anything. */
   get hearsMajority(): boolean {
-    return this.#context.rules.mayTakeWrites(this.#known.countHeard(), this.#context.members);
-  }
-
-  /** Returns whether this member hears another one at present. */
-  hears(member: MemberId): boolean {
-    return this.#known.hears(member);
-  }
-
-  statuses(): PeerStatus[] {
-    return this.#known.statuses();
+    return this.#context.rules.mayTakeWrites(this.countHeard(), this.#context.members);
   }
 
   /** Says hello to every member now, and again with every heartbeat. */
@@ -168,12 +139,12 @@ export class Peers {
     // A sealed store says hello so often that the answers to earlier ones are still on their way.
     this.#stopListening(askedMs - settings.heartbeatMs);
     const onAnswer = (answer: PeerMessage) => this.#onAnswer(answer, clock.now() - askedMs);
-    const isMinority = 1 + this.#known.up().size < majority(members);
+    const isMinority = 1 + this.up().size < majority(members);
     const hasWaited = clock.now() - this.#startedMs >= settings.peerSilentMs;
     const mayBeNone = store.isSealed || (store.enrolled && isMinority && hasWaited);
     const stop = mayBeNone ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer);
     this.#hellos.push({ saidMs: askedMs, stop });
-    this.#known.noticeSilence();
+    this.noticeSilence();
     this.#explainWaiting();
     this.#flush();
     this.#timer = clock.setTimeout(() => this.beat(), settings.heartbeatMs);
@@ -210,7 +181,7 @@ export class Peers {
     // would not help.
     if (transport.isDenied === true) return;
     if (this.#admitted || store.enrolled || clock.now() - this.#startedMs < settings.peerSilentMs) return;
-    const strangers = this.#known.strangers().join(', ');
+    const strangers = this.strangers().join(', ');
     emit({
       type: 'trouble',
       what: `This store is new: it serves once ${this.#listenersNeeded() - 1} other members have met it, this one time. It has not met ${strangers} yet: start them.`,
@@ -230,7 +201,7 @@ export class Peers {
   }
 
   #onAnswer(answer: PeerMessage, tookMs: number): void {
-    const peer = this.#known.get(answer.sender.member);
+    const peer = this.get(answer.sender.member);
     if (this.#stopped) return;
     if (answer.type === 'moved') {
       // A store that is behind gets no welcome, and has to copy a journal over this distance.
@@ -241,7 +212,7 @@ export class Peers {
     // Members answer a learner with their epoch.
     const isLearner = this.#context.store.identity.epoch === NO_EPOCH;
     if (answer.type === 'moved' && isLearner && peer.record?.storeId === answer.sender.storeId) {
-      this.#known.heard(answer.sender.member, peer);
+      this.heard(answer.sender.member, peer);
     }
     if (answer.type === 'welcome') {
       if (answer.hello.credentials.member !== answer.sender.member) return;
@@ -276,7 +247,7 @@ export class Peers {
    */
   async #join(): Promise<void> {
     const { store, fail } = this.#context;
-    const listening = 1 + this.#known.count(({ welcomed }) => welcomed);
+    const listening = 1 + this.count(({ welcomed }) => welcomed);
     if (!this.#mayJoin || this.#admitted || listening < this.#listenersNeeded()) return;
     this.#admitted = true;
     try {
@@ -305,7 +276,7 @@ export class Peers {
   /** Stops the member if so many members refuse its messages, or one of them for such a reason, that it must not continue. */
   #weighRefusals(by: MemberId, refusal: Refusal): void {
     const { self, members, fail } = this.#context;
-    const refusing = this.#known.count((peer) => peer.refusal !== undefined);
+    const refusing = this.count((peer) => peer.refusal !== undefined);
     if (REMEMBERED.has(refusal) || members - refusing < majority(members)) {
       fail(new NotAdmittedError(refusal, describeRefusal(self, by, refusal)));
     }
@@ -318,6 +289,6 @@ export class Peers {
   #hello(sender: Credentials): Hello {
     const credentials = { ...sender, commits: this.#openedCommits };
     const { identity, enrolled } = this.#context.store;
-    return { credentials, members: identity.members, enrolled, remembers: this.#known.stores() };
+    return { credentials, members: identity.members, enrolled, remembers: this.stores() };
   }
 }

@@ -6,7 +6,7 @@ import { DISK_SILENT_MS } from '../contract/status.ts';
 import type { Acceptor } from '../core/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { InCharge } from '../core/in-charge.ts';
-import type { Child } from '../core/life.ts';
+import { Child } from '../core/life.ts';
 import type { Proposer } from '../core/proposer.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
@@ -123,7 +123,7 @@ const LOOK_DELAY_MS = 100;
  * seal this one's store to choose them, or others may have gone on without it.
  */
 export class Reconfiguration implements ReconfigurationWork {
-  readonly child: Child;
+  readonly child: Child<ReconfigurationEvent>;
   readonly patienceMs: number;
   readonly #context: MemberContext;
   readonly #parts: ReconfigurationParts;
@@ -143,7 +143,6 @@ export class Reconfiguration implements ReconfigurationWork {
   #isMeeting = false;
   #isStopped = false;
   #timer: unknown;
-  #send: (event: ReconfigurationEvent) => void = () => undefined;
 
   /** @param before the same part of this member in the epoch before. */
   constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
@@ -155,19 +154,12 @@ export class Reconfiguration implements ReconfigurationWork {
     this.#transfer = new StateTransfer(context, parts.acceptor, parts.sourceOf);
     this.#missingHome = new MissingHome(context, parts, () => this.#takePlaceOfHome());
     this.patienceMs = context.rules.patienceMs(context.random());
-    this.child = {
-      id: 'reconfiguration',
-      logic: reconfigurationMachine,
-      input: { work: this },
-      attach: (actor) => {
-        this.#send = (event) => actor.send(event);
-      },
-    };
+    this.child = new Child('reconfiguration', reconfigurationMachine, { work: this });
   }
 
   start(): void {
     const { isSealed } = this.#context.store;
-    if (isSealed && !this.#isLearner) this.#send({ type: 'SEALED' });
+    if (isSealed && !this.#isLearner) this.child.send({ type: 'SEALED' });
     this.#look();
   }
 
@@ -206,7 +198,7 @@ export class Reconfiguration implements ReconfigurationWork {
       return `Member ${self} does not know yet which store ${unknown.member} votes with. ${nothing} Start ${unknown.member}, or replace it.`;
     }
     this.#wanted = replicas;
-    this.#send({ type: 'CHANGE' });
+    this.child.send({ type: 'CHANGE' });
     return null;
   }
 
@@ -224,7 +216,7 @@ export class Reconfiguration implements ReconfigurationWork {
     if (epoch !== store.identity.epoch + 1) return;
     acceptor.seal().then(() => {
       if (this.#isStopped) return;
-      this.#send({ type: 'SEALED' });
+      this.child.send({ type: 'SEALED' });
       respond({ type: 'sealed', sender: credentials(), follows: catchUp.follows });
     }, fail);
   }
@@ -233,7 +225,7 @@ export class Reconfiguration implements ReconfigurationWork {
   onDecided(name: string, { proposal }: Decision): void {
     if (name !== registerOfEpoch(this.#context.store.identity.epoch + 1) || this.#choice !== undefined) return;
     this.#choice = decodeChoice(proposal.value);
-    this.#send({ type: 'CHOSEN' });
+    this.child.send({ type: 'CHOSEN' });
   }
 
   /** Hears of a member that votes in a later epoch. */
@@ -244,7 +236,7 @@ export class Reconfiguration implements ReconfigurationWork {
     // An observer never votes, whoever names it.
     if (!isObserver && rules.mayEnter({ epoch: number, storeId }, epoch)) {
       this.#hearOfLater({ epoch, source: { member, storeId: by } });
-      this.#send({ type: 'CHOSEN' });
+      this.child.send({ type: 'CHOSEN' });
       return;
     }
     // Another cluster may be on this prefix.

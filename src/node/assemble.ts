@@ -20,7 +20,7 @@ import { MemberMetrics } from '../observe/metrics.ts';
 import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
 import type { FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import { isHome } from '../protocol/home.ts';
+import { isHome } from '../protocol/round-zero.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
 import { diskUsageOf } from '../store/files.ts';

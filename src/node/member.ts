@@ -96,8 +96,8 @@ export class Member {
       tasks.onDecided(name, decision);
       if (isOfEpochs(name)) reconfiguration.onDecided(name, decision);
     };
-    const recipients = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
-    this.#router = new Router(context, recipients, inOrder[0]);
+    const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
+    this.#router = new Router(context, parts, inOrder[0]);
 
     this.#life.add(acceptor.child, inCharge.child, reconfiguration.child);
     this.#peers = peers;

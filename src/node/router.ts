@@ -14,7 +14,7 @@ import type { Credentials } from '../protocol/membership.ts';
 import type { Opened, Request } from '../protocol/messages.ts';
 
 /** The parts of a member that receive messages. */
-export interface Recipients {
+export interface RouterParts {
   readonly peers: Peers;
   readonly presence: PrefixWatch;
   readonly acceptor: Acceptor;
@@ -29,18 +29,18 @@ export interface Recipients {
  */
 export class Router {
   readonly #context: MemberContext;
-  readonly #recipients: Recipients;
+  readonly #parts: RouterParts;
   readonly #home: MemberId | undefined;
 
   /** @param home see `succession`. */
-  constructor(context: MemberContext, recipients: Recipients, home: MemberId | undefined) {
+  constructor(context: MemberContext, parts: RouterParts, home: MemberId | undefined) {
     this.#context = context;
-    this.#recipients = recipients;
+    this.#parts = parts;
     this.#home = home;
   }
 
   receive(message: Received, respond: Respond): void {
-    const { peers, presence, inCharge, journal } = this.#recipients;
+    const { peers, presence, inCharge, journal } = this.#parts;
     switch (message.type) {
       case 'presence':
         presence.hear(message, respond);
@@ -62,7 +62,7 @@ export class Router {
         journal.pull(message, respond);
         return;
       case 'seal':
-        if (this.#mayAnswer(message.sender)) this.#recipients.reconfiguration.onSeal(message, respond);
+        if (this.#mayAnswer(message.sender)) this.#parts.reconfiguration.onSeal(message, respond);
         return;
       case 'moved':
       case 'sealed':
@@ -78,11 +78,11 @@ export class Router {
 
   #mayAnswer(sender: Credentials): boolean {
     const { rules, store, life } = this.#context;
-    return this.#recipients.peers.trusts(sender) && rules.mayVote(store.enrolled, life.state !== 'joining');
+    return this.#parts.peers.trusts(sender) && rules.mayVote(store.enrolled, life.state !== 'joining');
   }
 
   #onRequests(from: MemberId, requests: readonly Request[], respond: Respond): void {
-    const { acceptor, learner } = this.#recipients;
+    const { acceptor, learner } = this.#parts;
     const decides = requests.filter((request) => request.type === 'decide');
     if (decides.length > 0) learner.learn(decides);
     acceptor.ask({
@@ -93,7 +93,7 @@ export class Router {
   }
 
   #onOpening({ sender, opening, awaited }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
-    const { acceptor, learner } = this.#recipients;
+    const { acceptor, learner } = this.#parts;
     const { self, rules, settings, transport, emit } = this.#context;
     if (!rules.isFromHome(opening, sender, this.#home)) {
       const what = `Member ${sender.member} opened registers, and their home is ${this.#home}. It was not accepted, and nothing was changed: look whether all members run the same version of stele.`;

@@ -14,7 +14,6 @@ import {
   onSealedRequest,
   patienceMs,
 } from './epochs.ts';
-import { isFar, isHome, mayReplaceHome, mayTakeWrites, mustReplaceHome, mustStandIn } from './home.ts';
 import { OpeningLearner } from './learner.ts';
 import {
   admit,
@@ -33,10 +32,16 @@ import { findingOf, mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from './re
 import { outcomeInVain, outcomeOf } from './register.ts';
 import {
   acceptsOf,
+  isFar,
   isFromHome,
+  isHome,
   isOpeningSettled,
   isWhole,
   mayOpen,
+  mayReplaceHome,
+  mayTakeWrites,
+  mustReplaceHome,
+  mustStandIn,
   onOpened,
   openedOf,
   openingBallot,

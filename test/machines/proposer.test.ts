@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createActor, SimulatedClock } from 'xstate';
 import { Worker } from '../../src/core/batches.ts';
-import { type ProposerEvent, type ProposerWork, proposerMachine } from '../../src/core/rounds.ts';
+import { type ProposerEvent, type ProposerWork, proposerMachine } from '../../src/core/proposer.ts';
 
 /** One worker of a proposer, whose batches write down what they are asked to do. */
 function world() {

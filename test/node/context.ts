@@ -92,6 +92,6 @@ export function live(context: MemberContext, ...children: Child[]): () => Record
   const { clock } = context;
   const life = createActor(memberMachine, { clock, input: { emit: () => undefined, drainTimeoutMs: 1, children } });
   life.start();
-  for (const { id, attach } of children) attach(life.system.get(id));
+  for (const child of children) child.attach(life.system.get(child.id));
   return () => Object.fromEntries(children.map(({ id }) => [id, life.system.get(id).getSnapshot().value]));
 }

@@ -2,8 +2,8 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { acceptorMachine } from '../../src/core/acceptor.ts';
 import { inChargeMachine } from '../../src/core/in-charge.ts';
 import { memberMachine } from '../../src/core/life.ts';
+import { proposerMachine } from '../../src/core/proposer.ts';
 import { readerMachine } from '../../src/core/reader.ts';
-import { proposerMachine } from '../../src/core/rounds.ts';
 import { Cluster } from './cluster.ts';
 
 const MACHINES = [acceptorMachine, proposerMachine, readerMachine, inChargeMachine, memberMachine];
