@@ -27,6 +27,26 @@ export function listen<Failure, Message, Subscription>(
   return connection.subscribe(subject, { ...options, callback: guarded });
 }
 
+/**
+ * Subscribes for a caller that waits for the end.
+ * @returns `ended`, which resolves after `stop` or when the connection closes. An error of NATS or of `hear` ends the
+ * subscription too, and rejects it.
+ */
+export function listenToEnd<Failure, Message>(
+  connection: Listening<Failure, Message, { readonly closed: Promise<unknown>; unsubscribe(): void }>,
+  subject: string,
+  hear: (message: Message) => void,
+): { readonly ended: Promise<unknown>; readonly stop: () => void } {
+  let fail: OnFailure = () => undefined;
+  const failed = new Promise((_, reject) => {
+    fail = reject;
+  });
+  const callback: Callback<Failure, Message> = (error, message) => (error === null ? hear(message) : fail(error));
+  const subscription = listen(connection, subject, { callback }, fail);
+  const stop = () => subscription.unsubscribe();
+  return { ended: Promise.race([failed, subscription.closed]).finally(stop), stop };
+}
+
 /** Members that the types of the NATS library lack: its own subscriptions for replies. */
 interface Asking {
   readonly protocol?: {

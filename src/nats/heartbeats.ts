@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { subjectsOf } from '../contract/subjects.ts';
-import { after, listen } from '../contract/way-in.ts';
+import { after, listen, listenToEnd } from '../contract/way-in.ts';
 import type { Presence } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
@@ -30,20 +30,14 @@ export interface Announced extends Replica {
 export async function listenForMembers(connection: NatsConnection, prefix: string): Promise<Announced[]> {
   const codec = new PeerCodec();
   const heard = new Map<string, Announced>();
-  const subscription = connection.subscribe(subjectsOf(prefix).presenceOf('*'));
-  const end = () => subscription.unsubscribe();
-  const stopTimer = after(LISTEN_MS, end, () => undefined);
-  try {
-    for await (const { data } of subscription) {
-      const presence = presenceIn(codec, data);
-      if (presence?.stage !== 'serving') continue;
-      const { cluster, member, storeId, epoch } = presence.sender;
-      heard.set(storeId, { prefix, cluster, member, storeId, epoch, members: presence.hello.members });
-      if (hasEveryone([...heard.values()])) break;
-    }
-  } finally {
-    stopTimer();
-  }
+  const { ended, stop } = listenToEnd(connection, subjectsOf(prefix).presenceOf('*'), ({ data }) => {
+    const presence = presenceIn(codec, data);
+    if (presence?.stage !== 'serving') return;
+    const { cluster, member, storeId, epoch } = presence.sender;
+    heard.set(storeId, { prefix, cluster, member, storeId, epoch, members: presence.hello.members });
+    if (hasEveryone([...heard.values()])) stop();
+  });
+  await ended.finally(after(LISTEN_MS, stop, () => undefined));
   return [...heard.values()];
 }
 

@@ -19,18 +19,17 @@ async function strayCalls(folder: string, call: RegExp): Promise<string[]> {
 const ON_CONNECTION = /(?<!\bmember)\??\.(?:subscribe|publish|publishMessage|respond|respondMessage|respondError)\(/g;
 const REQUESTS = /(?<!\(\) => .*)\bconnection\??\.request(?:Many)?\(/g;
 /** The clock of a member guards its timers, and resolving a promise cannot throw. */
-const TIMERS = /(?<![cC]lock\.)\b(?:setTimeout|setInterval)\((?!attempt,|resolve,|callback:)/g;
+const TIMERS = /(?<![cC]lock\.)\b(?:setTimeout|setInterval|setImmediate)\((?!attempt,|resolve,|callback:)/g;
 
 test.each(['nats', 'client', 'cli'])(
   'in src/%s all comes from NATS, and goes there, by the one way',
   async (folder) => {
-    // Both loop over what they subscribe to, and whoever calls them hears what is thrown.
-    const isLooping = (call: string) => /^(cli\/status\/gather|nats\/heartbeats)\.ts/.test(call);
-    expect((await strayCalls(folder, ON_CONNECTION)).filter((call) => !isLooping(call))).toEqual([]);
+    expect(await strayCalls(folder, ON_CONNECTION)).toEqual([]);
     expect(await strayCalls(folder, REQUESTS)).toEqual([]);
   },
 );
 
-test('no timer of a member or of the library can end the process that embeds it', async () => {
-  expect((await strayCalls('.', TIMERS)).filter((call) => !call.startsWith('./cli/'))).toEqual([]);
+test('no timer of a member, of the library or of the command line can end the process', async () => {
+  // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
+  expect(await strayCalls('.', TIMERS)).toEqual(['./observe/listeners.ts: setImmediate(']);
 });

@@ -8,8 +8,11 @@ function world() {
   const intake = new Intake(() => nowMs);
   const handled: string[] = [];
   const refused: string[] = [];
+  const failures: unknown[] = [];
   const handler = {
+    onFailure: (error: unknown) => void failures.push(error),
     handle: ({ subject }: ServiceMsg) => {
+      if (subject === 'broken') throw new Error(subject);
       handled.push(subject);
       nowMs += 4;
     },
@@ -20,7 +23,7 @@ function world() {
   const pass = (forMs: number) => {
     nowMs += forMs;
   };
-  return { handled, refused, take, pass };
+  return { handled, refused, failures, take, pass };
 }
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
@@ -67,4 +70,12 @@ test('what has waited for a second is refused, and what came later is handled', 
   await nextTurn();
   expect(refused).toEqual(['old']);
   expect(handled.join(' ')).toBe('a b c new');
+});
+
+test('a waiting request that throws is reported, and those behind it are handled', async () => {
+  const { handled, failures, take } = world();
+  for (const request of ['a', 'b', 'c', 'broken', 'd']) take(request);
+  await nextTurn();
+  expect(failures).toEqual([new Error('broken')]);
+  expect(handled.join('')).toBe('abcd');
 });

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Command } from 'commander';
+import { after } from '../../contract/way-in.ts';
 import type { DevOptions } from '../dev/run.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
@@ -69,7 +70,8 @@ async function keep(program: string, args: readonly string[]): Promise<number> {
   const child = spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit'] });
   signal.addEventListener('abort', () => {
     child.kill();
-    setTimeout(() => child.kill('SIGKILL'), STOP_TIMEOUT_MS);
+    const kill = () => child.kill('SIGKILL');
+    after(STOP_TIMEOUT_MS, kill, () => undefined);
   });
   const [code] = await once(child, 'exit');
   return code ?? EXIT.otherwise;

@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BadInputError } from '../../contract/errors.ts';
+import { after } from '../../contract/way-in.ts';
 import { byteLines } from '../byte-lines.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
@@ -79,12 +80,11 @@ export class Supervised {
     this.#stopping.abort();
     if (this.#isPaused) this.resume();
     if (this.#child.connected) this.#child.disconnect();
-    const timer = setTimeout(() => {
-      this.#say('it did not stop in time and is killed');
+    const giveUp = () => {
       this.kill();
-    }, STOP_TIMEOUT_MS);
-    await this.#ended;
-    clearTimeout(timer);
+      this.#say('it did not stop in time and is killed');
+    };
+    await this.#ended.finally(after(STOP_TIMEOUT_MS, giveUp, () => undefined));
   }
 
   /** Kills the process and all its children. */

@@ -1,7 +1,10 @@
-import { createInbox, type NatsConnection, type Status } from 'nats';
+import { createInbox, type NatsConnection } from 'nats';
 import { z } from 'zod';
+import { followStatus } from '../../contract/connection-status.ts';
 import { RefusedError, UnavailableError } from '../../contract/errors.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
+import { after, listenToEnd } from '../../contract/way-in.ts';
+import { send } from '../../contract/way-out.ts';
 
 const SUBJECT = '$SRV.STATS.register';
 /** The time for a second process of the same name to answer, after the last member has. */
@@ -70,32 +73,28 @@ export async function gatherStatus(
   { inboxPrefix, prefixes = [], isEnough = () => true }: GatherOptions = {},
 ): Promise<MemberAnswer[]> {
   const answers: MemberAnswer[] = [];
-  const subscription = connection.subscribe(createInbox(inboxPrefix));
-  const stop = () => subscription.unsubscribe();
-  let failure: Error | undefined;
-  const statuses: AsyncIterable<Status> & { stop?: () => void } = connection.status();
-  const followConnection = async () => {
-    for await (const { type, data } of statuses) {
-      if (type !== 'disconnect' && type !== 'error') continue;
-      failure ??= data === 'PERMISSIONS_VIOLATION' ? new RefusedError(403, NOT_PERMITTED) : new UnavailableError(LOST);
-      stop();
-    }
-  };
-  void followConnection();
-  let timer = setTimeout(stop, timeoutMs);
+  const reply = createInbox(inboxPrefix);
+  const { ended, stop } = listenToEnd(connection, reply, ({ data }) => {
+    // The server itself answers without data if no member listens.
+    if (data.length === 0) return stop();
+    answers.push(...statusesIn(data));
+    if (!hasEveryone(answers) || silentOf(prefixes, answers).length > 0 || !isEnough(answers)) return;
+    stopTimer();
+    stopTimer = after(QUIET_MS, stop, () => undefined);
+  });
+  let stopTimer = after(timeoutMs, stop, () => undefined);
+  let failure = send(connection, SUBJECT, undefined, { reply });
+  if (failure !== undefined) stop();
+  const stopFollowing = followStatus(connection, ({ type, data }) => {
+    if (type !== 'disconnect' && type !== 'error') return;
+    failure ??= data === 'PERMISSIONS_VIOLATION' ? new RefusedError(403, NOT_PERMITTED) : new UnavailableError(LOST);
+    stop();
+  });
   try {
-    connection.publish(SUBJECT, undefined, { reply: subscription.getSubject() });
-    for await (const { data } of subscription) {
-      // The server itself answers without data if no member listens.
-      if (data.length === 0) break;
-      answers.push(...statusesIn(data));
-      if (!hasEveryone(answers) || silentOf(prefixes, answers).length > 0 || !isEnough(answers)) continue;
-      clearTimeout(timer);
-      timer = setTimeout(stop, QUIET_MS);
-    }
+    await ended;
   } finally {
-    clearTimeout(timer);
-    statuses.stop?.();
+    stopTimer();
+    stopFollowing();
   }
   if (connection.isClosed()) failure ??= new UnavailableError(LOST);
   if (answers.length === 0 && failure !== undefined) throw failure;

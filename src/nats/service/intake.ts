@@ -1,6 +1,7 @@
 import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import type { Answered, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
+import { attempt, type OnFailure } from '../../contract/way-in.ts';
 import { refused } from './operations.ts';
 import type { Replies, SendReply, ServiceReply } from './reply.ts';
 import { bareReply } from './request-subject.ts';
@@ -18,6 +19,8 @@ export interface Handler {
   readonly handle: (message: ServiceMsg, receivedMs: number) => void;
   /** Refuses it without parsing it. */
   readonly refuse: (message: ServiceMsg, receivedMs: number) => void;
+  /** Receives the errors of both. */
+  readonly onFailure: OnFailure;
 }
 
 interface Waiting {
@@ -47,7 +50,7 @@ export class Intake {
   /** Handles a request at once, or after those that wait. */
   take(handler: Handler, message: ServiceMsg): void {
     const receivedMs = this.#now();
-    if (!this.#isPaused) this.#spend(handler.handle, message, receivedMs, receivedMs);
+    if (!this.#isPaused) this.#spend(handler, message, receivedMs, receivedMs);
     else if (this.#waiting.length - this.#first >= REQUESTS_MAX || this.#bytes >= BYTES_MAX) {
       handler.refuse(message, receivedMs);
     } else {
@@ -56,12 +59,13 @@ export class Intake {
     }
   }
 
-  #spend(work: Handler['handle'], message: ServiceMsg, receivedMs: number, beganMs: number): void {
-    work(message, receivedMs);
+  #spend({ handle, refuse, onFailure }: Handler, message: ServiceMsg, receivedMs: number, beganMs: number): void {
+    const work = beganMs - receivedMs > WAIT_MAX_MS ? refuse : handle;
+    attempt(() => work(message, receivedMs), onFailure);
     this.#spentMs += this.#now() - beganMs;
     if (this.#spentMs < PORTION_MS) return;
     this.#isPaused = true;
-    setImmediate(() => this.#goOn());
+    setImmediate(attempt, () => this.#goOn(), onFailure);
   }
 
   #goOn(): void {
@@ -73,8 +77,7 @@ export class Intake {
       const { handler, message, receivedMs } = waiting;
       this.#first += 1;
       this.#bytes -= message.data.length;
-      const nowMs = this.#now();
-      this.#spend(nowMs - receivedMs > WAIT_MAX_MS ? handler.refuse : handler.handle, message, receivedMs, nowMs);
+      this.#spend(handler, message, receivedMs, this.#now());
     }
     // Frees handled requests, at a cost that does not depend on the number of waiting ones.
     if (2 * this.#first < this.#waiting.length) return;
@@ -127,7 +130,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      if (isWanted(message, results)) replies.send(message, attempt(make, brokenReply, onFailure));
+      if (isWanted(message, results)) replies.send(message, replyOf(make, brokenReply, onFailure));
       onAnswered(results, performance.now() - receivedMs);
       underWay.end();
     };
@@ -138,7 +141,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
       answer(brokenReply, [ifBroken]);
     }
   };
-  const handler = { handle, refuse };
+  const handler = { handle, refuse, onFailure };
   return (message: ServiceMsg): void => {
     underWay.begin();
     intake.take(handler, message);
@@ -150,7 +153,7 @@ const BUSY = refused(
   'This member receives more requests than it can handle in time. Nothing was started. Retry after a pause.',
 );
 
-function attempt(
+function replyOf(
   make: () => ServiceReply,
   brokenReply: () => ServiceReply,
   onFailure: (error: unknown) => void,
