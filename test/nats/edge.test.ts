@@ -1,5 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises';
+import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { listenToEnd } from '../../src/contract/way-in.ts';
+import { natsServer } from '../cli/support.ts';
+import { undo } from '../support/undo.ts';
 
 const SOURCE = new URL('../../src/', import.meta.url);
 
@@ -32,4 +36,18 @@ test.each(['nats', 'client', 'cli'])(
 test('no timer of a member, of the library or of the command line can end the process', async () => {
   // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
   expect(await strayCalls('.', TIMERS)).toEqual(['./observe/listeners.ts: setImmediate(']);
+});
+
+test('whoever listens to the end hears of an error, a denial and a close, and the connection reads on', async () => {
+  const user = '{ user: u, password: p, permissions: { subscribe: { deny: denied } } }';
+  const { url } = await natsServer(`authorization { users: [${user}] }`);
+  const connection = await connect({ servers: url, user: 'u', pass: 'p' });
+  undo.add(() => connection.close());
+  const endOf = (subject: string) => listenToEnd(connection, subject, (message) => message.json()).ended;
+  const [broken, quiet] = [endOf('broken'), endOf('quiet')];
+  connection.publish('broken', '{');
+  await expect(broken).rejects.toThrow(/JSON/);
+  await expect(endOf('denied')).rejects.toThrow(/Permissions Violation/);
+  await connection.close();
+  await quiet;
 });
