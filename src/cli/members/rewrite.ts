@@ -1,8 +1,9 @@
 import { basename, resolve } from 'node:path';
 import { BadInputError } from '../../contract/errors.ts';
+import { JournalPages, pagesOf, type Source } from '../../follow/source.ts';
 import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { isOfEpochs } from '../../protocol/epochs.ts';
+import { isOfEpochs, NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { openStore } from '../../store/open.ts';
 import { restoreStores, type SavedRegister } from '../../store/restore.ts';
@@ -56,8 +57,7 @@ export async function rewriteMembers({ from, to, cluster: first, onProgress }: R
       })),
       orNothing,
     );
-    const epoch = Math.max(...stores.map(({ identity }) => identity.epoch));
-    return { cluster, members, registers, loss: lossOf(stores.filter(({ identity }) => identity.epoch === epoch)) };
+    return { cluster, members, registers, loss: lossOf(stores) };
   } finally {
     await Promise.all(stores.map((store) => store.close()));
   }
@@ -76,19 +76,28 @@ async function* registersOf(
 ): AsyncGenerator<readonly SavedRegister[]> {
   for (const [at, store] of stores.entries()) {
     const { epoch } = store.identity;
-    for (let upTo = 0; upTo < store.commits; ) {
-      const page = await store.savedAfter(upTo);
-      const states = await store.load(page.names.filter((name) => !isOfEpochs(name)));
-      yield [...states].flatMap(([name, { accepted, decided }]) =>
-        accepted === null ? [] : [{ name, epoch, accepted, decided }],
+    for await (const { registers, next } of pagesOf(sourceOf(store), undefined, true)) {
+      const saved = registers.flatMap(({ name, accepted, decided }) =>
+        accepted === null || isOfEpochs(name) ? [] : [{ name, epoch, accepted, decided }],
       );
-      upTo = page.upTo;
-      onPage(states.size, (at + upTo / store.commits) / stores.length);
+      yield saved;
+      onPage(saved.length, (at + next.commit / Math.max(1, store.commits)) / stores.length);
     }
   }
 }
 
-type Left = Pick<Store, 'identity' | 'commits' | 'peers' | 'followed'>;
+/** Returns the journal of a store whose member does not run. */
+function sourceOf(store: Store): Source {
+  const { identity, commits } = store;
+  const credentials = () => ({ ...identity, session: '', commits });
+  const pages = new JournalPages(
+    { store, transport: { payloadBytesMax: Number.POSITIVE_INFINITY }, credentials, fail: () => undefined },
+    { journalEnd: { commit: commits, openingsAfter: commits, incarnation: 0, opening: 0 } },
+  );
+  return (pull) => pages.read(pull);
+}
+
+type Left = Pick<Store, 'identity' | 'commits' | 'peers' | 'followed' | 'enrolled' | 'isSealed'>;
 
 /** A member whose journal, or the end of it, is lost. */
 export interface Lost {
@@ -103,37 +112,53 @@ export interface Lost {
 export interface Loss {
   /** Whether the remaining stores have every decided register, because they are a majority. */
   readonly isNone: boolean;
+  /** Whether their epoch may have ended, so that members which they do not know may have decided more. */
+  readonly mayHaveEnded: boolean;
   readonly lost: readonly Lost[];
-  /** The largest number of known commits in which a register may have been decided without these stores. */
+  /**
+   * The known commits that were not compared with these stores. It is no number of missing registers: the stores may
+   * have voted for all of them, and there may have been later commits.
+   */
   readonly unseen: number;
 }
 
 /**
  * Computes what the remaining stores may lack. Registers that were decided without them are in the journals of a
  * majority, all of them lost, and so in the unseen part of each.
- * @param stores the remaining stores of the latest epoch; at least one.
+ * @param stores at least one.
  */
 export function lossOf(stores: readonly Left[]): Loss {
-  const members = stores[0]?.identity.members ?? [];
+  const epoch = Math.max(...stores.map(({ identity }) => identity.epoch));
+  const latest = stores.filter(({ identity }) => identity.epoch === epoch);
+  const voters = latest.filter(({ enrolled }) => enrolled && epoch !== NO_EPOCH);
+  const members = latest[0]?.identity.members ?? [];
   const lost = members.flatMap((member) => {
-    const own = stores.find(({ identity }) => identity.member === member);
-    const seen = Math.max(own?.commits ?? 0, ...stores.map(({ followed }) => followed.get(member)?.commit ?? 0));
-    const heard = Math.max(seen, ...stores.map(({ peers }) => peers.get(member)?.commits ?? 0));
+    const own = voters.filter(({ identity }) => identity.member === member).map(({ commits }) => commits);
+    const records = latest.flatMap(({ peers }) => peers.get(member) ?? []);
+    // A replaced store had another journal.
+    const marks = stores
+      .flatMap(({ followed }) => followed.get(member) ?? [])
+      .filter(({ storeId }) => records.some((record) => record.storeId === storeId));
+    const seen = Math.max(0, ...own, ...marks.map(({ commit }) => commit));
+    const heard = Math.max(seen, ...records.map(({ commits }) => commits));
     // An old copy of a store lacks its end.
-    return own !== undefined && own.commits >= heard ? [] : [{ member, seen, heard }];
+    return own.includes(heard) ? [] : [{ member, seen, heard }];
   });
   const needed = majority(members.length);
-  const unseen = lost.map(({ seen, heard }) => heard - seen).sort((a, b) => b - a);
-  return { isNone: lost.length < needed, lost, unseen: unseen[needed - 1] ?? 0 };
+  const unseen = lost.map(({ seen, heard }) => heard - seen).sort((a, b) => b - a)[needed - 1] ?? 0;
+  // An epoch ends when a majority is sealed, as each lost store may have been.
+  const sealed = voters.filter(({ isSealed }) => isSealed).map(({ identity }) => identity);
+  const isNone = new Set([...lost, ...sealed].map(({ member }) => member)).size < needed;
+  return { isNone, mayHaveEnded: !isNone && sealed.length > 0, lost, unseen };
 }
 
 /** Describes what may be missing, for the operator. */
-export function describeLoss({ isNone, lost, unseen }: Loss): string {
-  if (isNone) return 'Nothing is missing: these stores are a majority, and every decided register is in them.';
+export function describeLoss({ isNone, mayHaveEnded, lost }: Loss): string {
+  if (isNone) return 'Nothing is missing, unless one of these stores is an old copy: they are a majority.';
+  if (mayHaveEnded) {
+    return 'These stores stopped voting during a change of members. Registers that were decided without them, also by later members, are missing. They cannot tell whether there are any.';
+  }
   const names = lost.map(({ member }) => member).join(', ');
-  const since =
-    unseen === 0
-      ? 'These stores had every decided register when they last had contact with the others.'
-      : `These stores have not compared the last ${unseen} commits of the others that they know of. After a crash, the commits of its last seconds are always among these. If their members were running and connected then, they have those registers too.`;
-  return `The stores of ${names} are lost. The only missing registers are those that they decided while the remaining members were down or disconnected. ${since}`;
+  const checked = lost.map(({ member, seen, heard }) => `of ${member} up to commit ${seen} of at least ${heard}`);
+  return `The stores of ${names} are lost. A register is missing only if it was decided without the remaining members: while they were down, cut off or behind, or in the last moment. These stores cannot tell whether that happened. They had checked the journal ${checked.join(', ')}; this check runs seconds behind the writes.`;
 }
