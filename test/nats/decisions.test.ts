@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { MemberEvent } from '../../src/events.ts';
 import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { suspendTracing } from '../support/traced.ts';
 
 const decided = (name: string, value: Uint8Array): MemberEvent => ({
   type: 'decided',
@@ -28,6 +29,7 @@ async function start() {
 }
 
 test('a decision is published under its name, with its value, ballot and operation id', async () => {
+  suspendTracing();
   const { connection, publish, heard } = await start();
   publish(decided('orders.17', Buffer.from([0, 255])));
   await connection.flush();

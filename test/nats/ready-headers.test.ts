@@ -3,6 +3,7 @@ import { connect, headers, Match, type MsgHdrs, type ServiceMsg } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { headerBytesOf, readyHeaders } from '../../src/contract/headers.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { suspendTracing } from '../support/traced.ts';
 
 const LINES = 'Register-Outcome: won\r\nRegister-Ballot: 0/n1/7\r\n';
 
@@ -82,6 +83,7 @@ test('ready headers can be read and changed as the library’s own, and are sent
 });
 
 test('the headers that a service is sent are seen as they came, and only they', async () => {
+  suspendTracing();
   const { connection, seen } = await startEcho();
   await connection.request('echo', 'value', { headers: ownHeaders(), timeout: 5_000 });
   const [message] = seen;
@@ -90,6 +92,7 @@ test('the headers that a service is sent are seen as they came, and only they', 
 });
 
 test('a message without headers shows none', async () => {
+  suspendTracing();
   const { connection, seen } = await startEcho();
   await connection.request('echo', 'value');
   expect(seen.map(headerBytesOf)).toEqual([undefined]);

@@ -1,7 +1,7 @@
-import type { MsgHdrs } from 'nats';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
 import { answerOf, type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
+import { rawHeaders } from '../support/traced.ts';
 
 let world: ServiceWorld;
 beforeAll(async () => {
@@ -45,9 +45,8 @@ describe('a write in the subject form', () => {
   });
 
   test('with ill-formed headers is refused, and says so', async () => {
-    const encode = () => Buffer.from('NATS/1.0\r\nMy Trace: 7\r\nRegister-Op-Id: op-1\r\n\r\n');
     const message = await world.client.request('register.write.orders.17', 'alice', {
-      headers: { encode } as unknown as MsgHdrs,
+      headers: rawHeaders('NATS/1.0\r\nMy Trace: 7\r\nRegister-Op-Id: op-1\r\n\r\n'),
       timeout: 10_000,
     });
     expect(answerOf(message)).toMatchObject({

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { connect, headers, type Msg, type MsgHdrs, type NatsConnection } from 'nats';
+import { connect, headers, type Msg, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import type { PeerMessage } from '../../src/ports.ts';
@@ -10,6 +10,7 @@ import { payloadOf, SENDER } from '../codec/support.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { LASTING } from '../support/embedding.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { rawHeaders } from '../support/traced.ts';
 import { Undo } from '../support/undo.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
@@ -58,9 +59,6 @@ function subjectsOf(nats: NatsConnection): string[] {
   type Inside = { protocol: { subscriptions: { all(): { subject: string }[] } } };
   return (nats as unknown as Inside).protocol.subscriptions.all().map(({ subject }) => subject);
 }
-
-/** Headers as somebody may have written them by hand. */
-const raw = (text: string) => ({ encode: () => Buffer.from(text) }) as unknown as MsgHdrs;
 
 const tokens = fc.constantFrom(
   'n1',
@@ -148,7 +146,7 @@ test('whatever arrives on any subject that members listen to, they go on, and an
   expect(subjects.size).toBeGreaterThan(20);
   for (const subject of subjects) {
     for (const one of fc.sample(message(subject), { seed: SEED, numRuns: 150 })) {
-      const head = one.head === undefined ? {} : { headers: raw(one.head) };
+      const head = one.head === undefined ? {} : { headers: rawHeaders(one.head) };
       client.publish(one.subject, one.payload, { ...head, ...(one.reply === '' ? {} : { reply: one.reply }) });
     }
     await client.flush();

@@ -1,6 +1,7 @@
 import { headers, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Embedding } from '../support/embedding.ts';
+import { suspendTracing } from '../support/traced.ts';
 
 const PARENT = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01';
 
@@ -51,6 +52,7 @@ test.each([
   ['a trace of zeros', { traceparent: `00-${'0'.repeat(32)}-00f067aa0ba902b7-01` }],
   ['an ill-formed trace', { traceparent: `${PARENT.slice(0, -1)}x`, tracestate: 'a=b' }],
 ])('with %s the decision has none', async (what, given) => {
+  suspendTracing();
   const name = `none.${what.replaceAll(' ', '-')}`;
   expect(await decisionOf(name, `register.write.${name}`, 'v', given)).toEqual(['', '']);
 });

@@ -7,6 +7,7 @@ import type { Reply } from '../../src/protocol/messages.ts';
 import { payloadOf } from '../codec/support.ts';
 import { startGate } from '../support/gate.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
+import { suspendTracing } from '../support/traced.ts';
 
 let server: NatsServer;
 let cleanUp: (() => Promise<void>)[];
@@ -257,6 +258,7 @@ describe('the transport', () => {
   });
 
   test('carries a batch of exactly the largest payload, and drops and reports one that is a byte larger', async () => {
+    suspendTracing();
     const [n1, n2] = [await startPeer('n1'), await startPeer('n2')];
     const opening = (valueBytes: number): PeerMessage => {
       const writes = [{ name: 'a', proposal: { opId: 'o', value: new Uint8Array(valueBytes) } }];

@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import { begin } from './programs.ts';
+import { IS_ALL_TRACED, traceConnections } from './traced.ts';
 import { undo, undoAfterFile } from './undo.ts';
 
 // This runs for each file. Hooks in a module that files share would run for the first of them only.
@@ -7,3 +8,4 @@ import { undo, undoAfterFile } from './undo.ts';
 beforeAll(({}, file) => begin(file));
 afterEach(() => undo.all());
 afterAll(() => undoAfterFile.all());
+if (IS_ALL_TRACED) traceConnections();
