@@ -91,8 +91,10 @@ test('the leader of the recipes leaves as the guide says, and its wait for the n
   const stop = blocksOf('docs/GUIDE.md', 'ts').at(-1) ?? '';
   expect([leader, stop]).toEqual([expect.stringContaining('nextTerm('), expect.stringContaining('nats.close()')]);
   const waits = `registers.waitFor('never');\nregisters.waitFor('never', { timeoutMs: 600_000 });\n`;
+  const [waiting, abort = ''] = leader.split(/^(?=leaving\.abort)/m);
+  expect(abort).toContain('await isOver');
   for (const end of [stop, 'await nats.close();', 'await nats.drain();']) {
-    const text = [head, leader, waits, end].join('\n').replace('nats://127.0.0.1:4222', cluster.url);
+    const text = [head, waiting, waits, end].join('\n').replace('nats://127.0.0.1:4222', cluster.url);
     const { code, stderr } = await (await startText(text.replaceAll("'billing'", `'billing-${end.length}'`))).ended;
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   }
