@@ -4,7 +4,7 @@ import PACKAGES from './programs.json' with { type: 'json' };
 
 declare module 'vitest' {
   interface TaskMeta {
-    /** The packages for want of which a test was skipped. */
+    /** The command that provides what a skipped test lacks. */
     missing?: string;
   }
 }
@@ -27,8 +27,18 @@ export function begin(file: RunnerTask): void {
 export function need(...needed: readonly Program[]): void {
   const absent = needed.filter((program) => !isThere(program));
   if (absent.length === 0) return;
-  const missing = absent.map((program) => PACKAGES[program]).join(' ');
-  if (process.env.CI) throw new Error(`This test needs ${absent.join(' and ')}: apt-get install ${missing}`);
+  skipWithout(absent.join(' and '), `apt-get install ${absent.map((program) => PACKAGES[program]).join(' ')}`);
+}
+
+/** Returns the path of Node 24, which the variable `NODE_24` names. Without it, acts like `need`. */
+export function needNode24(): string {
+  const path = process.env.NODE_24 ?? '';
+  if (path === '') skipWithout('Node 24', 'export NODE_24=<the path of Node 24>');
+  return path;
+}
+
+function skipWithout(what: string, missing: string): void {
+  if (process.env.CI) throw new Error(`This test needs ${what}: ${missing}`);
   const running = TestRunner.getCurrentTest();
   const waiting = running === undefined ? tests.filter(({ result }) => result === undefined) : [running];
   for (const { meta } of waiting) meta.missing = missing;

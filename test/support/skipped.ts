@@ -1,6 +1,6 @@
 import type { Reporter, TestModule } from 'vitest/node';
 
-/** Tells at the end of a run which tests this machine has no programs for, and the packages to install. */
+/** Tells at the end of a run which tests this machine has no programs for, and how to get them. */
 export default class Skipped implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
     const skipped = new Map<string, string[]>();
@@ -12,7 +12,7 @@ export default class Skipped implements Reporter {
       }
     }
     for (const [missing, tests] of skipped) {
-      console.log(`\nSkipped for want of programs. To run them: apt-get install ${missing}\n  ${tests.join('\n  ')}`);
+      console.log(`\nSkipped for want of programs. To run them: ${missing}\n  ${tests.join('\n  ')}`);
     }
   }
 }

@@ -1,0 +1,40 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { natsServer, startScript, temporaryDirectory } from '../cli/support.ts';
+import { ROOT } from '../docs/page.ts';
+import { MAIN } from '../support/command.ts';
+import { needNode24 } from '../support/programs.ts';
+import { undo } from '../support/undo.ts';
+
+const SERVICE = `
+import { connect } from 'nats';
+import { createRegisters } from 'stele';
+import 'stele/node';
+import 'stele/recipes';
+
+const nats = await connect({ servers: process.argv[1] });
+const registers = createRegisters(nats, { timeoutMs: 60_000 });
+const { outcome } = await registers.write('orders.1', 'alice');
+console.log(parseInt(process.versions.node), outcome, await registers.read('orders.1'));
+await nats.close();`;
+
+test('under Node 24, a member of the built package serves the library and the command line', async () => {
+  const node = needNode24();
+  const { url } = await natsServer();
+  const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
+  const stele = (...args: string[]) => startScript(MAIN, args, environment, node);
+  expect(await stele('init', '--id', 'n1', '--members', 'n1').ended).toMatchObject({ code: 0 });
+  const member = stele('node', '--log-format', 'json');
+  undo.add(() => member.process.kill('SIGKILL'));
+  await member.untilPrinted(/"state":"serving"/);
+
+  const service = await promisify(execFile)(node, ['--input-type=module', '--eval', SERVICE, url], { cwd: ROOT });
+  expect(service).toEqual({ stdout: '24 won alice\n', stderr: '' });
+  const read = await stele('read', 'orders.1', '--timeout', '60000').ended;
+  expect(read).toMatchObject({ code: 0, stdout: expect.stringContaining('alice') });
+
+  member.process.kill('SIGTERM');
+  expect(await member.ended).toMatchObject({ code: 0 });
+  expect(member.printed() + read.stderr).not.toContain('Warning:');
+});
