@@ -20,6 +20,10 @@ export interface Deployed {
   readonly dataOf: (id: string) => string;
   /** Runs the commands of a page for this deployment, in order. */
   readonly follow: (path: string, heading: string, ids?: readonly string[]) => Promise<string>;
+  /** Runs commands in the shell of the operator. */
+  readonly operate: (commands: string) => Promise<string>;
+  /** Runs commands on the machine of a member, with systemd. */
+  readonly runOn: (id: string, commands: string) => Promise<string>;
 }
 
 interface Service {
@@ -56,18 +60,19 @@ export async function deploy(deployment: Deployment, nats: SecuredNats): Promise
   }
   if (isSystemd) await prepareMachines(host, nats, here);
   const prelude = commandsBelow('docs/RUNBOOK.md', 'First').find(({ of }) => of === deployment)?.text ?? '';
+  const operate = (text: string) => host.run(`set -e\n${prelude}\n${text}`);
   const runOn = (id: string, text: string) =>
     host.run(`set -e\n${onMachine(host, id, text).replace(/^mv .*$/gm, '$& || true')}`, { MACHINE: id });
   const follow = async (path: string, heading: string, ids: readonly string[] = ['n3']) => {
     let said = '';
     for (const { of, text } of commandsBelow(path, heading)) {
       if (of !== undefined && of !== deployment) continue;
-      if (of !== 'systemd') said += await host.run(`set -e\n${prelude}\n${text}`);
+      if (of !== 'systemd') said += await operate(text);
       else for (const id of ids) said += await runOn(id, text.replace('--id n1 ', `--id ${id} `));
     }
     return said;
   };
-  return { host, nameOf, dataOf, follow };
+  return { host, nameOf, dataOf, follow, operate, runOn };
 }
 
 /** Puts the directories of one machine in place of those that all have. */

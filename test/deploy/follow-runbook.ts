@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
-import type { Deployment } from '../docs/commands.ts';
+import { commandsBelow, type Deployment } from '../docs/commands.ts';
+import { readPage } from '../docs/page.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 import { Undo } from '../support/undo.ts';
 import { type Deployed, deploy } from './deployments.ts';
@@ -15,7 +16,7 @@ export function followRunbook(deployment: Deployment): void {
   let nats: SecuredNats;
   let deployed: Deployed;
   beforeAll(async () => {
-    nats = await SecuredNats.start(3);
+    nats = await SecuredNats.start(3, { withJetStream: true });
     undo.add(() => nats.stop());
     deployed = await deploy(deployment, nats);
     undo.add(() => deployed.host.stop());
@@ -58,5 +59,30 @@ export function followRunbook(deployment: Deployment): void {
     expect(said).toMatch(/Made the store of n3/);
     await untilAllServe();
     expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
+  });
+
+  // The operator of the other deployments is a container, which reaches no directory of a member.
+  if (deployment === 'systemd') {
+    test('most members are lost: a new cluster has what the last directory held', async () => {
+      for (const id of MEMBERS) await deployed.runOn(id, 'systemctl stop stele');
+      for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
+      const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
+      const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
+      expect(said).toMatch(/with 2 registers.*n1, n2 are lost/s);
+      const [, copy = ''] = /step 3, with `(.*?)`.* for `stele restore`/.exec(readPage(RUNBOOK)) ?? [];
+      for (const { text } of commandsBelow(RUNBOOK, 'Most members are lost').filter(({ of }) => of === deployment)) {
+        for (const id of MEMBERS) await deployed.runOn(id, text.replace(/^stele restore .*/, copy.replace('n1', id)));
+      }
+      await untilAllServe();
+      expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
+    });
+  }
+
+  test('the stream is gone: the operator creates and repairs it, and it has every decision', async () => {
+    // JetStream refuses while it elects a leader. Each command is safe to repeat.
+    const until = (command: () => Promise<string>) => expect.poll(command, { timeout: 60_000, interval: 1_000 });
+    await until(() => deployed.operate('stele stream create')).toMatch(/the stream register_decided/);
+    await until(() => deployed.follow(RUNBOOK, 'The stream is behind, lost or short')).toMatch(/is complete/);
+    await until(() => deployed.operate('stele stream verify')).toMatch(/^whole: 2 decisions/m);
   });
 }

@@ -33,7 +33,8 @@ export class SecuredNats {
     this.#undo = undo;
   }
 
-  static async start(size = 1): Promise<SecuredNats> {
+  /** @param withJetStream whether to add the line that docs/DECISIONS.md asks for. */
+  static async start(size = 1, { withJetStream = false } = {}): Promise<SecuredNats> {
     const undo = new Undo();
     const cwd = await mkdtemp(join(tmpdir(), 'stele-secured-'));
     undo.add(() => rm(cwd, { recursive: true, force: true }));
@@ -44,7 +45,8 @@ export class SecuredNats {
     const servers: NatsServer[] = [];
     for (const [index, port] of routePorts.entries()) {
       const name = `nats-${index + 1}`;
-      await writeFile(join(cwd, `${name}.conf`), addressesHere(config, port, routePorts));
+      const jetStream = withJetStream ? `jetstream { store_dir: ${JSON.stringify(join(cwd, name))} }\n` : '';
+      await writeFile(join(cwd, `${name}.conf`), addressesHere(config, port, routePorts) + jetStream);
       const server = await startNatsServer({ cwd, args: ['--config', `${name}.conf`], env: { NATS_NAME: name } });
       undo.add(() => server.stop());
       servers.push(server);
