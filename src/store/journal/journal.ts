@@ -1,10 +1,9 @@
 import { LRUCache } from 'lru-cache';
 import { damaged } from '../environment.ts';
-import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
+import { blocksOfSchema2, EARLIER_BLOCKS_SCHEMA } from '../migrations/schema-2.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
 import { schemaOf } from '../sqlite/schema.ts';
-import type { ParseBlock } from './block.ts';
-import { type Block, readBlock } from './block.ts';
+import { type Block, type ParseBlock, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
@@ -27,12 +26,13 @@ export class Journal {
   readonly #parse: ParseBlock | undefined;
 
   /**
-   * Opens the journal of a store of this release or of an earlier one.
+   * Opens the journal of a store of this release or of an earlier one. The caller has its lock, or does not trust the
+   * results.
    * @param cacheBytesMax the memory for blocks. None are kept by default.
    */
   static async open(database: Database, file: string, cacheBytesMax = 1): Promise<Journal> {
-    const earlier = EARLIER_BLOCKS.get(await schemaOf(database));
-    return new Journal(database, file, cacheBytesMax, await earlier?.(database, file));
+    const isEarlier = (await schemaOf(database)) === EARLIER_BLOCKS_SCHEMA;
+    return new Journal(database, file, cacheBytesMax, isEarlier ? await blocksOfSchema2(database, file) : undefined);
   }
 
   private constructor(database: Database, file: string, cacheBytesMax: number, parse: ParseBlock | undefined) {
