@@ -1,11 +1,212 @@
 import type { SteleError } from '../contract/errors.ts';
+import type { Followed } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import type { Change } from '../protocol/register.ts';
+import { type Accepted, type Change, type Decision, type RegisterState, sameProposal } from '../protocol/register.ts';
 import { saveFailure } from './environment.ts';
-import { type Block, blockOf, type Extent } from './journal/block.ts';
-import type { Lookup, StoreParts } from './lookup.ts';
+import type { Keydir, Location } from './index/keydir.ts';
+import type { IndexFile } from './index/saved-index.ts';
+import { type Block, blockOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
+import type { Journal } from './journal/journal.ts';
+import type { StoreLock } from './lock/store-lock.ts';
+import type { Database } from './sqlite/database.ts';
+import type { IdentityRow } from './sqlite/identity.ts';
 import { writePeers } from './sqlite/peers.ts';
+
+/** The parts of an open store: its files are locked and checked, and its incarnation is saved. */
+export interface StoreParts {
+  readonly file: string;
+  readonly lock: StoreLock;
+  readonly database: Database;
+  readonly journal: Journal;
+  readonly keydir: Keydir;
+  readonly indexFile: IndexFile;
+  readonly identity: IdentityRow;
+  readonly peers: ReadonlyMap<MemberId, PeerRecord>;
+  readonly followed: ReadonlyMap<MemberId, Followed>;
+  readonly last: Extent;
+  /** The part of the journal that the start replayed, because the index file lacked it. */
+  readonly replayed: { readonly registers: number; readonly commits: number };
+}
+
+/** A register that may have a state, with the commits that may have it, the latest first. */
+interface Wanted {
+  readonly name: string;
+  readonly locations: readonly Location[];
+}
+
+/** The most registers in one commit, because reading one of them later reads them all. */
+const COMMIT_REGISTERS_MAX = 64;
+
+/**
+ * Writes the commits of a store, with the notes about peers, and finds the states of registers in them: first their
+ * commits in the keydir, then their blocks in memory or in the journal.
+ */
+export class Commits {
+  readonly peers: PeerBook;
+  readonly #database: Database;
+  readonly #journal: Journal;
+  readonly #keydir: Keydir;
+  readonly #turns: Turns;
+  /**
+   * The places of the proposals of loaded states. The next state of a register refers to its proposal there instead
+   * of repeating it.
+   */
+  readonly #written = new WeakMap<Accepted, Written>();
+  #finished: Extent;
+  #begun: Extent;
+  /** The last commit whose notes of peers are in the table of peers. */
+  #peersFlushed = 0;
+
+  constructor(parts: StoreParts, turns: Turns) {
+    this.peers = new PeerBook(parts.peers);
+    this.#database = parts.database;
+    this.#journal = parts.journal;
+    this.#keydir = parts.keydir;
+    this.#turns = turns;
+    this.#finished = parts.last;
+    this.#begun = parts.last;
+  }
+
+  /** The last commit on disk. */
+  get finished(): Extent {
+    return this.#finished;
+  }
+
+  /** The last commit whose registers can be found, on disk or not yet. */
+  get begun(): Extent {
+    return this.#begun;
+  }
+
+  /**
+   * Writes one or more commits, all or none, and resolves once they are on disk. The blocks are built before this
+   * returns, so the caller may then change the values, and a look-up knows that it has to wait.
+   */
+  save(changes: readonly Change[]): Promise<void> {
+    const blocks: Block[] = [];
+    for (let from = 0; from < changes.length; from += COMMIT_REGISTERS_MAX) {
+      blocks.push(this.#begin(changes.slice(from, from + COMMIT_REGISTERS_MAX)));
+    }
+    const extent = this.#begun;
+    return this.#turns.run(async () => {
+      if (blocks.length > 0) await this.#journal.append(blocks);
+      this.#finished = extent;
+    });
+  }
+
+  savePeer(member: MemberId, record: PeerRecord): Promise<void> {
+    this.peers.set(member, record);
+    return this.#turns.run(() => writePeers(this.#database, new Map([[member, record]]), this.#finished.commit));
+  }
+
+  /** Writes the notes about peers to their table. */
+  flushPeers(): Promise<void> {
+    return this.#turns.run(async () => {
+      const { commit } = this.#finished;
+      const records = this.peers.takeForTable();
+      if (records !== undefined) await writePeers(this.#database, records, commit);
+      this.#peersFlushed = commit;
+    });
+  }
+
+  /**
+   * Resolves once all commits so far are on disk, and the table of peers has the notes of the blocks up to
+   * `replayedFrom`, which the next start does not read. Rejects if a commit failed.
+   */
+  async settled(replayedFrom: number): Promise<void> {
+    await (replayedFrom > this.#peersFlushed ? this.flushPeers() : this.#turns.run(async () => undefined));
+  }
+
+  /** Builds the next block. Its registers are found from now on, before it is written. */
+  #begin(changes: readonly Change[]): Block {
+    const block = blockOf(this.#begun, this.peers.takeNoted(), changes, (one) => this.#writtenBefore(one));
+    this.#begun = block;
+    this.#journal.keepInMemory(block);
+    for (const { name, before } of changes) this.#keydir.set(name, block.commit, isNew(before), this.#journal);
+    return block;
+  }
+
+  /**
+   * Finds the place of the accepted proposal of a change, if it is already written: a promise or a decision does not
+   * change it.
+   */
+  #writtenBefore({ before, after }: Change): Written | undefined {
+    if (before.accepted === null || after.accepted === null) return undefined;
+    const isSame = sameProposal(before.accepted.proposal, after.accepted.proposal);
+    return isSame ? this.#written.get(before.accepted) : undefined;
+  }
+
+  /** Returns whether one of these registers may have a state. `false` is certain, and the common case of a write. */
+  mayFind(names: readonly string[]): boolean {
+    return names.some((name) => this.#keydir.mayHave(name));
+  }
+
+  /** Returns the decision of a register, if a finished commit has it and is in memory. */
+  recall(name: string): Decision | undefined {
+    for (const { commit, isDecided } of this.#keydir.find(name)) {
+      const block = commit <= this.#finished.commit ? this.#journal.inMemory(commit) : undefined;
+      const index = block?.find(name);
+      if (block === undefined || index === undefined) continue;
+      const { decided, accepted } = block.saved(index);
+      if (accepted === null || !(decided || isDecided)) return undefined;
+      const holder = accepted.at.commit === commit ? block : this.#journal.inMemory(accepted.at.commit);
+      return holder && { ballot: accepted.ballot, proposal: holder.proposal(accepted.at.index) };
+    }
+    return undefined;
+  }
+
+  /** Lists the registers among these that may have a state. */
+  search(names: readonly string[]): Wanted[] {
+    const wanted: Wanted[] = [];
+    for (const name of names) {
+      const locations = this.#keydir.find(name);
+      if (locations.length > 0) wanted.push({ name, locations });
+    }
+    return wanted;
+  }
+
+  /**
+   * Reads the states of registers.
+   * @throws StoreCorruptError if a block is missing or damaged.
+   */
+  async readStates(wanted: readonly Wanted[]): Promise<Map<string, RegisterState>> {
+    const found = await this.#findSaved(wanted);
+    const blocks = await this.#journal.read([...found.values()].flatMap(({ accepted }) => accepted?.at.commit ?? []));
+    const states = new Map<string, RegisterState>();
+    for (const [name, { promised, decided, accepted: held }] of found) {
+      if (held === null) {
+        states.set(name, { promised, accepted: null, decided: false });
+        continue;
+      }
+      const proposal = (blocks.get(held.at.commit) as Block).proposal(held.at.index);
+      const accepted = { ballot: held.ballot, proposal };
+      // The state of a decided register no longer changes.
+      if (!decided) this.#written.set(accepted, held.at);
+      states.set(name, { promised, accepted, decided });
+    }
+    return states;
+  }
+
+  /** Finds each register in the latest block that names it. If all its blocks name other registers, it has no state. */
+  async #findSaved(wanted: readonly Wanted[]): Promise<Map<string, Saved>> {
+    const found = new Map<string, Saved>();
+    let open = wanted;
+    for (let attempt = 0; open.length > 0; attempt += 1) {
+      open = open.filter(({ locations }) => locations.length > attempt);
+      const commitOf = ({ locations }: Wanted) => (locations[attempt] as Location).commit;
+      const blocks = await this.#journal.read(open.map(commitOf));
+      open = open.filter((one) => {
+        const block = blocks.get(commitOf(one)) as Block;
+        const index = block.find(one.name);
+        if (index === undefined) return true;
+        const saved = block.saved(index);
+        found.set(one.name, { ...saved, decided: saved.decided || (one.locations[attempt] as Location).isDecided });
+        return false;
+      });
+    }
+    return found;
+  }
+}
 
 /** The records of peers that are on disk, or will be with the next commit. */
 export class PeerBook {
@@ -51,86 +252,6 @@ export class PeerBook {
     this.#isInTable = true;
     this.#noted.clear();
     return new Map(this.#records);
-  }
-}
-
-/** The most registers in one commit, because reading one of them later reads them all. */
-const COMMIT_REGISTERS_MAX = 64;
-
-/** Writes the commits of a store, with the notes about peers. */
-export class Commits {
-  readonly peers: PeerBook;
-  readonly #parts: StoreParts;
-  readonly #lookup: Lookup;
-  readonly #turns: Turns;
-  #finished: Extent;
-  #begun: Extent;
-  /** The last commit whose notes of peers are in the table of peers. */
-  #peersFlushed = 0;
-
-  constructor(parts: StoreParts, lookup: Lookup, turns: Turns) {
-    this.peers = new PeerBook(parts.peers);
-    this.#parts = parts;
-    this.#lookup = lookup;
-    this.#turns = turns;
-    this.#finished = parts.last;
-    this.#begun = parts.last;
-  }
-
-  /** The last commit on disk. */
-  get finished(): Extent {
-    return this.#finished;
-  }
-
-  /** The last commit whose registers can be found, on disk or not yet. */
-  get begun(): Extent {
-    return this.#begun;
-  }
-
-  /**
-   * Writes one or more commits, all or none, and resolves once they are on disk. The blocks are built before this
-   * returns, so the caller may then change the values, and a look-up knows that it has to wait.
-   */
-  save(changes: readonly Change[]): Promise<void> {
-    const blocks: Block[] = [];
-    for (let from = 0; from < changes.length; from += COMMIT_REGISTERS_MAX) {
-      blocks.push(this.#begin(changes.slice(from, from + COMMIT_REGISTERS_MAX)));
-    }
-    const extent = this.#begun;
-    return this.#turns.run(async () => {
-      if (blocks.length > 0) await this.#parts.journal.append(blocks);
-      this.#finished = extent;
-    });
-  }
-
-  savePeer(member: MemberId, record: PeerRecord): Promise<void> {
-    this.peers.set(member, record);
-    return this.#turns.run(() => writePeers(this.#parts.database, new Map([[member, record]]), this.#finished.commit));
-  }
-
-  /** Writes the notes about peers to their table. */
-  flushPeers(): Promise<void> {
-    return this.#turns.run(async () => {
-      const { commit } = this.#finished;
-      const records = this.peers.takeForTable();
-      if (records !== undefined) await writePeers(this.#parts.database, records, commit);
-      this.#peersFlushed = commit;
-    });
-  }
-
-  /**
-   * Resolves once all commits so far are on disk, and the table of peers has the notes of the blocks up to
-   * `replayedFrom`, which the next start does not read. Rejects if a commit failed.
-   */
-  async settled(replayedFrom: number): Promise<void> {
-    await (replayedFrom > this.#peersFlushed ? this.flushPeers() : this.#turns.run(async () => undefined));
-  }
-
-  #begin(changes: readonly Change[]): Block {
-    const block = blockOf(this.#begun, this.peers.takeNoted(), changes, (one) => this.#lookup.writtenBefore(one));
-    this.#begun = block;
-    this.#lookup.add(block, changes);
-    return block;
   }
 }
 

@@ -7,6 +7,7 @@ import { nextIncarnation } from '../protocol/ballot.ts';
 import { peersIn } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';
 import { type Checked, checkStore } from './check.ts';
+import type { StoreParts } from './commits.ts';
 import { openFailure } from './environment.ts';
 import {
   closingOnFailure,
@@ -25,7 +26,6 @@ import { completeUpTo, IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
 import { beginFreshLog, verifyLog } from './log/verify-log.ts';
-import type { StoreParts } from './lookup.ts';
 import { EARLIER_BLOCKS_SCHEMA } from './migrations/schema-2.ts';
 import { isErrno } from './sqlite/codes.ts';
 import { Database, prepareToRead, prepareToWrite } from './sqlite/database.ts';

@@ -5,10 +5,9 @@ import { type Epoch, NO_EPOCH, peersIn } from '../protocol/epochs.ts';
 import { succession } from '../protocol/home.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../protocol/register.ts';
-import { Commits, Turns } from './commits.ts';
+import { Commits, type StoreParts, Turns } from './commits.ts';
 import { indexFailure, loadFailure } from './environment.ts';
 import { Snapshots } from './index/saved-index.ts';
-import { Lookup, type StoreParts } from './lookup.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 
 /** The most commits in one page of the journal. A page also ends at this number of names, or bytes of blocks. */
@@ -28,7 +27,6 @@ export class SqliteStore implements Store {
   readonly #followed: Map<MemberId, Followed>;
   readonly #parts: StoreParts;
   readonly #turns: Turns;
-  readonly #lookup: Lookup;
   readonly #commits: Commits;
   readonly #snapshots: Snapshots;
   readonly #loads = new Set<Promise<unknown>>();
@@ -37,14 +35,13 @@ export class SqliteStore implements Store {
   #closed: Promise<void> | undefined;
 
   constructor(parts: StoreParts) {
-    const { file, keydir, indexFile, journal, replayed } = parts;
+    const { file, keydir, indexFile, replayed } = parts;
     this.#identity = parts.identity;
     this.#shown = shown(parts.identity);
     this.#followed = new Map(parts.followed);
     this.#parts = parts;
     this.#turns = new Turns(file);
-    this.#lookup = new Lookup(keydir, journal);
-    this.#commits = new Commits(parts, this.#lookup, this.#turns);
+    this.#commits = new Commits(parts, this.#turns);
     this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, (error) => {
       this.#turns.fail(indexFailure(error, file));
     });
@@ -105,23 +102,23 @@ export class SqliteStore implements Store {
   }
 
   recall(name: string): Decision | undefined {
-    return this.#isUsable ? this.#lookup.recall(name, this.commits) : undefined;
+    return this.#isUsable ? this.#commits.recall(name) : undefined;
   }
 
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined {
-    return this.#isUsable && !this.#lookup.mayFind(names) ? NOTHING : undefined;
+    return this.#isUsable && !this.#commits.mayFind(names) ? NOTHING : undefined;
   }
 
   async load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
     this.#requireUsable();
-    const wanted = this.#lookup.search(names);
+    const wanted = this.#commits.search(names);
     if (wanted.length === 0) return NOTHING;
     return await this.#read(async () => {
       // A crash could lose a state that is not on disk yet, after an answer that depends on it.
       const isWritten = wanted.every(({ locations }) => locations.every(({ commit }) => commit <= this.commits));
       if (!isWritten) await this.#turns.idle();
       if (this.#turns.failure !== undefined) throw this.#turns.failure;
-      return await this.#lookup.readStates(wanted);
+      return await this.#commits.readStates(wanted);
     });
   }
 

@@ -37,8 +37,8 @@ export const CONTROLS: readonly Control[] = [
     edits: [
       {
         file: 'store/commits.ts',
-        from: 'await this.#parts.journal.append(blocks);',
-        to: 'setImmediate(() => void this.#parts.journal.append(blocks));',
+        from: 'await this.#journal.append(blocks);',
+        to: 'setImmediate(() => void this.#journal.append(blocks));',
       },
     ],
     explore: cutAfterEveryWord,
