@@ -44,7 +44,8 @@ export async function checkStore(
     const journal = await Journal.open(database, file);
     const index = await readIndex(indexFileOf(file), stored.storeId);
     await checkLastKnown(journal, index, lastCommit, file);
-    const isShort = (await bytesOf(database)) <= VERIFY_BYTES_MAX;
+    const bytes = Number(await database.pragma('page_count')) * Number(await database.pragma('page_size'));
+    const isShort = bytes <= VERIFY_BYTES_MAX;
     // In a longer journal each commit is checked when it is read. The index proves that it must exist.
     for await (const { commit } of journal.after(isShort ? 0 : completeUpTo(index), lastCommit)) {
       onProgress({ step: 'check', commit, lastCommit });
@@ -79,12 +80,6 @@ async function checkLastKnown(
 ): Promise<void> {
   const { commit, checksum } = lastKnownTo(index);
   if (commit === 0) return;
-  if (commit <= lastCommit && (await journal.read([commit])).get(commit)?.checksum === checksum) return;
+  if (commit <= lastCommit && (await journal.block(commit))?.checksum === checksum) return;
   throw setBack(file, commit);
-}
-
-async function bytesOf(database: Database): Promise<number> {
-  const [pages] = await database.all('PRAGMA page_count');
-  const [size] = await database.all('PRAGMA page_size');
-  return Number(pages?.page_count) * Number(size?.page_size);
 }

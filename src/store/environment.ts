@@ -129,6 +129,12 @@ export function setBack(file: string, commit: number): StoreCorruptError {
   );
 }
 
+/** Returns the error for a store that could not be created. */
+export function makeFailure(error: unknown, dataDir: string, { cause, next } = causeOf(error)): StoreFailedError {
+  const what = `The store in ${dataDir} could not be made: ${cause}. There is none there now. ${next}; then try again.`;
+  return new StoreFailedError(what, error);
+}
+
 /** Returns the error for a store that could not be opened. */
 export async function openFailure(error: unknown, file: string): Promise<SteleError> {
   if (error instanceof SteleError) return error;

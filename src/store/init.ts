@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { BadInputError, SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
+import { BadInputError, SteleError, StoreExistsError } from '../contract/errors.ts';
 import { problemWithMemberId } from '../contract/names.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
-import { findCause } from './environment.ts';
+import { findCause, makeFailure } from './environment.ts';
 import { createPrivate, exists, filesOf, makeDirectory, storeFileOf, syncToDisk } from './files.ts';
 import { publish } from './publish.ts';
 import { Database } from './sqlite/database.ts';
@@ -87,11 +87,7 @@ async function makeStore(
     for (const directory of made) await rmdir(directory).catch(() => undefined);
     if (error instanceof SteleError) throw error;
     if (isThere) throw storeExists(file);
-    const { cause, next } = await findCause(error, resolve(dataDir), []);
-    throw new StoreFailedError(
-      `The store in ${dataDir} could not be made: ${cause}. There is none there now. ${next}; then try again.`,
-      error,
-    );
+    throw makeFailure(error, dataDir, await findCause(error, resolve(dataDir), []));
   }
   return { storeId };
 }

@@ -139,14 +139,12 @@ export async function begin(
       const keydir = new Keydir(new NameHash(indexFile.state.seed), index?.segments);
       const replayed = await replay(journal, keydir, checked, onProgress);
       const followed = await indexFile.readFollowed(lastCommit);
-      const last = (await journal.read(lastCommit === 0 ? [] : [lastCommit])).get(lastCommit);
+      const last = (await journal.block(lastCommit)) ?? { commit: 0, checksum: 0, registers: 0 };
       const identity = { ...stored, incarnation: nextIncarnation(stored.incarnation), commits: lastCommit };
       await writeIdentity(database, identity);
       const records = new Map([...checked.peers].map(([member, { record }]) => [member, record]));
       const peers = identity.epoch === 0 ? records : peersIn(identity, identity.member, records);
-      const start = { commit: 0, checksum: 0, registers: 0 };
-      const opened = { file, lock, database, journal, keydir, indexFile, identity, peers, followed };
-      return { ...opened, last: last ?? start, replayed };
+      return { file, lock, database, journal, keydir, indexFile, identity, peers, followed, last, replayed };
     });
   });
 }

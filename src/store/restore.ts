@@ -5,7 +5,7 @@ import { BadInputError, StoreExistsError, StoreFailedError } from '../contract/e
 import type { Store } from '../ports.ts';
 import { compareBallots } from '../protocol/ballot.ts';
 import { type Accepted, type Change, type RegisterState, sameProposal, UNTOUCHED } from '../protocol/register.ts';
-import { causeOf } from './environment.ts';
+import { makeFailure } from './environment.ts';
 import { filesOf, ifThere, indexFileOf, sideFilesOf, storeFileOf } from './files.ts';
 import { type InitStoreOptions, initStore } from './init.ts';
 import { openStore } from './open.ts';
@@ -21,7 +21,7 @@ const DRAFT = 'stele.restoring';
 const LOST_AND_FOUND = 'lost+found';
 
 /** A store that is filled before it gets its final place. A member that starts meanwhile finds none. */
-export class StoreDraft {
+class StoreDraft {
   readonly #directory: string;
   readonly #isNew: boolean;
   #isPublished = false;
@@ -45,16 +45,18 @@ export class StoreDraft {
     return new StoreDraft(directory, names === undefined);
   }
 
-  async fill(options: InitStoreOptions, add: (store: Store) => Promise<void>): Promise<void> {
+  async fill({ options, registers }: NewStore): Promise<void> {
     const dataDir = this.#draft;
     // A killed process leaves its draft, which no member has used. Earlier releases had it beside the directory.
     for (const left of [dataDir, `${this.#directory}.restoring`]) await rm(left, { recursive: true, force: true });
     await initStore({ ...options, dataDir });
     const store = await openStore({ dataDir });
     try {
-      await add(store).finally(() => store.close());
+      await addAll(store, registers).finally(() => store.close());
     } catch (error) {
-      throw this.#failure(error);
+      if (!(error instanceof StoreFailedError) || error.cause === undefined) throw error;
+      // The disk is full or fails. The sentences of a store are about a running member.
+      throw makeFailure(error.cause, this.#directory);
     }
     this.registers = store.registers;
   }
@@ -89,14 +91,6 @@ export class StoreDraft {
     } catch {
       // It does not exist, or somebody else uses it.
     }
-  }
-
-  /** Explains a full or failing disk. The sentences of a store are about a running member. */
-  #failure(error: unknown): unknown {
-    if (!(error instanceof StoreFailedError) || error.cause === undefined) return error;
-    const { cause, next } = causeOf(error.cause);
-    const what = `The store in ${this.#directory} could not be made: ${cause}. There is none there now. ${next}; then try again.`;
-    return new StoreFailedError(what, error.cause);
   }
 
   get #draft(): string {
@@ -148,9 +142,7 @@ export async function restoreStores(
   };
   return await guard(discard, async () => {
     try {
-      for (const [at, { options, registers }] of stores.entries()) {
-        await drafts[at]?.fill(options, (store) => addAll(store, registers));
-      }
+      for (const [at, store] of stores.entries()) await drafts[at]?.fill(store);
       for (const draft of drafts) await draft.publish();
       return { registers: drafts[0]?.registers ?? 0 };
     } catch (error) {

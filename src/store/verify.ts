@@ -82,7 +82,7 @@ async function isHeld(
 ): Promise<boolean> {
   if (compareBallots(ballot, promised) > 0) return false;
   if (at.commit === block.commit) return true;
-  return (await journal.read([at.commit])).get(at.commit)?.names[at.index] === name;
+  return (await journal.block(at.commit))?.names[at.index] === name;
 }
 
 /** The facts about a store, without its registers. */
@@ -112,13 +112,13 @@ export async function factsOf(dataDir: string): Promise<StoreFacts> {
     const [row] = await database.all('SELECT coalesce(max(id), 0) AS last FROM journal');
     const commits = Number(row?.last);
     const journal = await Journal.open(database, file);
-    const blocks = await journal.read(commits === 0 ? [] : [commits]);
+    const last = await journal.block(commits);
     return {
       usedBy: (await holderOf(file)) ?? null,
       disk: await diskUsageOf(dataDir),
       identity,
       commits,
-      registers: blocks.get(commits)?.registers ?? 0,
+      registers: last?.registers ?? 0,
       peers: Array.from(peers, ([member, { record }]) => {
         const { session: _, ...known } = record;
         return { member, ...known };

@@ -165,7 +165,7 @@ const OF_THE_FILE: readonly StartCheck[] = [
     name: 'the application id',
     without: without(
       'sqlite/schema.ts',
-      "if ((await headerNumber(database, 'application_id')) !== APPLICATION_ID)",
+      "if ((await database.pragma('application_id')) !== APPLICATION_ID)",
       'if (false)',
     ),
     damaged: edited('PRAGMA application_id = 1'),
@@ -283,7 +283,7 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
     name: 'the last commit that the index knows of',
     without: without(
       'check.ts',
-      'if (commit <= lastCommit && (await journal.read([commit])).get(commit)?.checksum === checksum) return;',
+      'if (commit <= lastCommit && (await journal.block(commit))?.checksum === checksum) return;',
       'return;',
     ),
     damaged: async () => {
@@ -298,7 +298,7 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
   },
   {
     name: 'the checksum of that commit',
-    without: without('check.ts', '(await journal.read([commit])).get(commit)?.checksum === checksum', 'checksum >= 0'),
+    without: without('check.ts', '(await journal.block(commit))?.checksum === checksum', 'checksum >= 0'),
     damaged: async () => {
       const dataDir = await freshStore();
       await withStore(dataDir, (store) => store.save([change('a', accepted('1'))]));

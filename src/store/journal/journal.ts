@@ -87,6 +87,11 @@ export class Journal {
     return blocks as ReadonlyMap<number, Block>;
   }
 
+  /** Reads the block of one commit, like `read`. Undefined for 0, the last commit of an empty journal. */
+  async block(commit: number): Promise<Block | undefined> {
+    return commit === 0 ? undefined : (await this.read([commit])).get(commit);
+  }
+
   /**
    * Reads the blocks after a commit, up to another, in order.
    * @throws StoreCorruptError if one is missing or damaged, or if their numbers of registers do not add up.

@@ -73,6 +73,12 @@ export class Database {
     });
   }
 
+  /** Reads a setting, or a number in the header of the file. */
+  async pragma(name: string): Promise<unknown> {
+    // The name of the column may differ from that of the setting, such as `timeout`, so take the only one.
+    return Object.values((await this.all(`PRAGMA ${name}`))[0] ?? {})[0];
+  }
+
   async read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
     const statement = await this.#prepare(sql);
     return await new Promise((resolve, reject) => {
@@ -200,8 +206,7 @@ export async function prepare(database: Database, pragmas: Pragmas): Promise<voi
 
 async function verify(database: Database, pragmas: Pragmas): Promise<void> {
   for (const [name, value] of Object.entries(pragmas)) {
-    // The name of the column may differ from that of the setting, such as `timeout`, so take the only one.
-    const [found] = Object.values((await database.all(`PRAGMA ${name}`))[0] ?? {});
+    const found = await database.pragma(name);
     if (found === (READ_BACK[value] ?? value)) continue;
     throw new StoreFailedError(
       `SQLite refuses the setting ${name} = ${value} here (it returned ${JSON.stringify(found)}). Without it, an acknowledged write could be lost, so the member does not start. Put its directory on a local file system.`,

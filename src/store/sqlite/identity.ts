@@ -44,18 +44,8 @@ export async function readIdentity(database: Database, file: string): Promise<Id
     );
   }
   // The checksum covers the types too.
-  const {
-    members,
-    store_id: storeId,
-    enrolled,
-    epoch,
-    sealed,
-    seats,
-    ...others
-  } = {
-    ...BEFORE_EPOCHS,
-    ...(columns as unknown as IdentityColumns),
-  };
+  const row = { ...BEFORE_EPOCHS, ...(columns as unknown as IdentityColumns) };
+  const { members, store_id: storeId, enrolled, epoch, sealed, seats, ...others } = row;
   return {
     ...others,
     storeId,

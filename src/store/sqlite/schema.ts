@@ -83,7 +83,7 @@ export async function renewSchema(database: Database): Promise<void> {
 
 /** Returns the schema version of a store. */
 export async function schemaOf(database: Database): Promise<number> {
-  return await headerNumber(database, 'user_version');
+  return Number(await database.pragma('user_version'));
 }
 
 /**
@@ -92,7 +92,7 @@ export async function schemaOf(database: Database): Promise<number> {
  * @throws StoreVersionError for a store of a later release, or from before the first one.
  */
 export async function checkSchema(database: Database, file: string): Promise<number> {
-  if ((await headerNumber(database, 'application_id')) !== APPLICATION_ID) {
+  if ((await database.pragma('application_id')) !== APPLICATION_ID) {
     throw new StoreCorruptError(
       `${file} is an SQLite file, but not a stele store. Nothing was changed in it. Use the directory that "stele init" created for this member.`,
     );
@@ -119,8 +119,4 @@ export async function checkSchema(database: Database, file: string): Promise<num
     );
   }
   return version;
-}
-
-async function headerNumber(database: Database, name: 'application_id' | 'user_version'): Promise<number> {
-  return Number((await database.all(`PRAGMA ${name}`))[0]?.[name]);
 }
