@@ -1,4 +1,4 @@
-import type { Attempt } from './requests/attempt.ts';
+import type { Attempt, Call } from './requests/attempt.ts';
 
 /** The callbacks of each signal. */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
@@ -33,17 +33,12 @@ function callAll(this: AbortSignal): void {
 
 /**
  * Waits for an attempt until the signal is aborted. A request that was sent cannot be taken back.
- * @param recall takes the attempt back.
- * @returns whether it was already sent.
+ * @param call the attempt, if it may still wait in the client. Without it, the attempt was already sent.
  */
-export async function untilAborted(
-  signal: AbortSignal,
-  attempt: Promise<Attempt>,
-  recall: () => boolean,
-): Promise<Attempt> {
+export async function untilAborted(signal: AbortSignal, attempt: Promise<Attempt>, call?: Call): Promise<Attempt> {
   let letGo: () => void = () => undefined;
   const aborted = new Promise<Attempt>((resolve) => {
-    letGo = onAbort(signal, () => resolve({ type: 'aborted', hasLeft: recall() }));
+    letGo = onAbort(signal, () => resolve({ type: 'aborted', hasLeft: call?.recall() ?? true }));
   });
   try {
     return await Promise.race([attempt, aborted]);

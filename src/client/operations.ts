@@ -127,22 +127,19 @@ export class ClientOperations {
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
     const payload = new TextEncoder().encode(JSON.stringify(request));
     const ask = (tryMs: number) => requester.attempt(subject, payload, { timeoutMs: tryMs });
-    return await settle(
-      ({ tryMs }) => (signal === undefined ? ask(tryMs) : untilAborted(signal, ask(tryMs), () => true)),
-      {
-        timeoutMs,
-        // The first page waits for a majority of the members.
-        tryTimeoutMs: timeoutMs / 2,
-        signal,
-        hasEffects: false,
-        notStarted: `The registers ${request.list} were not listed`,
-        inDoubt: (reason, cause) =>
-          new UnavailableError(
-            `The registers ${request.list} could not be listed: ${reason} Listing again is safe.`,
-            cause,
-          ),
-      },
-    );
+    return await settle(({ tryMs }) => (signal === undefined ? ask(tryMs) : untilAborted(signal, ask(tryMs))), {
+      timeoutMs,
+      // The first page waits for a majority of the members.
+      tryTimeoutMs: timeoutMs / 2,
+      signal,
+      hasEffects: false,
+      notStarted: `The registers ${request.list} were not listed`,
+      inDoubt: (reason, cause) =>
+        new UnavailableError(
+          `The registers ${request.list} could not be listed: ${reason} Listing again is safe.`,
+          cause,
+        ),
+    });
   }
 }
 

@@ -18,20 +18,85 @@ const IMPATIENT_MAX = 8;
  */
 const QUIET_MICROTASKS = 8;
 
-/** Sends gathered calls. */
-export interface Carrier {
-  /** Removes the calls for one message from the front of the queue. */
-  take(waiting: Call[]): readonly Call[];
-  /** Sends calls, and resolves once all are answered or given up. Never rejects. */
-  carry(calls: readonly Call[]): Promise<void>;
+/** The most calls in one message. The first answer waits for the last. */
+const ENTRIES_MAX = 1_024;
+const BYTES_MAX = 524_288;
+/**
+ * The least share of an attempt's time that a call needs to join a message: with less, it would shorten the time of
+ * all others.
+ */
+const TRY_SHARE_MIN = 0.5;
+/** The same limit when the message is sent. It is lower, so that an admitted call has time to wait for others. */
+const LEAVING_SHARE_MIN = 0.25;
+
+/** The number of scopes that are remembered as not permitted. Beyond it, all are tried again. */
+const DENIED_MAX = 1_000;
+
+interface OutboxOptions {
+  readonly requester: Requester;
+  /** Sends one operation as a request of its own. */
+  readonly sendAlone: (entry: FrameEntry, timeoutMs: number) => Promise<Attempt>;
+  readonly tryTimeoutMs: number;
+  /** Returns the subject for batches of a scope. */
+  readonly subjectOf: (scope: string) => string;
+  /** Returns the scope of a name. Calls of one scope travel together; calls without one travel alone. */
+  readonly scopeOf: (name: string) => string | undefined;
+}
+
+/** Sends operations of one kind, together if there are several of one scope. */
+export class Outbox {
+  readonly #options: OutboxOptions;
+  readonly #gatherings = new Map<string, Gathering>();
+  /** Scopes whose batches NATS does not permit. */
+  readonly #denied = new Set<string>();
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+  }
+
+  /** Tries an operation once. It never rejects. */
+  attempt(entry: FrameEntry, { tryMs, leftMs }: TryTime, signal: AbortSignal | undefined): Promise<Attempt> {
+    const scope = this.#scopeOf(entry.name, tryMs);
+    if (scope === undefined) {
+      const attempt = this.#options.sendAlone(entry, tryMs);
+      return signal === undefined ? attempt : untilAborted(signal, attempt);
+    }
+    const call = new Call(entry, performance.now() + leftMs);
+    this.#gatheringOf(scope).add(call);
+    return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
+  }
+
+  /** Returns the scope of a call. Undefined if it travels alone. */
+  #scopeOf(name: string, tryMs: number): string | undefined {
+    // With little time left, it would shorten the time of all others in its message.
+    if (tryMs < this.#options.tryTimeoutMs * TRY_SHARE_MIN) return undefined;
+    const scope = this.#options.scopeOf(name);
+    return scope === undefined || this.#denied.has(scope) || !isWithin(scope, name) ? undefined : scope;
+  }
+
+  #gatheringOf(scope: string): Gathering {
+    const known = this.#gatherings.get(scope);
+    if (known !== undefined) return known;
+    const onIdle = () => this.#gatherings.delete(scope);
+    const gathering = new Gathering(this.#options, scope, () => this.#deny(scope), onIdle);
+    this.#gatherings.set(scope, gathering);
+    return gathering;
+  }
+
+  #deny(scope: string): void {
+    if (this.#denied.size >= DENIED_MAX) this.#denied.clear();
+    this.#denied.add(scope);
+  }
 }
 
 /**
- * Gathers calls into messages: those of one turn of the event loop, and those that arrive while others are in flight.
- * A call does not wait if nothing is in flight.
+ * Gathers the calls of one scope into messages: those of one turn of the event loop, and those that arrive while others
+ * are in flight. A call does not wait if nothing is in flight.
  */
-export class Gathering {
-  readonly #carrier: Carrier;
+class Gathering {
+  readonly #options: OutboxOptions;
+  readonly #subject: string;
+  readonly #onDenied: () => void;
   readonly #onIdle: () => void;
   readonly #waiting: Call[] = [];
   #underWay = 0;
@@ -40,10 +105,13 @@ export class Gathering {
 
   /**
    * Creates a gathering.
+   * @param onDenied called if NATS does not permit the subject.
    * @param onIdle called when it has nothing left to do and can be discarded.
    */
-  constructor(carrier: Carrier, onIdle: () => void) {
-    this.#carrier = carrier;
+  constructor(options: OutboxOptions, scope: string, onDenied: () => void, onIdle: () => void) {
+    this.#options = options;
+    this.#subject = options.subjectOf(scope);
+    this.#onDenied = onDenied;
     this.#onIdle = onIdle;
   }
 
@@ -84,52 +152,18 @@ export class Gathering {
   #send(): void {
     clearTimeout(this.#patience);
     this.#patience = undefined;
-    const calls = this.#carrier.take(this.#waiting);
+    const calls = this.#take();
     // All calls were taken back or have timed out.
     if (calls.length === 0) return;
     this.#underWay += 1;
-    void this.#carrier.carry(calls).then(() => {
+    void this.#carry(calls).then(() => {
       this.#underWay -= 1;
       this.#goOn();
     });
   }
-}
 
-/** The most calls in one message. The first answer waits for the last. */
-const ENTRIES_MAX = 1_024;
-const BYTES_MAX = 524_288;
-/**
- * The least share of an attempt's time that a call needs to join a message: with less, it would shorten the time of
- * all others.
- */
-export const TRY_SHARE_MIN = 0.5;
-/** The same limit when the message is sent. It is lower, so that an admitted call has time to wait for others. */
-const LEAVING_SHARE_MIN = 0.25;
-
-export interface BatchOptions {
-  readonly requester: Requester;
-  /** Sends one operation as a request of its own. */
-  readonly sendAlone: (entry: FrameEntry, timeoutMs: number) => Promise<Attempt>;
-  readonly tryTimeoutMs: number;
-}
-
-/** Sends the calls of one scope, many in one message. */
-export class Batches implements Carrier {
-  readonly #options: BatchOptions;
-  readonly #subject: string;
-  readonly #onDenied: () => void;
-
-  /**
-   * Creates the sender of a scope.
-   * @param onDenied called if NATS does not permit the subject.
-   */
-  constructor(options: BatchOptions, subject: string, onDenied: () => void) {
-    this.#options = options;
-    this.#subject = subject;
-    this.#onDenied = onDenied;
-  }
-
-  take(waiting: Call[]): readonly Call[] {
+  /** Removes the calls for one message from the front of the queue. */
+  #take(): readonly Call[] {
     const { requester, tryTimeoutMs } = this.#options;
     const { payloadBytesMax } = requester;
     const entriesMax = Math.min(ENTRIES_MAX, frameEntriesMax(payloadBytesMax));
@@ -137,18 +171,19 @@ export class Batches implements Carrier {
     const calls: Call[] = [];
     let room = Math.min(BYTES_MAX, payloadBytesMax);
     let passed = 0;
-    for (const call of waiting) {
+    for (const call of this.#waiting) {
       room -= entryBytes(call);
       if (calls.length > 0 && (room < 0 || calls.length >= entriesMax)) break;
       passed += 1;
       if (call.deadlineMs < soonestMs) call.settle(TOO_LATE);
       else if (call.leave()) calls.push(call);
     }
-    waiting.splice(0, passed);
+    this.#waiting.splice(0, passed);
     return calls;
   }
 
-  async carry(calls: readonly Call[]): Promise<void> {
+  /** Sends calls, and resolves once all are answered or given up. Never rejects. */
+  async #carry(calls: readonly Call[]): Promise<void> {
     const [only] = calls;
     if (only === undefined || calls.length > 1) return await this.#carryTogether(calls);
     only.settle(await this.#sendAlone(only));
@@ -205,60 +240,4 @@ const TOO_LATE = notStarted(429, 'This client had more requests in progress than
 
 function textOf(sentence: Uint8Array): string {
   return new TextDecoder().decode(sentence) || 'The service did not say why.';
-}
-
-/** The number of scopes that are remembered as not permitted. Beyond it, all are tried again. */
-const DENIED_MAX = 1_000;
-
-export interface OutboxOptions extends BatchOptions {
-  /** Returns the subject for batches of a scope. */
-  readonly subjectOf: (scope: string) => string;
-  /** Returns the scope of a name. Calls of one scope travel together; calls without one travel alone. */
-  readonly scopeOf: (name: string) => string | undefined;
-}
-
-/** Sends operations of one kind, together if there are several of one scope. */
-export class Outbox {
-  readonly #options: OutboxOptions;
-  readonly #gatherings = new Map<string, Gathering>();
-  /** Scopes whose batches NATS does not permit. */
-  readonly #denied = new Set<string>();
-
-  constructor(options: OutboxOptions) {
-    this.#options = options;
-  }
-
-  /** Tries an operation once. It never rejects. */
-  attempt(entry: FrameEntry, { tryMs, leftMs }: TryTime, signal: AbortSignal | undefined): Promise<Attempt> {
-    const scope = this.#scopeOf(entry.name, tryMs);
-    if (scope === undefined) {
-      const attempt = this.#options.sendAlone(entry, tryMs);
-      return signal === undefined ? attempt : untilAborted(signal, attempt, () => true);
-    }
-    const call = new Call(entry, performance.now() + leftMs);
-    this.#gatheringOf(scope).add(call);
-    return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, () => call.recall());
-  }
-
-  /** Returns the scope of a call. Undefined if it travels alone. */
-  #scopeOf(name: string, tryMs: number): string | undefined {
-    // With little time left, it would shorten the time of all others in its message.
-    if (tryMs < this.#options.tryTimeoutMs * TRY_SHARE_MIN) return undefined;
-    const scope = this.#options.scopeOf(name);
-    return scope === undefined || this.#denied.has(scope) || !isWithin(scope, name) ? undefined : scope;
-  }
-
-  #gatheringOf(scope: string): Gathering {
-    const known = this.#gatherings.get(scope);
-    if (known !== undefined) return known;
-    const batches = new Batches(this.#options, this.#options.subjectOf(scope), () => this.#deny(scope));
-    const gathering = new Gathering(batches, () => this.#gatherings.delete(scope));
-    this.#gatherings.set(scope, gathering);
-    return gathering;
-  }
-
-  #deny(scope: string): void {
-    if (this.#denied.size >= DENIED_MAX) this.#denied.clear();
-    this.#denied.add(scope);
-  }
 }

@@ -17,29 +17,10 @@ import { type Answer, type Attempt, inDoubt, notStarted, type Outcome, refusedWi
  * Finds out which requests NATS denied. Its error has a subject but no message id, and the NATS libraries reject the
  * oldest request on that subject, which may have been delivered. So a denial is certain only if all requests that
  * were in flight together were denied: then there were as many errors as requests.
+ *
+ * A spell is the requests on one subject, from the first one in flight until there are none.
  */
-export class Spells {
-  static readonly #known = new WeakMap<Connection, Spells>();
-  readonly #spells = new Map<string, Spell>();
-
-  /** Returns the instance of a connection, which all its registers share. */
-  static of(connection: Connection): Spells {
-    const known = Spells.#known.get(connection) ?? new Spells();
-    Spells.#known.set(connection, known);
-    return known;
-  }
-
-  /** Records that a request is sent. */
-  begin(subject: string): Spell {
-    const spell = this.#spells.get(subject) ?? new Spell(() => this.#spells.delete(subject));
-    this.#spells.set(subject, spell);
-    spell.begin();
-    return spell;
-  }
-}
-
-/** The requests on one subject, from the first one in flight until there are none. */
-export class Spell {
+class Spell {
   readonly #onOver: () => void;
   #out = 0;
   #areAllDenied = true;
@@ -49,6 +30,7 @@ export class Spell {
     this.#onOver = onOver;
   }
 
+  /** Records that a request is sent. */
   begin(): void {
     this.#out += 1;
   }
@@ -74,22 +56,25 @@ export class Spell {
   }
 }
 
+/** The spells of each connection by their subjects. All registers over a connection share them. */
+const spellsOf = new WeakMap<Connection, Map<string, Spell>>();
+
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
 
 /** Returns whether a reply is from the service, and not from something else that listens on its subjects. */
-export function isOfService({ headers, data }: Message): boolean {
+function isOfService({ headers, data }: Message): boolean {
   // A tracing agent of a member may add headers to a frame, which has none of its own.
   if (isFrame(data)) return true;
   return headers !== undefined && (headers.get(OUTCOME_HEADER) !== '' || headers.get(ERROR_CODE_HEADER) !== '');
 }
 
 /** Reads the reply to a frame: the results of its entries, or one result for all. */
-export function resultsOf(reply: Message): readonly FrameResult[] | Attempt {
+function resultsOf(reply: Message): readonly FrameResult[] | Attempt {
   return isFrame(reply.data) ? decodeResults(reply.data) : attemptOf(reply);
 }
 
 /** Reads the reply to a request for one register. */
-export function attemptOf(reply: Message): Attempt {
+function attemptOf(reply: Message): Attempt {
   const header = (name: string) => reply.headers?.get(name) ?? '';
   const outcome = header(OUTCOME_HEADER);
   const code = header(ERROR_CODE_HEADER);
@@ -113,7 +98,7 @@ function answerOf(outcome: Outcome, { headers, data }: Message): Answer {
 }
 
 /** Describes the program that answered instead of the service. */
-export function strangerSentence({ data }: Message): string {
+function strangerSentence({ data }: Message): string {
   const stream = streamOf(data);
   if (stream === undefined) return 'The answer came from a program that is not the register service.';
   return `Only the JetStream stream ${JSON.stringify(stream)} answered, not the register service: the stream captures the subjects of requests. Let it capture only those of decisions (<prefix>.decided.>).`;
@@ -129,7 +114,7 @@ function streamOf(data: Uint8Array): string | undefined {
   }
 }
 
-export interface RequestOptions {
+interface RequestOptions {
   readonly timeoutMs: number;
   readonly headers?: MessageHeaders;
 }
@@ -137,7 +122,7 @@ export interface RequestOptions {
 /** Sends requests, and classifies their results. */
 export class Requester {
   readonly #connection: Connection;
-  readonly #spells: Spells;
+  readonly #spells: Map<string, Spell>;
   /**
    * Whether something else also answers on the subjects of the service, such as a JetStream stream that captures
    * them.
@@ -146,7 +131,8 @@ export class Requester {
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    this.#spells = Spells.of(connection);
+    this.#spells = spellsOf.get(connection) ?? new Map();
+    spellsOf.set(connection, this.#spells);
   }
 
   /** The largest message that NATS carries, as reported at the last connect. */
@@ -180,7 +166,9 @@ export class Requester {
     const pulse = Pulse.of(this.#connection);
     const unwatch = pulse.watch();
     const sentBefore = this.#sent;
-    const spell = this.#spells.begin(subject);
+    const spell = this.#spells.get(subject) ?? new Spell(() => this.#spells.delete(subject));
+    this.#spells.set(subject, spell);
+    spell.begin();
     let isDenied = false;
     try {
       const reply = await this.#request(subject, payload, options);
