@@ -13,7 +13,6 @@ import { type Kept, readDecisions } from './decisions/feed.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { waitUntilDecided } from './decisions/wait.ts';
 import { startWatch, subscriptionOver } from './decisions/watch.ts';
-import { namesOf } from './list.ts';
 import { eachOf } from './many.ts';
 import { bytesTold, type ClientOperations } from './operations.ts';
 import {
@@ -131,7 +130,7 @@ export class Client implements RegisterClient {
   ): AsyncIterable<ListedOutcome | ReadOutcome | FailedOutcome> {
     const listed = this.#checked(pattern);
     assertDuration('timeoutMs', options.timeoutMs);
-    const names = namesOf(this.#shared.operations, listed, options);
+    const names = this.#shared.operations.list(listed, options);
     return values ? this.readMany(names, options) : eachListed(names);
   }
 

@@ -1,6 +1,7 @@
-import { AnswerTooLargeError, UnavailableError, UnknownOutcomeError } from '../contract/errors.ts';
+import { AnswerTooLargeError, RefusedError, UnavailableError, UnknownOutcomeError } from '../contract/errors.ts';
 import type { FrameEntry } from '../contract/frame.ts';
 import { OP_ID_HEADER, readyHeaders } from '../contract/headers.ts';
+import { isWithin, literalIn, RecentNames } from '../contract/names.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import { untilAborted } from './abort.ts';
 import type { DecidedCache } from './decisions/mirror.ts';
@@ -23,7 +24,7 @@ export function createOpIds(): () => string {
 
 const NOTHING = new Uint8Array(0);
 
-export interface ClientOperationsOptions {
+interface ClientOperationsOptions {
   readonly requester: Requester;
   readonly subjects: Subjects;
   readonly timeoutMs: number;
@@ -33,10 +34,13 @@ export interface ClientOperationsOptions {
   readonly cache: DecidedCache | undefined;
 }
 
-/** The body of a request for a page of a list: see `docs/SERVICE.md`. */
-export interface ListPageRequest {
-  readonly list: string;
-  readonly after?: string | undefined;
+/** The number of names that a list remembers at least, to leave out duplicates. */
+const REMEMBERED_NAMES = 100_000;
+
+/** A page of a list, as the service sends it: see `docs/SERVICE.md`. */
+interface ListReply {
+  readonly registers: readonly { readonly register: string }[];
+  readonly after?: string;
 }
 
 /** Runs operations whose names, values and ids have been checked. */
@@ -62,11 +66,6 @@ export class ClientOperations {
       subjectOf: subjects.batchReadOf,
       sendAlone: ({ name }, timeoutMs) => requester.attempt(subjects.readOf(name), NOTHING, { timeoutMs }),
     });
-  }
-
-  /** See `RegistersOptions`. */
-  get scopeOf(): (name: string) => string | undefined {
-    return this.#options.scopeOf;
   }
 
   /** Returns the same operations with another cache. */
@@ -115,17 +114,56 @@ export class ClientOperations {
     return answer;
   }
 
+  /** Lists the names of decided registers. Starts over if the member that has the next page is gone. */
+  async *list(pattern: string, options: CallOptions): AsyncGenerator<string, void> {
+    const scopes = scopesOf(pattern, this.#options.scopeOf);
+    const ask = async (after?: string): Promise<ListReply> => {
+      for (;;) {
+        try {
+          const { bytes } = await this.#page(pattern, after, scopes[0], options);
+          return JSON.parse(new TextDecoder().decode(bytes));
+        } catch (error) {
+          if (!isRefused(error, 403) || scopes.length === 1) throw error;
+          scopes.shift();
+        }
+      }
+    };
+    const begin = (after?: string) => {
+      const page = ask(after);
+      // The caller may leave the loop before it reads the page.
+      page.catch(() => undefined);
+      return page;
+    };
+    const seen = new RecentNames(REMEMBERED_NAMES);
+    for (let coming: Promise<ListReply> | undefined = begin(); coming !== undefined; ) {
+      try {
+        const { registers, after }: ListReply = await coming;
+        coming = after === undefined ? undefined : begin(after);
+        yield* registers.map(({ register }) => register).filter((name) => seen.add(name));
+      } catch (error) {
+        if (isRefused(error, 400)) throw earlierRelease(error);
+        if (!isRefused(error, 410)) throw error;
+        coming = begin();
+      }
+    }
+  }
+
   /**
    * Requests a page of a list.
    * @param scope the scope in the subject. Undefined for all registers.
    * @throws the errors of `Registers.list` that can occur once something may have been sent.
    */
-  async list(request: ListPageRequest, scope: string | undefined, options: CallOptions): Promise<Answer> {
+  async #page(
+    list: string,
+    after: string | undefined,
+    scope: string | undefined,
+    options: CallOptions,
+  ): Promise<Answer> {
     const { subjects, requester } = this.#options;
     const { signal, timeoutMs = this.#options.timeoutMs } = options;
     signal?.throwIfAborted();
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
-    const payload = new TextEncoder().encode(JSON.stringify(request));
+    const payload = new TextEncoder().encode(JSON.stringify({ list, after }));
     const ask = (tryMs: number) => requester.attempt(subject, payload, { timeoutMs: tryMs });
     return await settle(({ tryMs }) => (signal === undefined ? ask(tryMs) : untilAborted(signal, ask(tryMs))), {
       timeoutMs,
@@ -133,12 +171,9 @@ export class ClientOperations {
       tryTimeoutMs: timeoutMs / 2,
       signal,
       hasEffects: false,
-      notStarted: `The registers ${request.list} were not listed`,
+      notStarted: `The registers ${list} were not listed`,
       inDoubt: (reason, cause) =>
-        new UnavailableError(
-          `The registers ${request.list} could not be listed: ${reason} Listing again is safe.`,
-          cause,
-        ),
+        new UnavailableError(`The registers ${list} could not be listed: ${reason} Listing again is safe.`, cause),
     });
   }
 }
@@ -162,4 +197,25 @@ function unknownOutcome(name: string, opId: string, reason: string, cause: unkno
     `The outcome of the write of register ${name} is unknown: ${reason} It may or may not take effect. Write the same value again with { opId: ${JSON.stringify(opId)} } to settle it.`,
     cause,
   );
+}
+
+/**
+ * Returns the scopes to ask in, in this order: the next one is for the case that NATS does not permit the one before.
+ * Undefined stands for all registers.
+ */
+function scopesOf(pattern: string, scopeOf: (name: string) => string | undefined): (string | undefined)[] {
+  const literal = literalIn(pattern);
+  const scope = literal === undefined ? undefined : scopeOf(literal);
+  return scope === undefined || scope === literal || !isWithin(scope, pattern) ? [literal] : [scope, literal];
+}
+
+function isRefused(error: unknown, status: number): boolean {
+  return RefusedError.is(error) && error.status === status;
+}
+
+/** Explains a 400. The request of the library is well-formed, so the member is too old to know lists. */
+function earlierRelease(cause: unknown): RefusedError {
+  const what =
+    'The registers were not listed: a member runs an earlier release of stele, which has no lists. Upgrade it.';
+  return new RefusedError(503, what, cause);
 }
