@@ -11,8 +11,7 @@ import type { Subjects } from '../contract/subjects.ts';
 import type { Connection } from './connection.ts';
 import { type Kept, readDecisions } from './decisions/feed.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
-import { waitUntilDecided } from './decisions/wait.ts';
-import { startWatch, subscriptionOver } from './decisions/watch.ts';
+import { startWatch, subscriptionOver, waitUntilDecided } from './decisions/watch.ts';
 import { eachOf } from './many.ts';
 import { bytesTold, type ClientOperations } from './operations.ts';
 import {

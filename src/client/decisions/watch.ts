@@ -1,10 +1,16 @@
-import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import {
+  AnswerTooLargeError,
+  BadInputError,
+  RefusedError,
+  SteleError,
+  WaitTimeoutError,
+} from '../../contract/errors.ts';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
 import { attempt, listen } from '../../contract/way-in.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
-import type { WatchOptions } from '../options.ts';
+import type { WaitOptions, WatchOptions } from '../options.ts';
 import type { Decided, Subscription, Watch, WatchGap, WatchItem } from '../outcomes.ts';
 import { ConnectionWatch, closedError } from './jetstream.ts';
 
@@ -18,10 +24,7 @@ import { ConnectionWatch, closedError } from './jetstream.ts';
  * Leaves out gaps until the loop has looked at the `type` of an item.
  * @param isTold whether the loop is known to expect gaps. One with options does, because the first release had none.
  */
-export async function* withGapsForWhoLooks(
-  items: AsyncIterable<WatchItem>,
-  isTold: boolean,
-): AsyncGenerator<WatchItem> {
+async function* withGapsForWhoLooks(items: AsyncIterable<WatchItem>, isTold: boolean): AsyncGenerator<WatchItem> {
   let looks = isTold ? true : undefined;
   const onLook = () => {
     looks = true;
@@ -57,29 +60,22 @@ function noticing(item: WatchItem, onLook: () => void): WatchItem {
   });
 }
 
-export interface MailboxOptions<Item> {
-  /** The number of items that can wait. */
-  readonly itemsMax: number;
-  /** Creates the item that replaces those for which there was no room. */
-  readonly gapOf: (fromMs: number, toMs: number) => Item;
-}
-
-/** A queue for one loop. The loop ends, or throws, after the last item. */
-export class Mailbox<Item> {
-  readonly #options: MailboxOptions<Item>;
-  #items: Item[] = [];
+/** A queue for one loop. A gap replaces the items without room. The loop ends, or throws, after the last item. */
+class Mailbox {
+  readonly #itemsMax: number;
+  #items: WatchItem[] = [];
   /** The time since which there has been no room. */
   #lostSinceMs: number | undefined;
   #end: { readonly error?: unknown } | undefined;
   #wake: () => void = () => undefined;
 
-  constructor(options: MailboxOptions<Item>) {
-    this.#options = options;
+  constructor(itemsMax: number) {
+    this.#itemsMax = itemsMax;
   }
 
-  put(item: Item): void {
+  put(item: WatchItem): void {
     if (this.#end !== undefined) return;
-    if (this.#items.length < this.#options.itemsMax) this.#items.push(item);
+    if (this.#items.length < this.#itemsMax) this.#items.push(item);
     else this.#lostSinceMs ??= Date.now();
     this.#wake();
   }
@@ -90,7 +86,7 @@ export class Mailbox<Item> {
     this.#wake();
   }
 
-  async *items(): AsyncGenerator<Item, void> {
+  async *items(): AsyncGenerator<WatchItem, void> {
     for (;;) {
       const items = this.#takeAll();
       yield* items;
@@ -103,9 +99,9 @@ export class Mailbox<Item> {
     }
   }
 
-  #takeAll(): Item[] {
+  #takeAll(): WatchItem[] {
     const items = this.#items;
-    if (this.#lostSinceMs !== undefined) items.push(this.#options.gapOf(this.#lostSinceMs, Date.now()));
+    if (this.#lostSinceMs !== undefined) items.push(gapOf(this.#lostSinceMs, Date.now()));
     this.#items = [];
     this.#lostSinceMs = undefined;
     return items;
@@ -120,10 +116,10 @@ export interface Watched {
   readonly nameIn: (subject: string) => string;
   readonly decode: (bytes: Uint8Array) => unknown;
   /**
-   * Registers a function that ends the watch when the registers are disposed of.
+   * Registers a function that ends the watch or the wait when the registers are disposed of.
    * @returns a function that removes it.
    */
-  readonly hold: (end: () => void) => () => void;
+  readonly hold: (end: (error: unknown) => void) => () => void;
 }
 
 /** Subscribes at once, and keeps the decisions for the loop. */
@@ -136,7 +132,7 @@ export function startWatch(
   const expectsGaps = options !== undefined;
   signal?.throwIfAborted();
   const startedMs = Date.now();
-  const mailbox = new Mailbox<WatchItem>({ itemsMax: queueMax, gapOf });
+  const mailbox = new Mailbox(queueMax);
   const subscription = subscribe(connection, subject, {
     onMessage: (message) => {
       const decided = decidedIn(message, nameIn, decode);
@@ -216,7 +212,7 @@ function headersIn(message: Message): Message['headers'] {
  * Subscribes, with separate callbacks for messages and for the end.
  * @throws RefusedError if the connection is closed.
  */
-export function subscribe(
+function subscribe(
   connection: Connection,
   subject: string,
   hear: { onMessage(message: Message): void; onRefused(error: unknown): void },
@@ -247,4 +243,108 @@ async function hearEach(messages: AsyncIterable<Message>, onMessage: (message: M
 function refusalOf(error: Error): unknown {
   if (natsFaultOf(error) !== 'permissions') return error;
   return new RefusedError(403, 'NATS does not permit this connection to subscribe to these decisions.', error);
+}
+
+/** The time after which a subscription has usually reached all NATS servers of a cluster. */
+const PAUSE_MIN_MS = 100;
+const PAUSE_MAX_MS = 5_000;
+
+interface Waited extends Pick<Watched, 'subject' | 'hold'> {
+  readonly name: string;
+  /** Reads the register. */
+  find(): Promise<Decided | undefined>;
+}
+
+/**
+ * Waits until a register is decided. Only a read proves that; events can be lost, and only say when to read. It
+ * subscribes before the first read, so one of them sees the decision, and reads again from time to time, because the
+ * servers of a NATS cluster learn of a subscription one after the other.
+ */
+export async function waitUntilDecided(
+  connection: Connection,
+  { name, subject, find, hold }: Waited,
+  { timeoutMs, signal }: WaitOptions,
+): Promise<Decided> {
+  signal?.throwIfAborted();
+  const wakeup = new Wakeup();
+  let lastFailure: unknown;
+  const look = () =>
+    find().catch((error: unknown) => {
+      if (!mayPass(error)) throw error;
+      lastFailure = error;
+      return undefined;
+    });
+  const subscription = subscribe(connection, subject, { onMessage: wakeup.notify, onRefused: wakeup.fail });
+  const unfollow = ConnectionWatch.of(connection).follow({ onBack: wakeup.notify, onClosed: wakeup.fail });
+  const letGo = hold(wakeup.fail);
+  const timeUp = () => wakeup.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
+  const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, wakeup.fail);
+  const endAbort = onAbort(signal, () => wakeup.fail(signal?.reason));
+  try {
+    for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
+      wakeup.reset();
+      const found = await wakeup.unlessFailed(look());
+      if (found !== undefined) return found;
+      await wakeup.notified(pauseMs * (0.75 + Math.random() / 4));
+    }
+  } finally {
+    endAbort();
+    clearTimeout(timer);
+    unfollow();
+    letGo();
+    subscription.unsubscribe();
+  }
+}
+
+/** Returns whether a failed read can succeed later without any intervention. */
+function mayPass(error: unknown): boolean {
+  if (error instanceof RefusedError) return error.status === 429 || error.status === 503;
+  return error instanceof SteleError && !(error instanceof AnswerTooLargeError);
+}
+
+/**
+ * Wakes a waiter. Each wait has a promise of its own, because a long-lived one would leak memory in every race that
+ * it takes part in.
+ */
+class Wakeup {
+  #failure: { readonly error: unknown } | undefined;
+  #isNotified = false;
+  #wake: () => void = () => undefined;
+
+  readonly notify = (): void => {
+    this.#isNotified = true;
+    this.#wake();
+  };
+
+  /** Makes all waits reject, also later ones. The first failure counts. */
+  readonly fail = (error: unknown): void => {
+    this.#failure ??= { error };
+    this.#wake();
+  };
+
+  reset(): void {
+    this.#isNotified = false;
+  }
+
+  /** Settles like the promise, or rejects as soon as `fail` is called. */
+  unlessFailed<Found>(promise: Promise<Found>): Promise<Found> {
+    return new Promise((resolve, reject) => {
+      this.#wake = () => this.#failure !== undefined && reject(this.#failure.error);
+      this.#wake();
+      promise.then(resolve, reject);
+    });
+  }
+
+  /** Resolves once `notify` has been called since `reset`, or after `atMostMs`. Rejects once it has failed. */
+  notified(atMostMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#wake = () => {
+        clearTimeout(timer);
+        if (this.#failure === undefined) resolve();
+        else reject(this.#failure.error);
+      };
+      const timer = setTimeout(attempt, atMostMs, this.#wake, reject);
+      if (this.#isNotified || this.#failure !== undefined) this.#wake();
+    });
+  }
 }
