@@ -37,8 +37,8 @@ export const CONTROLS: readonly Control[] = [
     edits: [
       {
         file: 'store/commits.ts',
-        from: 'await this.#parts.journal.append(blocks);',
-        to: 'setImmediate(() => void this.#parts.journal.append(blocks));',
+        from: 'await this.#journal.append(blocks);',
+        to: 'setImmediate(() => void this.#journal.append(blocks));',
       },
     ],
     explore: cutAfterEveryWord,
@@ -69,8 +69,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'a migration in more than one transaction',
     edits: [
-      { file: 'store/migrations/migrate.ts', from: "await database.exec('BEGIN');", to: '' },
-      { file: 'store/migrations/migrate.ts', from: "await database.exec('COMMIT');", to: '' },
+      { file: 'store/open.ts', from: "await database.exec('BEGIN');", to: '' },
+      { file: 'store/open.ts', from: "await database.exec('COMMIT');", to: '' },
     ],
     explore: cutMigration,
   },
