@@ -151,6 +151,8 @@ export class Client implements RegisterClient {
   watch(pattern?: string, options?: WatchOptions): Watch {
     const watched = this.#published(pattern);
     assertDuration('timeoutMs', options?.timeoutMs);
+    if (!((options?.queueMax ?? 1) > 0))
+      assertFine('The option queueMax must be a number above 0. Nothing is watched.');
     const watch = startWatch(this.#shared.connection, watched, options);
     return this.#shape === undefined ? watch : (subscriptionOver(this.#eachFitted(watch), watch.stop) as Watch);
   }
@@ -167,7 +169,10 @@ export class Client implements RegisterClient {
     const mirror = new Client({ ...this.#shared, operations, subscriptions: new Set() }, this.#shape);
     const letGo = this.#hold(() => void mirror[Symbol.asyncDispose]());
     mirror.#shared.subscriptions.add(letGo);
-    await mirrorInto(cache, this.#shared.connection, { ...published, hold: mirror.#hold });
+    await mirrorInto(cache, this.#shared.connection, { ...published, hold: mirror.#hold }).catch((error: unknown) => {
+      letGo();
+      throw error;
+    });
     return mirror;
   }
 

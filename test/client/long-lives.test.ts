@@ -141,3 +141,14 @@ describe('a watch that nobody takes the decisions of leaves no timer, which woul
     expect(connection.heard.size).toBe(0);
   });
 });
+
+test('registers that last keep nothing of mirrors that failed', async () => {
+  const connection = new QuietConnection();
+  const registers = createRegisters(connection);
+  await expect(registers.mirror()).rejects.toThrow();
+  expect(await keptBy(() => registers.mirror().catch(() => undefined), 100)).toBeLessThan(KEPT_MAX);
+});
+
+test.each([0, -1, Number.NaN])('a watch with room for %d decisions, which would keep none, is refused', (queueMax) => {
+  expect(() => createRegisters(new QuietConnection()).watch('>', { queueMax })).toThrow('queueMax must be');
+});
