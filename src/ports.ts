@@ -248,8 +248,8 @@ export interface DecisionsStream {
   look(): Promise<StreamExtent | undefined>;
   /** Returns the registers that match a pattern. Undefined if they are more than `namesMax`, or messages were deleted. */
   find(pattern: string, namesMax: number): Promise<(StreamExtent & { readonly names: readonly string[] }) | undefined>;
-  /** Returns at which sequences the stream holds the decisions of registers. Those that it lacks are left out. */
-  sequencesOf(names: readonly string[]): Promise<ReadonlyMap<string, number>>;
+  /** Returns where the stream holds the decision of a register, and a stamp of the time at which it stored it. */
+  placeOf(name: string): Promise<{ readonly sequence: number; readonly stamp: string } | undefined>;
   /**
    * Publishes a decision. The stream stores the first one of each register.
    * @returns whether it was sent; false if NATS does not carry that much.

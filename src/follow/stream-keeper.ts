@@ -25,6 +25,8 @@ export interface SweepParts {
 export interface StoredDecision {
   readonly name: string;
   readonly sequence: number;
+  /** Tells it from the same decision that was lost, and stored again at the same sequence. */
+  readonly stamp?: string;
 }
 
 /** Returns the decision with the higher sequence. */
@@ -74,9 +76,9 @@ class Sweep implements Target {
   }
 
   async lacking(names: readonly string[]): Promise<readonly string[]> {
-    const held = await this.#parts.stream.sequencesOf(names);
-    this.lastHeld = [...held].map(([name, sequence]) => ({ name, sequence })).reduce(laterOf, this.lastHeld);
-    return names.filter((name) => !held.has(name));
+    const places = await Promise.all(names.map((name) => this.#parts.stream.placeOf(name)));
+    this.lastHeld = names.map((name, at) => places[at] && { name, ...places[at] }).reduce(laterOf, this.lastHeld);
+    return names.filter((_, at) => places[at] === undefined);
   }
 
   take(decides: readonly Decide[]): void {
@@ -217,7 +219,7 @@ export class StreamKeeper {
     const { created, witness, open } = this.#position;
     const commit = this.#tooLarge?.after ?? this.#position.commit;
     const losses = this.#losses;
-    if (witness === undefined || open.length > OPEN_MAX || clock.now() < this.#slowUntilMs) return undefined;
+    if (witness?.stamp === undefined || open.length > OPEN_MAX || clock.now() < this.#slowUntilMs) return undefined;
     if (!(await isWorthIt())) return undefined;
     const ask = async () => {
       const found = await stream.find(pattern, namesMax);
@@ -283,8 +285,9 @@ export class StreamKeeper {
     return await this.#holds(witness);
   }
 
-  async #holds({ name, sequence }: StoredDecision): Promise<boolean> {
-    return (await this.#options.stream.sequencesOf([name])).get(name) === sequence;
+  async #holds({ name, sequence, stamp }: StoredDecision): Promise<boolean> {
+    const place = await this.#options.stream.placeOf(name);
+    return place?.sequence === sequence && (stamp === undefined || place.stamp === stamp);
   }
 
   async #sweepUpTo(last: number): Promise<void> {
@@ -296,10 +299,11 @@ export class StreamKeeper {
       const upTo = await sweep.run(after, { last, isWanted });
       if (sweep.isTooLarge) this.#tooLarge ??= { after, bytesMax: this.#options.stream.payloadBytesMax };
       if (sweep.missing.size === 0) {
+        const next = await this.#positionAt(upTo, sweep);
         // A later witness must not hide that an earlier one was lost.
         if (!(await this.#holdsWitness())) this.#hasLost = true;
         if (this.#hasLost) return;
-        this.#moveTo(upTo, sweep);
+        this.#position = next;
         await this.#savePosition();
         storingMs = STORING_MS;
       } else {
@@ -310,11 +314,14 @@ export class StreamKeeper {
     }
   }
 
-  #moveTo(commit: number, sweep: Sweep): void {
+  async #positionAt(commit: number, sweep: Sweep): Promise<StreamPosition> {
     const before = this.#position;
-    const witness = laterOf(before.witness, laterOf(sweep.lastHeld, this.#lastStored));
+    const last = laterOf(before.witness, laterOf(sweep.lastHeld, this.#lastStored));
     const open = [...new Set([...before.open, ...sweep.open])].filter((name) => !this.#stored.has(name));
-    this.#position = { ...before, commit, witness, open: before.open.length > OPEN_MAX ? before.open : open };
+    // An acknowledgement has no stamp. A replica that is behind may not know it yet.
+    const place = last && (await this.#options.stream.placeOf(last.name));
+    const witness = last && place?.sequence === last.sequence ? { ...place, ...last } : last;
+    return { ...before, commit, witness, open: before.open.length > OPEN_MAX ? before.open : open };
   }
 
   async #savePosition(): Promise<void> {

@@ -214,15 +214,14 @@ export class NatsDecisionsStream implements DecisionsStream {
     };
   }
 
-  async sequencesOf(names: readonly string[]): Promise<ReadonlyMap<string, number>> {
-    const sequences = await Promise.all(names.map(async (name) => [name, await this.#sequenceOf(name)] as const));
-    return new Map(sequences.filter((entry): entry is [string, number] => entry[1] !== undefined));
-  }
-
-  async #sequenceOf(name: string): Promise<number | undefined> {
+  async placeOf(name: string): ReturnType<DecisionsStream['placeOf']> {
     const subject = this.#subjects.decidedOf(name);
     const { headers } = await this.#ask(`$JS.API.DIRECT.GET.${this.#stream}.${subject}`);
-    if (headers?.get('Nats-Subject') === subject) return Number(headers.get('Nats-Sequence'));
+    if (headers?.get('Nats-Subject') === subject) {
+      // Releases of the server write the same time with other separators, and with or without a zone of zeros.
+      const stamp = headers.get('Nats-Time-Stamp').replace(/\D/g, '').replace(/0+$/, '');
+      return { sequence: Number(headers.get('Nats-Sequence')), stamp };
+    }
     if (headers?.code === NO_MESSAGE) return undefined;
     throw new Error(
       `JetStream did not say whether the stream of decisions has register ${name}: ${headers?.description}`,

@@ -20,6 +20,7 @@ class FakeStream implements DecisionsStream {
   created = 'first';
   messages: string[] = [];
   readonly asked = new Set<string>();
+  readonly #stamps = new Map<string, number>();
   publications = 0;
   isAway = false;
   loses: 'nothing' | 'messages' | 'acknowledgements' = 'nothing';
@@ -35,14 +36,11 @@ class FakeStream implements DecisionsStream {
     return { ...(await this.look()), names };
   }
 
-  async sequencesOf(names: readonly string[]) {
+  async placeOf(name: string) {
     if (this.isAway) throw new Error('no answer');
-    for (const name of names) this.asked.add(name);
-    return new Map(names.filter((name) => this.messages.includes(name)).map((name) => [name, this.#sequenceOf(name)]));
-  }
-
-  #sequenceOf(name: string): number {
-    return this.messages.indexOf(name) + 1;
+    this.asked.add(name);
+    const sequence = this.messages.indexOf(name) + 1;
+    return sequence === 0 ? undefined : { sequence, stamp: `${this.#stamps.get(name)}` };
   }
 
   publish(name: string, { proposal }: Decision): boolean {
@@ -50,6 +48,7 @@ class FakeStream implements DecisionsStream {
     this.publications += 1;
     if (this.isAway || this.loses === 'messages' || this.messages.includes(name)) return true;
     this.messages.push(name);
+    this.#stamps.set(name, this.publications);
     if (this.loses !== 'acknowledgements') this.onStored(name, this.messages.length);
     return true;
   }
@@ -281,4 +280,16 @@ test('a stream that does not answer holds up one list for a second, and the next
   await world.clock.pass(0);
   await world.clock.pass(1_000);
   expect([await first, await world.find()]).toEqual([undefined, undefined]);
+});
+
+test('a loss is noticed although another member has put the last decision back at its sequence', async () => {
+  const world = new World();
+  world.start();
+  await world.writeMany(3, true);
+  await world.clock.pass(MINUTE_MS);
+  Object.assign(world.stream, { messages: ['r0', 'x'], loses: 'acknowledgements' });
+  world.stream.publish('r2', decisionOf(1));
+  expect(await world.find()).toBeUndefined();
+  await world.clock.pass(MINUTE_MS);
+  expect(world.stream.messages).toContain('r1');
 });
