@@ -32,6 +32,11 @@ function failureOf(leave: () => unknown): Error | undefined {
     if (outcome instanceof Promise) outcome.catch(() => undefined);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error : new Error(String(error));
+    return asError(error);
   }
+}
+
+/** Returns a thrown value as an error. */
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
 }

@@ -1,7 +1,9 @@
-import type { NatsConnection } from 'nats';
+import type { Msg, NatsConnection, Subscription } from 'nats';
 import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
+import { listen, type OnFailure } from '../contract/way-in.ts';
+import { asError } from '../contract/way-out.ts';
 
 /**
  * The part of a NATS connection that a member uses. A program may have another copy of the library than stele; only
@@ -90,7 +92,7 @@ function silenceOf(connection: NatsConnection): string {
 
 function whyClosed(reason: unknown): string {
   if (reason === undefined || reason === null) return 'this process closed or drained it';
-  const text = reason instanceof Error ? reason.message : String(reason);
+  const text = asError(reason).message;
   if (natsFaultOf(reason) === 'authentication') {
     return `NATS does not accept its user, password or token, and the library gave up (${text})`;
   }
@@ -138,7 +140,7 @@ export const VALUE_BYTES_MIN = 1_024;
  * The smallest `max_payload` with which a member starts. It leaves room for messages between members with a
  * small value.
  */
-export const PAYLOAD_BYTES_MIN = leastPayloadBytes(VALUE_BYTES_MIN);
+export const PAYLOAD_BYTES_MIN = VALUE_BYTES_MIN + VALUE_AROUND_BYTES;
 
 /** Returns the `max_payload` that the server reported at the last connect. */
 export function payloadBytesMaxOf(connection: NatsConnection): number {
@@ -148,8 +150,7 @@ export function payloadBytesMaxOf(connection: NatsConnection): number {
 /** Describes the problem with a `max_payload` that is too small; undefined if it is large enough. */
 export function problemWithPayloadLimit(bytesMax: number): string | undefined {
   if (bytesMax >= PAYLOAD_BYTES_MIN) return undefined;
-  const around = PAYLOAD_BYTES_MIN - VALUE_BYTES_MIN;
-  return `The NATS server carries messages of up to ${bytesMax} bytes (max_payload), but a member needs ${PAYLOAD_BYTES_MIN}: ${VALUE_BYTES_MIN} for a small value, and ${around} around it. Raise max_payload in the configuration of every NATS server; it is ${PAYLOAD_BYTES_DEFAULT} unless set.`;
+  return `The NATS server carries messages of up to ${bytesMax} bytes (max_payload), but a member needs ${PAYLOAD_BYTES_MIN}: ${VALUE_BYTES_MIN} for a small value, and ${VALUE_AROUND_BYTES} around it. Raise max_payload in the configuration of every NATS server; it is ${PAYLOAD_BYTES_DEFAULT} unless set.`;
 }
 
 /**
@@ -173,7 +174,22 @@ export function largestValueBytes(payloadBytesMax: number): number {
   return Math.max(0, payloadBytesMax - VALUE_AROUND_BYTES);
 }
 
-/** Returns the smallest payload that carries a value of this size between members. */
-export function leastPayloadBytes(valueBytes: number): number {
-  return valueBytes + VALUE_AROUND_BYTES;
+/** Subscribes like `listen`, and ignores errors of the subscription itself. `Denials` reports a denied one. */
+export function receiveOn(
+  connection: NatsConnection,
+  subject: string,
+  receive: (message: Msg) => unknown,
+  onFailure: OnFailure,
+): Subscription {
+  const callback = (error: Error | null, message: Msg) => (error === null ? receive(message) : undefined);
+  return listen(connection, subject, { callback }, onFailure);
+}
+
+/** Parses JSON. Returns undefined for anything else, such as the message of NATS that there is no service. */
+export function jsonIn(json: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(json).toString());
+  } catch {
+    return undefined;
+  }
 }

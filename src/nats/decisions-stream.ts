@@ -1,4 +1,4 @@
-import { type Msg, type NatsConnection, nuid, type Subscription } from 'nats';
+import { type Msg, type NatsConnection, nuid } from 'nats';
 import { z } from 'zod';
 import { decisionsStreamOf, type StreamCheck, type StreamCheckRequest } from '../contract/decisions-stream.ts';
 import {
@@ -11,15 +11,15 @@ import {
 import { problemWithName } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
-import { ask, listen } from '../contract/way-in.ts';
-import { send } from '../contract/way-out.ts';
+import { ask } from '../contract/way-in.ts';
+import { asError, send } from '../contract/way-out.ts';
 import type { MemberEvent } from '../events.ts';
 import type { DecisionsStream, StreamExtent } from '../ports.ts';
 import { formatBallot, type MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
-import { payloadBytesMaxOf } from './connection.ts';
+import { jsonIn, payloadBytesMaxOf, receiveOn } from './connection.ts';
 import { traceOf } from './service/operations.ts';
-import { Replies } from './service/reply.ts';
+import { serveCommand } from './tools.ts';
 import type { Garbage } from './transport.ts';
 
 export interface DecisionPublisherOptions {
@@ -85,12 +85,12 @@ export interface NatsDecisionsStreamOptions extends Omit<DecisionPublisherOption
   /** Returns whether NATS is known to deny requests to JetStream. */
   readonly isDenied: () => boolean;
   /** Receives messages that were dropped because they could not be read or answered. */
-  readonly onGarbage?: (garbage: Garbage) => void;
+  readonly onGarbage: (garbage: Garbage) => void;
   /**
    * Called for each decision, of any member, that the stream rejects.
    * @param why a sentence. Undefined if it was reported recently.
    */
-  readonly onRefused?: (why: string | undefined) => void;
+  readonly onRefused: (why: string | undefined) => void;
 }
 
 /** Handles messages of the stream and of the command line. */
@@ -107,39 +107,24 @@ export interface StreamListener {
 export class NatsDecisionsStream implements DecisionsStream {
   /** Publishes the decisions of the member, whether or not there is a stream. */
   readonly publisher: DecisionPublisher;
-  readonly #connection: NatsConnection;
-  readonly #member: MemberId;
+  readonly #options: NatsDecisionsStreamOptions;
   readonly #subjects: Subjects;
   readonly #stream: string;
-  readonly #replies: Replies;
-  readonly #isDenied: () => boolean;
-  readonly #onGarbage: (garbage: Garbage) => void;
   #isThere = false;
   #hasHeardStranger = false;
-  readonly #onRefused: (why: string | undefined) => void;
   /** The reason why the stream rejects decisions. Undefined once it has accepted one. */
   #refusal: string | undefined;
   #refusalToldMs = Number.NEGATIVE_INFINITY;
 
-  constructor(all: NatsDecisionsStreamOptions) {
-    const { member, isDenied, onGarbage = () => undefined, onRefused = () => undefined, ...options } = all;
+  constructor(options: NatsDecisionsStreamOptions) {
+    this.#options = options;
     this.publisher = createDecisionPublisher({ ...options, hasStream: () => this.#isThere });
-    this.#connection = options.connection;
-    this.#member = member;
-    this.#isDenied = isDenied;
-    this.#onGarbage = onGarbage;
-    this.#onRefused = onRefused;
     this.#subjects = subjectsOf(options.prefix);
     this.#stream = decisionsStreamOf(this.#subjects);
-    this.#replies = new Replies({
-      payloadBytesMax: () => this.payloadBytesMax,
-      subjects: this.#subjects,
-      onFailure: (error) => this.#drop(this.#subjects.streamCheckOf(member), error),
-    });
   }
 
   get payloadBytesMax(): number {
-    return payloadBytesMaxOf(this.#connection);
+    return payloadBytesMaxOf(this.#options.connection);
   }
 
   /**
@@ -147,27 +132,29 @@ export class NatsDecisionsStream implements DecisionsStream {
    * @returns a function that stops it.
    */
   serve(listener: StreamListener): () => void {
-    const stored = this.#subjects.storedOf('');
-    const subscriptions = [
-      this.#listen(`${stored}>`, (message) => {
-        const { subject } = message;
-        const sequence = this.#sequenceIn(message);
-        if (sequence !== undefined) listener.onStored(subject.slice(stored.length), sequence);
-      }),
-      this.#listen(this.#subjects.streamCheckOf(this.#member), (message) => this.#answerCheck(message, listener)),
-    ];
+    const { connection, member } = this.#options;
+    const subjects = this.#subjects;
+    const stored = subjects.storedOf('');
+    const onStored = (message: Msg) => {
+      const sequence = this.#sequenceIn(message);
+      if (sequence !== undefined) listener.onStored(message.subject.slice(stored.length), sequence);
+    };
+    const subscription = receiveOn(connection, `${stored}>`, onStored, (error) => this.#drop(`${stored}>`, error));
+    const checks = subjects.streamCheckOf(member);
+    const onFailure = (error: unknown) => this.#drop(checks, error);
+    const stopChecks = serveCommand({ connection, subjects, onFailure }, checks, async ({ data }, answer) => {
+      const checked = await this.#check(data, listener);
+      // The shorter answer leaves out the names, which are examples.
+      answer(checked, { ...checked, names: [] });
+    });
     return () => {
-      for (const subscription of subscriptions) subscription.unsubscribe();
+      subscription.unsubscribe();
+      stopChecks();
     };
   }
 
-  #listen(subject: string, receive: (message: Msg) => unknown): Subscription {
-    const callback = (error: Error | null, message: Msg) => (error === null ? receive(message) : undefined);
-    return listen(this.#connection, subject, { callback }, (error) => this.#drop(subject, error));
-  }
-
   #drop(subject: string, error: unknown): void {
-    this.#onGarbage({ subject, reason: sentence(error) });
+    this.#options.onGarbage({ subject, reason: asError(error).message });
   }
 
   async look(): Promise<StreamExtent | undefined> {
@@ -181,7 +168,7 @@ export class NatsDecisionsStream implements DecisionsStream {
   }
 
   async #look(): Promise<StreamExtent | undefined> {
-    if (this.#isDenied()) return undefined;
+    if (this.#options.isDenied()) return undefined;
     try {
       const answer = await this.#ask(`$JS.API.STREAM.INFO.${this.#stream}`);
       const { error, created, state } = answer.json<StreamInfo>();
@@ -230,11 +217,11 @@ export class NatsDecisionsStream implements DecisionsStream {
   }
 
   async #ask(subject: string, payload?: string): Promise<Msg> {
-    const reply = this.#subjects.answerTo(this.#member, nuid.next());
+    const reply = this.#subjects.answerTo(this.#options.member, nuid.next());
     try {
       const options = { timeout: ANSWER_TIMEOUT_MS, noMux: true, reply };
-      const request = () => this.#connection.request(subject, payload, options);
-      return await ask(this.#connection, request, (error) => this.#drop(subject, error));
+      const request = () => this.#options.connection.request(subject, payload, options);
+      return await ask(this.#options.connection, request, (error) => this.#drop(subject, error));
     } catch (error) {
       if (natsFaultOf(error) !== 'timeout') throw error;
       const api = `$JS.API.STREAM.INFO.${this.#stream} and $JS.API.DIRECT.GET.${this.#stream}.>`;
@@ -258,7 +245,7 @@ export class NatsDecisionsStream implements DecisionsStream {
     const { stream, seq, duplicate, error } = Object(jsonIn(data)) as PublishAck;
     if (typeof stream !== 'string') {
       // It may arrive with every decision, so it is explained once.
-      this.#onGarbage({ subject, reason: this.#hasHeardStranger ? undefined : STRANGER });
+      this.#options.onGarbage({ subject, reason: this.#hasHeardStranger ? undefined : STRANGER });
       this.#hasHeardStranger = true;
       return undefined;
     }
@@ -276,22 +263,16 @@ export class NatsDecisionsStream implements DecisionsStream {
     const isNews = this.#refusal !== why || nowMs - this.#refusalToldMs > REFUSAL_TOLD_MS;
     this.#refusal = why;
     if (isNews) this.#refusalToldMs = nowMs;
-    this.#onRefused(isNews ? refusedSentence(this.#stream, why) : undefined);
+    this.#options.onRefused(isNews ? refusedSentence(this.#stream, why) : undefined);
   }
 
-  async #answerCheck(message: Msg, listener: StreamListener): Promise<void> {
-    const { data: request } = CHECK.safeParse(jsonIn(message.data));
-    const answer =
-      request === undefined
-        ? { error: 'The request is ill-formed. Use "stele stream" of the same release.' }
-        : await listener.check(request).then(
-            (check) => (this.#refusal === undefined ? check : { ...check, refusal: this.#refusal }),
-            (error: unknown) => ({ error: sentence(error) }),
-          );
-    const payload = Buffer.from(JSON.stringify(answer));
-    // Leaves out the names, which are examples.
-    const ifTooLarge = () => ({ payload: Buffer.from(JSON.stringify({ ...answer, names: [] })) });
-    this.#replies.send(message, { payload, ifTooLarge });
+  async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
+    const { data: request } = CHECK.safeParse(jsonIn(data));
+    if (request === undefined) return { error: 'The request is ill-formed. Use "stele stream" of the same release.' };
+    return await listener.check(request).then(
+      (check) => (this.#refusal === undefined ? check : { ...check, refusal: this.#refusal }),
+      (error: unknown) => ({ error: asError(error).message }),
+    );
   }
 }
 
@@ -319,19 +300,6 @@ function refusedSentence(stream: string, why: string): string {
 }
 
 const CHECK: z.ZodType<StreamCheckRequest> = z.object({ after: z.int().nonnegative(), repairs: z.boolean() });
-
-/** Parses JSON. Returns undefined for anything else. */
-function jsonIn(data: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(data).toString());
-  } catch {
-    return undefined;
-  }
-}
-
-function sentence(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 interface StreamInfo {
   readonly error?: { readonly err_code: number; readonly description: string };

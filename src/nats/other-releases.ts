@@ -5,6 +5,7 @@ import { send } from '../contract/way-out.ts';
 import type { Presence } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { UNKNOWN_STORE } from '../protocol/epochs.ts';
+import { jsonIn } from './connection.ts';
 import { VERSIONS, WIRE_VERSION } from './peer-codec.ts';
 
 const HELLO = 'hello';
@@ -132,7 +133,7 @@ export class EarlierMembers {
   }
 
   #presenceIn(statistics: Uint8Array): Presence | undefined {
-    const { endpoints = [] } = STATISTICS.safeParse(parsed(statistics)).data ?? {};
+    const { endpoints = [] } = STATISTICS.safeParse(jsonIn(statistics)).data ?? {};
     const status = STATUS.safeParse(endpoints[0]?.data).data;
     if (status === undefined) return undefined;
     const { cluster, member, members, storeId, incarnation, commits, peers } = status;
@@ -150,14 +151,5 @@ export class EarlierMembers {
       stage: 'serving',
       isEarlier: true,
     };
-  }
-}
-
-/** Parses JSON. Returns undefined for anything else, such as the message of NATS that there is no service. */
-function parsed(json: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(json).toString());
-  } catch {
-    return undefined;
   }
 }

@@ -4,7 +4,7 @@ import { problemWithMemberId } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { after, attempt, listen, type OnFailure } from '../contract/way-in.ts';
-import { send } from '../contract/way-out.ts';
+import { asError, send } from '../contract/way-out.ts';
 import type { PeerMessage, Presence, Received, Respond, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected, payloadBytesMaxOf } from './connection.ts';
@@ -250,7 +250,7 @@ class NatsTransport implements Transport {
         } else failure ??= send(this.#connection, subject, payload, reply === undefined ? {} : { reply });
       }
     } catch (error) {
-      return error instanceof Error ? error : new Error(String(error));
+      return asError(error);
     }
     return failure;
   }
@@ -284,7 +284,7 @@ class NatsTransport implements Transport {
   #subscribe(subject: string, receive: (raw: Msg) => void): void {
     const callback = (error: Error | null, raw: Msg) =>
       error === null ? receive(raw) : this.#onDenied(subject, receive, error);
-    const drop = (error: unknown) => this.#onGarbage({ subject, reason: sentence(error) });
+    const drop = (error: unknown) => this.#onGarbage({ subject, reason: asError(error).message });
     this.#subscriptions.set(subject, listen(this.#connection, subject, { callback }, drop));
   }
 
@@ -303,7 +303,7 @@ class NatsTransport implements Transport {
       if (!this.#connection.isClosed() && !this.#connection.isDraining()) this.#subscribe(subject, receive);
     };
     const stopRetry = after(SUBSCRIBE_AGAIN_MS, again, (failure) =>
-      this.#onGarbage({ subject, reason: `NATS rejected a subscription: ${sentence(failure)}` }),
+      this.#onGarbage({ subject, reason: `NATS rejected a subscription: ${asError(failure).message}` }),
     );
     this.#retries.add(stopRetry);
   }
@@ -335,7 +335,7 @@ class NatsTransport implements Transport {
     } catch (error) {
       const isKnown = error instanceof OtherVersionError && this.#isKnownToSpeak(error.version, from);
       const isQuiet = isKnown || error instanceof PassedOverError;
-      this.#onGarbage({ subject, reason: isQuiet ? undefined : sentence(error) });
+      this.#onGarbage({ subject, reason: isQuiet ? undefined : asError(error).message });
       return undefined;
     }
   }
@@ -375,7 +375,3 @@ function tooLarge(bytes: number, bytesMax: number): string {
 
 /** The NATS status code for "no responders". */
 const NO_RESPONDERS = 503;
-
-function sentence(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

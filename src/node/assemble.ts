@@ -5,15 +5,16 @@ import { SteleError } from '../contract/errors.ts';
 import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
+import { subjectsOf } from '../contract/subjects.ts';
+import { asError } from '../contract/way-out.ts';
 import type { Listener } from '../events.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
 import { Denials } from '../nats/denials.ts';
-import { serveChanges } from '../nats/members.ts';
 import { createPassOn } from '../nats/pass-on.ts';
 import { KeptService } from '../nats/service/kept-service.ts';
-import { serveTrace } from '../nats/trace.ts';
+import { serveChanges, serveTrace } from '../nats/tools.ts';
 import { createNatsTransport, type Garbage, type NatsTransportOptions } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
@@ -130,7 +131,7 @@ export async function assemble(
   const member = new Epochs(settings, { newTransport, store, clock, random: randomFraction, passOn, findInStream });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
-    member.report(error instanceof Error ? error.message : String(error), runbook);
+    member.report(asError(error).message, runbook);
   };
   const metrics = observe(member, { settings, dataDir, connection: nats.connection }, endings);
   const onUnpublished = (error: Error) => {
@@ -162,8 +163,8 @@ export async function assemble(
     isHome: () => isHome(id, store.identity.members),
   });
   endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
-  const report: Parameters<typeof serveTrace>[2] = (samples) => reportOf(member, metrics, samples, sharedNow());
-  endings.push(serveTrace(nats.connection, tracer, report, nats.prefix, onFailure));
+  const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
+  endings.push(serveTrace(tools, tracer, (samples) => reportOf(member, metrics, samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
     member: new TracedRequests(member, tracer),
@@ -184,7 +185,7 @@ export async function assemble(
       if (isOpen) return;
       isOpen = true;
       service.open();
-      endings.push(serveChanges(nats.connection, id, member, nats.prefix, onFailure));
+      endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
       if (isObserver) return;
       endings.push(stream.serve(keeper));
       void keeper.run();

@@ -1,7 +1,8 @@
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
+import { subjectsOf } from '../../src/contract/subjects.ts';
 import { type Report, type Sample, WATCH_LEASE_MS } from '../../src/contract/trace.ts';
-import { serveTrace } from '../../src/nats/trace.ts';
+import { serveTrace } from '../../src/nats/tools.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 
 const REPORT: Report = {
@@ -21,7 +22,11 @@ test('a member samples from the first question until the lease of the last one i
   const seen: string[] = [];
   const ended = new Promise<number>((resolve) => {
     const end = () => resolve(performance.now());
-    serveTrace(connection, { begin: () => void seen.push('begins'), end, take: () => [] }, () => REPORT);
+    serveTrace(
+      { connection, subjects: subjectsOf(), onFailure: () => undefined },
+      { begin: () => void seen.push('begins'), end, take: () => [] },
+      () => REPORT,
+    );
   });
   const reports = connection.subscribe('_INBOX.page', { callback: () => void seen.push('reports') });
   const ask = (reply: string) => connection.publish('_register.@.trace.watch', JSON.stringify({ oneIn: 1 }), { reply });
@@ -61,8 +66,11 @@ test('a report that NATS does not carry whole comes in parts, each a report; a s
   const failures: unknown[] = [];
   const reportOf = (of: readonly Sample[]) => ({ ...REPORT, atMs: 50, samples: of });
   const ignore = () => undefined;
-  const stop = serveTrace(connection, { begin: ignore, end: ignore, take }, reportOf, undefined, (error) =>
-    failures.push(error),
+  const onFailure = (error: unknown) => failures.push(error);
+  const stop = serveTrace(
+    { connection, subjects: subjectsOf(), onFailure },
+    { begin: ignore, end: ignore, take },
+    reportOf,
   );
   onTestFinished(stop);
   const reports: Report[] = [];

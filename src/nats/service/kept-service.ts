@@ -3,6 +3,7 @@ import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
 import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { after } from '../../contract/way-in.ts';
+import { asError } from '../../contract/way-out.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 
@@ -148,8 +149,4 @@ export class KeptService {
       (error) => this.#onStopped(asError(error)),
     );
   }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

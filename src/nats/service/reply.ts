@@ -1,4 +1,4 @@
-import { Match, type MsgHdrs, type ServiceMsg } from 'nats';
+import { Match, type Msg, type MsgHdrs, type NatsConnection, type ServiceMsg } from 'nats';
 import { inAscii } from '../../characters.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import {
@@ -17,6 +17,7 @@ import type { Subjects } from '../../contract/subjects.ts';
 import { respond } from '../../contract/way-out.ts';
 import { formatBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
+import { payloadBytesMaxOf } from '../connection.ts';
 
 /** A reply that is ready to be sent. */
 export interface ServiceReply {
@@ -35,17 +36,9 @@ export interface ServiceReply {
  */
 export type SendReply = (reply: () => ServiceReply, results: readonly Answered[]) => void;
 
-/** A message that can be answered: a request to the service, or one of the NATS services protocol. */
-export interface Answerable {
-  readonly subject: string;
-  readonly reply?: string;
-  respond(payload: Uint8Array, options: { headers?: MsgHdrs }): unknown;
-}
-
 export interface RepliesOptions {
-  /** Returns the largest message that NATS carries at present. */
-  readonly payloadBytesMax: () => number;
-  readonly subjects: Pick<Subjects, 'mayAnswerOn'>;
+  readonly connection: NatsConnection;
+  readonly subjects: Subjects;
   /** Receives an error for each reply that was not sent as it was built. The error's message is a sentence. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -59,7 +52,7 @@ export class Replies {
   }
 
   /** Returns whether a request wants a reply, on a subject that is not the service's own. */
-  isWanted({ reply }: Answerable): boolean {
+  isWanted({ reply }: Msg): boolean {
     return this.#options.subjects.mayAnswerOn(reply);
   }
 
@@ -67,7 +60,7 @@ export class Replies {
    * Sends a reply, or the next smaller one if NATS finds it too large. After the connection has closed,
    * nothing can be sent.
    */
-  send(request: Answerable, reply: ServiceReply): void {
+  send(request: Msg, reply: ServiceReply): void {
     if (!this.isWanted(request)) return;
     const failure = this.#attempt(request, reply);
     if (failure !== undefined) this.#options.onFailure(failure);
@@ -77,7 +70,7 @@ export class Replies {
    * Sends a reply, or a smaller one.
    * @returns the problem to report. Undefined if the reply was sent unchanged.
    */
-  #attempt(request: Answerable, reply: ServiceReply): Error | undefined {
+  #attempt(request: Msg, reply: ServiceReply): Error | undefined {
     const { payload, headers, ifTooLarge } = reply;
     const cause = respond(request, payload, headers === undefined ? {} : { headers });
     if (cause === undefined) return undefined;
@@ -85,7 +78,7 @@ export class Replies {
     if (natsFaultOf(cause) !== 'payload-too-large') {
       return new Error(`${to} could not be sent: ${cause.message}`, { cause });
     }
-    const bytesMax = this.#options.payloadBytesMax();
+    const bytesMax = payloadBytesMaxOf(this.#options.connection);
     const tooLarge = `${to} is larger than the ${bytesMax} bytes that NATS carries (max_payload)`;
     if (ifTooLarge === undefined) return new Error(`${tooLarge}, so none was sent.`, { cause });
     return this.#attempt(request, ifTooLarge(bytesMax)) === undefined

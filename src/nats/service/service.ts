@@ -72,7 +72,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const { counterOf = () => () => undefined, isObserver = false, coversSilent = () => false } = options;
   const subjects = subjectsOf(prefix);
   const payloadBytesMax = () => payloadBytesMaxOf(connection);
-  const replies = new Replies({ payloadBytesMax, subjects, onFailure });
+  const replies = new Replies({ connection, subjects, onFailure });
   const operations = new Operations({
     member,
     valueBytesMax: () => settings.valueBytesMax,

@@ -1,5 +1,5 @@
-import type { Msg, NatsConnection } from 'nats';
-import { subjectsOf } from '../contract/subjects.ts';
+import type { Msg } from 'nats';
+import { CHANGE } from '../contract/epoch.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -8,9 +8,56 @@ import {
   WATCH,
   WATCH_LEASE_MS,
 } from '../contract/trace.ts';
-import { every, listen, type OnFailure } from '../contract/way-in.ts';
+import { every } from '../contract/way-in.ts';
 import { send } from '../contract/way-out.ts';
-import { ADDED_BYTES_MAX, payloadBytesMaxOf } from './connection.ts';
+import type { MemberId } from '../protocol/ballot.ts';
+import type { MembershipChange } from '../protocol/epochs.ts';
+import { ADDED_BYTES_MAX, payloadBytesMaxOf, receiveOn } from './connection.ts';
+import { Replies, type RepliesOptions } from './service/reply.ts';
+
+/* Serves the tools of operators: the commands that ask one member, and the page that watches all. */
+
+/**
+ * Answers the requests of a command with JSON.
+ * @param handle answers now or later. `shorter` is sent if NATS does not carry the body.
+ * @returns a function that stops it.
+ */
+export function serveCommand(
+  options: RepliesOptions,
+  subject: string,
+  handle: (request: Msg, answer: (body: object, shorter?: object) => void) => unknown,
+): () => void {
+  const replies = new Replies(options);
+  const replyOf = (body: object) => ({ payload: Buffer.from(JSON.stringify(body)) });
+  const receive = (request: Msg) =>
+    handle(request, (body, shorter) =>
+      replies.send(request, { ...replyOf(body), ...(shorter && { ifTooLarge: () => replyOf(shorter) }) }),
+    );
+  const subscription = receiveOn(options.connection, subject, receive, options.onFailure);
+  return () => subscription.unsubscribe();
+}
+
+/**
+ * Handles the requests of operators to change the members.
+ * @returns a function that stops it.
+ */
+export function serveChanges(
+  options: RepliesOptions,
+  member: MemberId,
+  change: (epoch: number, change: MembershipChange) => string | null,
+): () => void {
+  const changeBy = (request: string) => {
+    try {
+      const { epoch, ...asked } = CHANGE.parse(JSON.parse(request));
+      return change(epoch, asked);
+    } catch {
+      return 'The request for other members is ill-formed. Nothing was changed. Use "stele members" of the same release.';
+    }
+  };
+  return serveCommand(options, options.subjects.changeOf(member), (request, answer) =>
+    answer({ problem: changeBy(request.string()) }),
+  );
+}
 
 /** The number of pages that can watch a member at the same time. Others are ignored until one leaves. */
 const WATCHERS_MAX = 4;
@@ -25,17 +72,14 @@ export interface TraceSource {
 /**
  * Reports to everybody who asks to watch the members of a prefix, until they stop asking.
  * @param reportOf adds the state of the member to the samples.
- * @param onFailure receives the reason why a report was not sent.
  * @returns a function that ends it.
  */
 export function serveTrace(
-  connection: NatsConnection,
+  { connection, subjects, onFailure }: RepliesOptions,
   watched: TraceSource,
   reportOf: (samples: readonly Sample[]) => Report,
-  prefix?: string,
-  onFailure: OnFailure = () => undefined,
 ): () => void {
-  const { watch, mayAnswerOn } = subjectsOf(prefix);
+  const { watch, mayAnswerOn } = subjects;
   /** The time until which each subject receives reports. */
   const watchers = new Map<string, number>();
   let stopReports: (() => void) | undefined;
@@ -55,9 +99,9 @@ export function serveTrace(
     const failure = failures.find((one) => one !== undefined);
     if (failure !== undefined) onFailure(failure);
   };
-  const callback = (error: Error | null, { data, reply }: Msg) => {
+  const receive = ({ data, reply }: Msg) => {
     // Only inboxes are answered. Otherwise the sender could make a member publish on any subject.
-    if (error !== null || !mayAnswerOn(reply)) return;
+    if (!mayAnswerOn(reply)) return;
     if (!watchers.has(reply) && watchers.size >= WATCHERS_MAX) return;
     const asked = parseWatch(data);
     if (asked === undefined) return;
@@ -65,7 +109,7 @@ export function serveTrace(
     watched.begin(asked);
     stopReports ??= every(REPORT_DELAY_MS, report, onFailure);
   };
-  const subscription = listen(connection, watch, { callback }, onFailure);
+  const subscription = receiveOn(connection, watch, receive, onFailure);
   return () => {
     subscription.unsubscribe();
     if (stopReports !== undefined) end();
