@@ -41,17 +41,10 @@ export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX)
 /** Lists the permissions that an observer needs, and no others. */
 export function permissionsOfObserver(observer: MemberId, prefix: string = DEFAULT_PREFIX): Permissions {
   const { read, reads, batchReads, inboxOf } = subjectsOf(prefix);
+  const requests = [read, reads, batchReads];
   return {
     publish: [`_${prefix}.*.*.*.${observer}`, ...ANSWERS],
-    subscribe: [
-      `_${prefix}.${observer}.>`,
-      `_${prefix}.@.>`,
-      read,
-      reads,
-      batchReads,
-      inboxOf(observer, '>'),
-      '$SRV.>',
-    ],
+    subscribe: [`_${prefix}.${observer}.>`, `_${prefix}.@.>`, ...requests, inboxOf(observer, '>'), '$SRV.>'],
   };
 }
 

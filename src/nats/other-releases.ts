@@ -6,46 +6,6 @@ import type { Presence } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { UNKNOWN_STORE } from '../protocol/epochs.ts';
 import { jsonIn } from './connection.ts';
-import { VERSIONS, WIRE_VERSION } from './peer-codec.ts';
-
-const HELLO = 'hello';
-
-/**
- * Finds the latest version of the messages that all members of an epoch support. A hello lists the versions of its
- * sender, in the part of its subject that names the kind of message. Members of 60744a5 ignore that part, and read
- * the hello itself as before.
- */
-export class WireVersions {
-  /** The versions of each other member, as of its last hello. Without a hello, only the first version is certain. */
-  readonly #known: Map<MemberId, readonly number[]>;
-  #common = WIRE_VERSION;
-
-  constructor(others: readonly MemberId[]) {
-    this.#known = new Map(others.map((member) => [member, [WIRE_VERSION]]));
-  }
-
-  /** The highest version that all members support. */
-  get common(): number {
-    return this.#common;
-  }
-
-  /**
-   * Records the versions in a hello.
-   * @param kind the part of its subject that names the kind of message.
-   */
-  hear(member: MemberId, kind: string): void {
-    if (!this.#known.has(member)) return;
-    const [, ...later] = kind.split('-').map(Number);
-    this.#known.set(member, [WIRE_VERSION, ...later]);
-    const known = [...this.#known.values()];
-    this.#common = Math.max(...VERSIONS.filter((version) => known.every((versions) => versions.includes(version))));
-  }
-}
-
-/** Returns the part of a subject that names the kind of message. */
-export function kindOf(type: string): string {
-  return type === HELLO ? [HELLO, ...VERSIONS.filter((version) => version !== WIRE_VERSION)].join('-') : type;
-}
 
 /**
  * The statistics of a service. Those of a member have its status, which names an epoch from messages of version 5 on.
@@ -90,20 +50,16 @@ export const EARLIER_UNKNOWN = `its sender runs an earlier release on this prefi
  * their statistics identify them.
  */
 export class EarlierMembers {
+  /** The subject to subscribe to with `hear`. */
+  readonly inbox: string;
   readonly #options: EarlierMembersOptions;
-  readonly #inbox: string;
   #askedMs = Number.NEGATIVE_INFINITY;
   #foundMs = Number.NEGATIVE_INFINITY;
   #isAnswered = false;
 
   constructor(options: EarlierMembersOptions) {
     this.#options = options;
-    this.#inbox = options.subjects.inboxOf(options.member, options.session);
-  }
-
-  /** The subject to subscribe to with `hear`. */
-  get inbox(): string {
-    return this.#inbox;
+    this.inbox = options.subjects.inboxOf(options.member, options.session);
   }
 
   /** Whether nobody answers, not even the service of this member: then NATS does not permit the question. */
@@ -121,7 +77,7 @@ export class EarlierMembers {
     const pauseMs = this.isDenied ? DENIED_AGAIN_MS : isThere ? ASK_AGAIN_MS : LOOK_AGAIN_MS;
     if (nowMs - this.#askedMs < pauseMs) return;
     this.#askedMs = nowMs;
-    send(this.#options.connection, `$SRV.STATS.${SERVICE_NAME}`, undefined, { reply: this.#inbox });
+    send(this.#options.connection, `$SRV.STATS.${SERVICE_NAME}`, undefined, { reply: this.inbox });
   }
 
   hear(statistics: Uint8Array): void {

@@ -19,6 +19,7 @@ import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
 import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../contract/journal.ts';
 import type { Follows, PeerMessage, Presence, Received, Stage } from '../ports.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
 
@@ -225,4 +226,43 @@ function malformed(what: string): BadInputError {
   return new BadInputError(
     `A message between members is malformed: ${what}. It was dropped, and nothing was changed. If this happens again, look for another program that publishes on the subjects of the members.`,
   );
+}
+
+const HELLO = 'hello';
+
+/**
+ * Finds the latest version of the messages that all members of an epoch support. A hello lists the versions of its
+ * sender, in the part of its subject that names the kind of message. Members of 60744a5 ignore that part, and read
+ * the hello itself as before.
+ */
+export class WireVersions {
+  /** The versions of each other member, as of its last hello. Without a hello, only the first version is certain. */
+  readonly #known: Map<MemberId, readonly number[]>;
+  #common = WIRE_VERSION;
+
+  constructor(others: readonly MemberId[]) {
+    this.#known = new Map(others.map((member) => [member, [WIRE_VERSION]]));
+  }
+
+  /** The highest version that all members support. */
+  get common(): number {
+    return this.#common;
+  }
+
+  /**
+   * Records the versions in a hello.
+   * @param kind the part of its subject that names the kind of message.
+   */
+  hear(member: MemberId, kind: string): void {
+    if (!this.#known.has(member)) return;
+    const [, ...later] = kind.split('-').map(Number);
+    this.#known.set(member, [WIRE_VERSION, ...later]);
+    const known = [...this.#known.values()];
+    this.#common = Math.max(...VERSIONS.filter((version) => known.every((versions) => versions.includes(version))));
+  }
+}
+
+/** Returns the part of a subject that names the kind of message. */
+export function kindOf(type: string): string {
+  return type === HELLO ? [HELLO, ...VERSIONS.filter((version) => version !== WIRE_VERSION)].join('-') : type;
 }

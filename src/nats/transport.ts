@@ -8,14 +8,16 @@ import { asError, send } from '../contract/way-out.ts';
 import type { PeerMessage, Presence, Received, Respond, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected, payloadBytesMaxOf } from './connection.ts';
-import { EARLIER_UNKNOWN, EarlierMembers, kindOf, WireVersions } from './other-releases.ts';
+import { EARLIER_UNKNOWN, EarlierMembers } from './other-releases.ts';
 import {
   answerVersionTo,
   isEarlier,
+  kindOf,
   OtherVersionError,
   PassedOverError,
   PeerCodec,
   WIRE_VERSION,
+  WireVersions,
 } from './peer-codec.ts';
 
 /** A message on the members' subjects that was dropped. */
@@ -76,20 +78,14 @@ const SESSION = /^[A-Za-z0-9_-]{1,64}$/;
  * Messages are dropped while NATS is disconnected: they would arrive stale, and the protocol tolerates loss.
  * @throws BadInputError for a prefix, member or session that cannot be part of a subject.
  */
-export function createNatsTransport(options: NatsTransportOptions): Transport & { close(): Promise<void> } {
-  return new NatsTransport(options);
-}
-
-class NatsTransport implements Transport {
+export class NatsTransport implements Transport {
+  readonly #options: NatsTransportOptions;
   readonly #connection: NatsConnection;
   readonly #member: MemberId;
   readonly #others: readonly MemberId[];
-  readonly #session: string;
   readonly #subjects: Subjects;
-  readonly #answersTools: boolean;
   readonly #onGarbage: (garbage: Garbage) => void;
   readonly #onBroken: OnFailure;
-  readonly #isDenied: () => boolean;
   readonly #connected: Connected;
   readonly #codec = new PeerCodec();
   readonly #versions: WireVersions;
@@ -106,17 +102,8 @@ class NatsTransport implements Transport {
   #closed = false;
 
   constructor(options: NatsTransportOptions) {
-    const {
-      connection,
-      prefix,
-      member,
-      members,
-      session,
-      answersTools = true,
-      onGarbage = () => undefined,
-      onBroken = () => undefined,
-      isDenied = () => false,
-    } = options;
+    const { connection, prefix, member, members, session } = options;
+    const { onGarbage = () => undefined, onBroken = () => undefined } = options;
     const problem = problemWithMemberId(member);
     if (problem !== undefined) throw new BadInputError(problem);
     if (!SESSION.test(session)) {
@@ -124,16 +111,14 @@ class NatsTransport implements Transport {
         `${JSON.stringify(session)} cannot be the id of a session. Use 1 to 64 of A-Z a-z 0-9 _ -.`,
       );
     }
+    this.#options = options;
     this.#connection = connection;
     this.#member = member;
     this.#others = members.filter((other) => other !== member);
     this.#versions = new WireVersions(this.#others);
-    this.#session = session;
     this.#subjects = subjectsOf(prefix);
-    this.#answersTools = answersTools;
     this.#onGarbage = onGarbage;
     this.#onBroken = onBroken;
-    this.#isDenied = isDenied;
     this.#connected = followConnected(connection);
     const onFound = (presence: Presence) => attempt(() => this.#onEarlierMember(presence), onBroken);
     this.#earlierMembers = new EarlierMembers({ connection, subjects: this.#subjects, member, session, onFound });
@@ -151,7 +136,7 @@ class NatsTransport implements Transport {
   }
 
   get isDenied(): boolean {
-    return this.#isDenied();
+    return this.#options.isDenied?.() ?? false;
   }
 
   serve(handler: (message: Received, respond: Respond) => void): void {
@@ -172,7 +157,7 @@ class NatsTransport implements Transport {
     this.#subscribe(toMember(this.#member, '*', '*'), receive);
     for (const other of this.#others) this.#subscribe(toCluster('*', other), receive);
     this.#subscribe(presenceOf('*'), receive);
-    if (this.#answersTools) this.#subscribe(pullOf(this.#member), (raw) => this.#onPull(raw, handler));
+    if (this.#options.answersTools ?? true) this.#subscribe(pullOf(this.#member), (raw) => this.#onPull(raw, handler));
     for (const hello of earlierHellosTo(this.#member)) this.#subscribe(hello, () => this.#onEarlierHello(hello));
   }
 
@@ -217,7 +202,7 @@ class NatsTransport implements Transport {
 
   #ask(subject: string, message: Received, asked: PendingAsk): () => void {
     this.#requests += 1;
-    const reply = this.#subjects.replyTo(this.#member, this.#session, this.#requests);
+    const reply = this.#subjects.replyTo(this.#member, this.#options.session, this.#requests);
     if (!this.#closed) this.#pendingAsks.set(reply, asked);
     this.#publish(subject, message, { reply });
     return () => this.#pendingAsks.delete(reply);

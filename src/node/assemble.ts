@@ -15,7 +15,7 @@ import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/pass-on.ts';
 import { KeptService } from '../nats/service/kept-service.ts';
 import { serveChanges, serveTrace } from '../nats/tools.ts';
-import { createNatsTransport, type Garbage, type NatsTransportOptions } from '../nats/transport.ts';
+import { type Garbage, NatsTransport, type NatsTransportOptions } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
@@ -94,7 +94,7 @@ export async function assemble(
     onDenied: (what) => member.reportLasting(what, 'nats-denies'),
   });
   endings.push(() => denials.stop());
-  let transport: ReturnType<typeof createNatsTransport> | undefined;
+  let transport: NatsTransport | undefined;
   const closeTransport = async () => await transport?.close();
   const tracer: Tracer = new Tracer({ store, nowMs: sharedNow, subscribe: (listener) => member.subscribe(listener) });
   const newTransport = () => {
@@ -103,7 +103,7 @@ export async function assemble(
     // A learner may run under the name of a member that it is to replace, and that one answers.
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
-    transport = createNatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
+    transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
     return new TracedTransport(
       transport,
       members.filter((other) => other !== id),

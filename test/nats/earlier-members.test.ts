@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { createNatsTransport } from '../../src/nats/transport.ts';
+import { NatsTransport } from '../../src/nats/transport.ts';
 import type { PeerMessage, Presence } from '../../src/ports.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 
@@ -43,7 +43,7 @@ async function announceBeside(release: string, prefix = 'register') {
       message.respond(JSON.stringify(STATISTICS[release]));
     },
   });
-  const transport = createNatsTransport({
+  const transport = new NatsTransport({
     connection,
     prefix,
     member: 'n1',
@@ -106,7 +106,7 @@ test('a member that may not ask says so once, and only if an earlier release is 
   const other = await connect({ servers: secured.url, user: 'old', pass: 'old' });
   const reasons: (string | undefined)[] = [];
   const options = { member: 'n1', members: hello.members, session: 'here' };
-  const transport = createNatsTransport({
+  const transport = new NatsTransport({
     ...options,
     connection: own,
     onGarbage: ({ reason }) => reasons.push(reason),

@@ -1,7 +1,7 @@
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BadInputError } from '../../src/contract/errors.ts';
-import { createNatsTransport, type Garbage } from '../../src/nats/transport.ts';
+import { type Garbage, NatsTransport } from '../../src/nats/transport.ts';
 import type { PeerMessage, Presence, Received, Respond } from '../../src/ports.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
 import { payloadOf } from '../codec/support.ts';
@@ -35,7 +35,7 @@ async function startPeer(member: string, session = `session-of-${member}`, url =
   const received: Received[] = [];
   const responds: Respond[] = [];
   const onGarbage = (found: Garbage) => garbage.push(found);
-  const transport = createNatsTransport({ connection, member, members, session, onGarbage });
+  const transport = new NatsTransport({ connection, member, members, session, onGarbage });
   transport.serve((message, respond) => {
     received.push(message);
     responds.push(respond);
@@ -512,7 +512,7 @@ describe('the transport', () => {
     { member: 'n1', session: '>' },
   ])('refuses $member and $session, which would not be one token each', async ({ member, session }) => {
     const connection = await connectHere();
-    expect(() => createNatsTransport({ connection, member, members: MEMBERS, session })).toThrow(BadInputError);
+    expect(() => new NatsTransport({ connection, member, members: MEMBERS, session })).toThrow(BadInputError);
   });
 });
 
