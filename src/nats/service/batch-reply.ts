@@ -1,9 +1,21 @@
+import { encodeResults, type FrameResult, resultsBytes } from '../../contract/frame.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
-import { formatBallot } from '../../protocol/ballot.ts';
+import type { ListResult, ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
+import { ADDED_BYTES_MAX } from '../connection.ts';
 import { base64Of } from './batch-fields.ts';
-import { type Problem, problemOf, problemWithoutValue } from './reply.ts';
+import { refused } from './operations.ts';
+import {
+  type Heading,
+  headersOf,
+  type Problem,
+  problemOf,
+  problemWithoutValue,
+  resultHeaders,
+  type ServiceReply,
+} from './reply.ts';
+import { terseReply } from './request-subject.ts';
 
 /** The result of one entry of an envelope. */
 export interface EntryResult {
@@ -116,7 +128,7 @@ function isShown(register: unknown): register is string {
 }
 
 /** Returns the parts of a result that fit, as an object for JSON. */
-export function problemOfEntry(
+function problemOfEntry(
   { result, opId }: Pick<EntryResult, 'result' | 'opId'>,
   detail: Detail,
   bytesMax: number,
@@ -133,4 +145,143 @@ export function problemOfEntry(
 function formatValue(bytes: Uint8Array, sent: EntryResult['sent']): string {
   const text = bytes === sent?.bytes ? sent.text : parseJsonBytes(bytes)?.text;
   return text === undefined ? `,"base64":"${base64Of(bytes)}"` : `,"value":${text}`;
+}
+
+/** Builds the reply to a body. Returns undefined if there is no room for it. */
+export function envelopeReply(
+  results: readonly EntryResult[],
+  batch: boolean,
+  bytesMax: number,
+): ServiceReply | undefined {
+  const body = formatEnvelope(results, batch, bytesMax);
+  const [only] = results;
+  if (body === undefined || batch || only === undefined) return body && { payload: body.payload };
+  const problem = problemOfEntry(only, body.detail, bytesMax);
+  return { payload: body.payload, headers: resultHeaders(only.result, problem) };
+}
+
+/** Builds one outcome for the whole body. */
+export function wholeReply(result: WriteResult | ReadResult): ServiceReply {
+  const heading = { outcome: result.outcome, ...problemOf(result, undefined) };
+  return { ...headedReply(heading), ifTooLarge: () => terseReply(result, undefined) };
+}
+
+/**
+ * Builds the reply about all entries.
+ * @param build returns undefined if not even the outcomes fit.
+ */
+export function fittingReply(
+  build: (bytesMax: number) => ServiceReply | undefined,
+  ifNoRoom: 'unknown' | 'unavailable',
+  bytesMax: number,
+): ServiceReply {
+  const reply = build(bytesMax);
+  if (reply === undefined) return shrunkReply(ifNoRoom, bytesMax);
+  return { ...reply, ifTooLarge: (most) => build(most - ADDED_BYTES_MAX) ?? shrunkReply(ifNoRoom, most) };
+}
+
+/** Builds the outcome for all entries when a more detailed message has become too large. */
+function shrunkReply(outcome: 'unknown' | 'unavailable', bytesMax: number): ServiceReply {
+  const error = `The outcomes of these entries do not fit in the ${bytesMax} bytes that NATS carries, because max_payload was lowered meanwhile. Send the entries again in smaller parts, and writes with the same operation ids.`;
+  const ifTooLarge = () => ({ payload: new Uint8Array(0), headers: headersOf({ outcome, code: 413 }) });
+  return { ...headedReply({ outcome, code: 413, error }), ifTooLarge };
+}
+
+function headedReply(heading: Heading): ServiceReply {
+  return { payload: Buffer.from(JSON.stringify(heading)), headers: headersOf(heading) };
+}
+
+/** An upper bound for the bytes around the registers of a page, with its headers. */
+export const PAGE_AROUND_BYTES = 1_024;
+
+type ListedPage = Exclude<ListResult, { outcome: 'refused' }>;
+
+/** Builds the reply with one page of a list. */
+export function pageReply(
+  { outcome, registers, after }: ListedPage,
+  withValues: boolean,
+  bytesMax: number,
+): ServiceReply {
+  const items = withValues ? withDecisions(registers, bytesMax) : namesOf(registers);
+  if (items === undefined)
+    return wholeReply(refused(413, `A page does not fit in the ${bytesMax} bytes that NATS carries.`));
+  const end = after === undefined ? '' : `,"after":${JSON.stringify(after)}`;
+  return { payload: Buffer.from(`{"registers":${items}${end}}`), headers: headersOf({ outcome }) };
+}
+
+function namesOf(registers: ListedPage['registers']): string {
+  return JSON.stringify(registers.map(({ name }) => ({ register: name })));
+}
+
+/** Formats each register like the reply to a read. */
+function withDecisions(registers: ListedPage['registers'], bytesMax: number): Buffer | undefined {
+  const results = registers.flatMap(({ name: register, decision }) =>
+    decision === undefined
+      ? []
+      : [{ register, result: { outcome: 'decided', decision } as const, opId: undefined, sent: undefined }],
+  );
+  return formatEnvelope(results, true, bytesMax - PAGE_AROUND_BYTES)?.payload;
+}
+
+const NOTHING = new Uint8Array(0);
+
+/**
+ * Returns the result of an entry of a frame.
+ * @param given the operation id in the entry.
+ */
+export function frameResultOf(
+  result: WriteResult | ReadResult,
+  opId: string | undefined,
+  given: string | undefined,
+  ballots: BallotTexts,
+): FrameResult {
+  const { outcome } = result;
+  const problem = problemOf(result, opId);
+  const code = problem?.code ?? 0;
+  if (!('decision' in result)) return { outcome, code, ballot: '', winner: '', body: bytesOf(problem?.error) };
+  const { ballot, proposal } = result.decision;
+  return {
+    outcome,
+    code,
+    ballot: ballots.textOf(ballot),
+    winner: proposal.opId === given ? '' : proposal.opId,
+    body: outcome === 'won' ? NOTHING : proposal.value,
+  };
+}
+
+function bytesOf(sentence: string | undefined): Uint8Array {
+  return sentence === undefined ? NOTHING : Buffer.from(sentence);
+}
+
+/** Formats ballots. Entries that are written together mostly have the same one. */
+export class BallotTexts {
+  #ballot: Ballot | undefined;
+  #text = '';
+
+  textOf(ballot: Ballot): string {
+    if (ballot !== this.#ballot) this.#text = formatBallot(ballot);
+    this.#ballot = ballot;
+    return this.#text;
+  }
+}
+
+/**
+ * Builds the reply to a frame, and leaves out bodies that do not fit. Returns undefined if it does not fit without any.
+ */
+export function frameReply(results: readonly FrameResult[], bytesMax: number): ServiceReply | undefined {
+  if (resultsBytes(results) <= bytesMax) return { payload: encodeResults(results) };
+  const bare = results.map(withoutBody);
+  let room = bytesMax - resultsBytes(bare);
+  if (room < 0) return undefined;
+  const fitting = results.map((result, index) => {
+    if (result.body.length > room) return bare[index] ?? result;
+    room -= result.body.length;
+    return result;
+  });
+  return { payload: encodeResults(fitting) };
+}
+
+function withoutBody(result: FrameResult): FrameResult {
+  const isValue = result.outcome === 'lost' || result.outcome === 'decided';
+  return { ...result, body: NOTHING, code: isValue ? 413 : result.code };
 }

@@ -1,13 +1,43 @@
 import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import {
+  decodeEntries,
+  type FrameEntry,
+  type FrameResult,
+  frameEntriesMax,
+  frameVersionOf,
+} from '../../contract/frame.ts';
 import { bytesOfBase64, decodeUtf8 } from '../../contract/json-bytes.ts';
 import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import type { ListRequest, ListResult, ReadResult, WriteResult } from '../../contract/outcomes.ts';
-import { ADDED_BYTES_MAX } from '../connection.ts';
+import type { ListRequest, ListResult } from '../../contract/outcomes.ts';
 import { assertNoMisspelt, isKnownField, memberSlices, shownField, type Verb } from './batch-fields.ts';
-import { bodyBytesMax, type EntryResult, formatEnvelope, leastReplyBytes, problemOfEntry } from './batch-reply.ts';
-import { type Operations, refused, type WriteRequest } from './operations.ts';
-import { type Heading, headersOf, problemOf, resultHeaders, type SendReply, type ServiceReply } from './reply.ts';
-import { terseReply } from './request-subject.ts';
+import {
+  BallotTexts,
+  bodyBytesMax,
+  type EntryResult,
+  envelopeReply,
+  fittingReply,
+  frameReply,
+  frameResultOf,
+  leastReplyBytes,
+  PAGE_AROUND_BYTES,
+  pageReply,
+  wholeReply,
+} from './batch-reply.ts';
+import { type OnEntry, type Operations, refused, type WriteRequest } from './operations.ts';
+import type { SendReply } from './reply.ts';
+import { bareReply } from './request-subject.ts';
+
+/** Handles `register.batch.write.<scope>`, whose body is a frame or an envelope. */
+export function writeByBatch(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
+  if (frameVersionOf(payload) === undefined) writeByEnvelope(operations, payload, bytesMax, answer);
+  else answerFrame(payload, bytesMax, 'unknown', answer, (entries, done) => operations.writeEach(entries, done));
+}
+
+/** Handles `register.batch.read.<scope>`, whose body is a frame or an envelope. */
+export function readByBatch(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
+  if (frameVersionOf(payload) === undefined) readByEnvelope(operations, payload, bytesMax, answer);
+  else answerFrame(payload, bytesMax, 'unavailable', answer, (entries, done) => operations.readEach(entries, done));
+}
 
 /** Handles `register.write`. Each entry is an operation of its own, and a refused one does not affect the others. */
 export function writeByEnvelope(
@@ -16,7 +46,7 @@ export function writeByEnvelope(
   bytesMax: BytesMax,
   answer: SendReply,
 ): void {
-  answerEach(payload, bytesMax, 'unknown', answer, (entry, settle) => {
+  answerEnvelope(payload, bytesMax, 'unknown', answer, (entry, settle) => {
     const request = writeRequestOf(entry);
     const text = valueTextOf(entry);
     const sent = text === undefined ? undefined : { bytes: request.value, text };
@@ -24,14 +54,19 @@ export function writeByEnvelope(
   });
 }
 
-/** Handles `register.read`. */
+/** Handles `register.read`, which may ask for a page of a list instead of registers by name. */
 export function readByEnvelope(
   operations: Operations,
   payload: Uint8Array,
   bytesMax: BytesMax,
   answer: SendReply,
 ): void {
-  answerEach(payload, bytesMax, 'unavailable', answer, (entry, settle) => {
+  const given = givenIn(payload);
+  if (given !== undefined) {
+    void list(operations, given, bytesMax, answer);
+    return;
+  }
+  answerEnvelope(payload, bytesMax, 'unavailable', answer, (entry, settle) => {
     const { register } = fieldsOf(entry, 'read');
     operations.read(register, (result) => settle({ register, result, opId: undefined, sent: undefined }));
   });
@@ -40,14 +75,63 @@ export function readByEnvelope(
 /**
  * Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply.
  */
-export type BytesMax = () => number;
+type BytesMax = () => number;
 
 /**
- * Runs each entry, and answers when all are done.
+ * Runs each entry of a frame, and answers when all are done.
+ * @param ifNoRoom the outcome to report if NATS carries less than when the entries were started, as for the envelope.
+ */
+function answerFrame(
+  payload: Uint8Array,
+  bytesMax: BytesMax,
+  ifNoRoom: 'unknown' | 'unavailable',
+  answer: SendReply,
+  carryOut: (entries: readonly FrameEntry[], done: OnEntry) => void,
+): void {
+  const entries = entriesOf(payload, bytesMax(), answer);
+  if (entries === undefined) return;
+  const results: (FrameResult | undefined)[] = new Array(entries.length).fill(undefined);
+  const ballots = new BallotTexts();
+  let left = entries.length;
+  const reply = () => fittingReply((room) => frameReply(results as FrameResult[], room), ifNoRoom, bytesMax());
+  if (left === 0) answer(reply, []);
+  carryOut(entries, (index, result, opId) => {
+    if (results[index] !== undefined) return;
+    results[index] = frameResultOf(result, opId, entries[index]?.opId, ballots);
+    left -= 1;
+    if (left === 0) answer(reply, results as FrameResult[]);
+  });
+}
+
+/** Returns the entries of a valid request. Refuses any other, with the reason. */
+function entriesOf(payload: Uint8Array, bytesMax: number, answer: SendReply): readonly FrameEntry[] | undefined {
+  const refuse = (code: number, why: string) => {
+    const refusal = refused(code, why);
+    answer(() => bareReply(refusal, undefined), [refusal]);
+  };
+  try {
+    // The values are views of the frame, and the payload is a view of everything that arrived with it. A copy frees
+    // that.
+    const entries = decodeEntries(new Uint8Array(payload));
+    const fitting = frameEntriesMax(bytesMax);
+    if (entries.length <= fitting) return entries;
+    refuse(
+      413,
+      `The outcomes of ${entries.length} entries might not fit in one reply. Nothing was started. Send them in parts of ${fitting} or fewer, or raise max_payload of the NATS servers, which is ${bytesMax}.`,
+    );
+  } catch (error) {
+    if (!(error instanceof BadInputError)) throw error;
+    refuse(400, `${error.message} Nothing was started.`);
+  }
+  return undefined;
+}
+
+/**
+ * Runs each entry of an envelope, and answers when all are done.
  * @param ifNoRoom the outcome to report if the results no longer fit, because NATS carries less than when the entries
  * were started.
  */
-function answerEach(
+function answerEnvelope(
   payload: Uint8Array,
   bytesMax: BytesMax,
   ifNoRoom: 'unknown' | 'unavailable',
@@ -66,7 +150,7 @@ function answerEach(
   const { batch, entries } = envelope;
   const results: EntryResult[] = new Array(entries.length);
   let left = entries.length;
-  const reply = () => fittingReply((room) => replyOf(results, batch, room), ifNoRoom, bytesMax());
+  const reply = () => fittingReply((room) => envelopeReply(results, batch, room), ifNoRoom, bytesMax());
   if (left === 0) answer(reply, []);
   entries.forEach((entry, index) => {
     const settle = (result: EntryResult) => {
@@ -104,46 +188,6 @@ function assertRoom({ batch, entries }: Envelope, bytesMax: number): void {
   );
 }
 
-/** Builds the reply to a body. Returns undefined if there is no room for it. */
-function replyOf(results: readonly EntryResult[], batch: boolean, bytesMax: number): ServiceReply | undefined {
-  const body = formatEnvelope(results, batch, bytesMax);
-  const [only] = results;
-  if (body === undefined || batch || only === undefined) return body && { payload: body.payload };
-  const problem = problemOfEntry(only, body.detail, bytesMax);
-  return { payload: body.payload, headers: resultHeaders(only.result, problem) };
-}
-
-/** Builds one outcome for the whole body. */
-export function wholeReply(result: WriteResult | ReadResult): ServiceReply {
-  const heading = { outcome: result.outcome, ...problemOf(result, undefined) };
-  return { ...headedReply(heading), ifTooLarge: () => terseReply(result, undefined) };
-}
-
-/**
- * Builds the reply about all entries.
- * @param build returns undefined if not even the outcomes fit.
- */
-export function fittingReply(
-  build: (bytesMax: number) => ServiceReply | undefined,
-  ifNoRoom: 'unknown' | 'unavailable',
-  bytesMax: number,
-): ServiceReply {
-  const reply = build(bytesMax);
-  if (reply === undefined) return shrunkReply(ifNoRoom, bytesMax);
-  return { ...reply, ifTooLarge: (most) => build(most - ADDED_BYTES_MAX) ?? shrunkReply(ifNoRoom, most) };
-}
-
-/** Builds the outcome for all entries when a more detailed message has become too large. */
-function shrunkReply(outcome: 'unknown' | 'unavailable', bytesMax: number): ServiceReply {
-  const error = `The outcomes of these entries do not fit in the ${bytesMax} bytes that NATS carries, because max_payload was lowered meanwhile. Send the entries again in smaller parts, and writes with the same operation ids.`;
-  const ifTooLarge = () => ({ payload: new Uint8Array(0), headers: headersOf({ outcome, code: 413 }) });
-  return { ...headedReply({ outcome, code: 413, error }), ifTooLarge };
-}
-
-function headedReply(heading: Heading): ServiceReply {
-  return { payload: Buffer.from(JSON.stringify(heading)), headers: headersOf(heading) };
-}
-
 function refusalOf(error: unknown) {
   if (error instanceof BadInputError) return refused(400, error.message);
   if (error instanceof RefusedError) return refused(error.status, error.message);
@@ -161,16 +205,16 @@ function opIdShown(entry: Entry): string | undefined {
 }
 
 /** The most registers in one request. */
-export const ENVELOPE_ENTRIES_MAX = 1_000;
+const ENVELOPE_ENTRIES_MAX = 1_000;
 
 /** A parsed request body. Its entries have not been checked. */
-export interface Envelope {
+interface Envelope {
   /** Whether the body was an array. Then the reply is one too. */
   readonly batch: boolean;
   readonly entries: readonly Entry[];
 }
 
-export interface Entry {
+interface Entry {
   readonly fields: unknown;
   /** The exact text of the entry's `value`. */
   readonly valueText: string | undefined;
@@ -184,7 +228,7 @@ const EXAMPLE = 'send {"register":"orders.17"}, with a "value" or "base64" to wr
  * Parses the body of a request.
  * @throws BadInputError if no entry of it can be run.
  */
-export function parseEnvelope(payload: Uint8Array): Envelope {
+function parseEnvelope(payload: Uint8Array): Envelope {
   const text = textOf(payload);
   const body = parseJson(text);
   if (typeof body !== 'object' || body === null) {
@@ -209,7 +253,7 @@ export function parseEnvelope(payload: Uint8Array): Envelope {
  * Parses one entry.
  * @throws BadInputError for an entry that is not an object, has a misspelt field, or has a field twice.
  */
-export function fieldsOf({ fields, repeated }: Entry, verb: Verb): Record<string, unknown> {
+function fieldsOf({ fields, repeated }: Entry, verb: Verb): Record<string, unknown> {
   if (!isObject(fields)) throw new BadInputError(`The entry is not an object: ${EXAMPLE}.`);
   assertNoMisspelt(fields, verb);
   if (repeated === undefined) return fields;
@@ -220,7 +264,7 @@ export function fieldsOf({ fields, repeated }: Entry, verb: Verb): Record<string
  * Returns the write of an entry.
  * @throws BadInputError for an entry without exactly one value.
  */
-export function writeRequestOf(entry: Entry): WriteRequest {
+function writeRequestOf(entry: Entry): WriteRequest {
   const { register: name, base64, opId } = fieldsOf(entry, 'write');
   const valueText = valueTextOf(entry);
   if (valueText !== undefined && (base64 ?? undefined) !== undefined) {
@@ -274,15 +318,6 @@ function isObject(value: unknown): value is Record<string, unknown> {
 
 /** The most bytes of registers in a page, as long as NATS carries that much. */
 const PAGE_BYTES_MAX = 262_144;
-/** An upper bound for the bytes around the registers of a page, with its headers. */
-const AROUND_BYTES = 1_024;
-
-/** Handles the JSON of reads, which may ask for a page of a list instead of registers by name. */
-export function readOrList(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
-  const given = givenIn(payload);
-  if (given === undefined) readByEnvelope(operations, payload, bytesMax, answer);
-  else void list(operations, given, bytesMax, answer);
-}
 
 /** The body of a request for a list. */
 interface ListBody {
@@ -311,7 +346,7 @@ async function list(operations: Operations, given: ListBody, bytesMax: BytesMax,
   let result: ListResult;
   let withValues = false;
   try {
-    const request = requestOf(given, Math.min(PAGE_BYTES_MAX, bytesMax() - AROUND_BYTES));
+    const request = requestOf(given, Math.min(PAGE_BYTES_MAX, bytesMax() - PAGE_AROUND_BYTES));
     withValues = request.withValues;
     result = await operations.list(request);
   } catch (error) {
@@ -345,28 +380,4 @@ function requestOf({ fields, text }: ListBody, bytesMax: number): ListRequest {
     );
   }
   return { pattern, withValues: values, after, bytesMax };
-}
-
-type ListedPage = Exclude<ListResult, { outcome: 'refused' }>;
-
-function pageReply({ outcome, registers, after }: ListedPage, withValues: boolean, bytesMax: number): ServiceReply {
-  const items = withValues ? withDecisions(registers, bytesMax) : namesOf(registers);
-  if (items === undefined)
-    return wholeReply(refused(413, `A page does not fit in the ${bytesMax} bytes that NATS carries.`));
-  const end = after === undefined ? '' : `,"after":${JSON.stringify(after)}`;
-  return { payload: Buffer.from(`{"registers":${items}${end}}`), headers: headersOf({ outcome }) };
-}
-
-function namesOf(registers: ListedPage['registers']): string {
-  return JSON.stringify(registers.map(({ name }) => ({ register: name })));
-}
-
-/** Formats each register like the reply to a read. */
-function withDecisions(registers: ListedPage['registers'], bytesMax: number): Buffer | undefined {
-  const results = registers.flatMap(({ name: register, decision }) =>
-    decision === undefined
-      ? []
-      : [{ register, result: { outcome: 'decided', decision } as const, opId: undefined, sent: undefined }],
-  );
-  return formatEnvelope(results, true, bytesMax - AROUND_BYTES)?.payload;
 }

@@ -5,14 +5,14 @@ import { OP_ID_HEADER } from '../../contract/headers.ts';
 import type { Refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
-import { every, listen } from '../../contract/way-in.ts';
-import { payloadBytesMaxOf, watchPayloadLimit } from '../connection.ts';
+import { every } from '../../contract/way-in.ts';
+import { payloadBytesMaxOf, receiveOn, watchPayloadLimit } from '../connection.ts';
+import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
 import { type MemberApi, Operations, refused, traceIn } from './operations.ts';
 import { Replies, type ServiceReply, statusReply } from './reply.ts';
-import { readOrList, wholeReply, writeByEnvelope } from './request-batch.ts';
-import { readByFrame, writeByFrame } from './request-frame.ts';
+import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
 
 export interface RegisterServiceOptions {
@@ -109,14 +109,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
     const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
-    const take = answering(parts, IF_BROKEN[op], carryOut);
-    if (op === 'read' || form !== 'envelope') {
-      const takeToo = op === 'read' ? answering({ ...parts, isHelping: true }, IF_BROKEN[op], carryOut) : take;
-      const callback = (error: Error | null, message: Msg) => {
-        if (error === null && (op === 'read' || hasOpId(message))) takeToo(message as ServiceMsg);
+    const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
+    if (op === 'read') {
+      const help = answering({ ...parts, isHelping: true }, IF_BROKEN.read, carryOut);
+      strayReads.subscription(() => receiveOn(connection, subject, (stray) => help(stray as ServiceMsg), onFailure));
+    } else if (form !== 'envelope') {
+      const takeStray = (stray: Msg) => {
+        if (hasOpId(stray)) take(stray as ServiceMsg);
       };
-      const strays = op === 'read' ? strayReads : strayWrites;
-      strays.subscription(() => listen(connection, subject, { callback }, onFailure));
+      strayWrites.subscription(() => receiveOn(connection, subject, takeStray, onFailure));
     }
     service.addEndpoint(form === 'subject' ? op : `${op}-${form}`, {
       subject,
@@ -133,31 +134,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   });
   const openWrites = () => {
-    endpoint(
-      'write',
-      'subject',
-      subjects.writes,
-      atInbox(refuseBare, (message, answer) =>
-        writeBySubject(operations.tracedBy(traceIn(message)), subjects.nameIn(message.subject), message, answer),
-      ),
+    const traced = (message: ServiceMsg) => operations.tracedBy(traceIn(message));
+    endpoint('write', 'subject', subjects.writes, (message, answer) =>
+      writeBySubject(traced(message), subjects.nameIn(message.subject), message, answer),
     );
-    endpoint(
-      'write',
-      'envelope',
-      subjects.write,
-      atInbox(wholeReply, (message, answer) =>
-        writeByEnvelope(operations.tracedBy(traceIn(message)), message.data, room(message), answer),
-      ),
+    endpoint('write', 'envelope', subjects.write, (message, answer) =>
+      writeByEnvelope(traced(message), message.data, room(message), answer),
     );
-    endpoint(
-      'write',
-      'batch',
-      subjects.batchWrites,
-      atInbox(refuseBare, (message, answer) => {
-        const { subject, data } = message;
-        const write = frameVersionOf(data) === undefined ? writeByEnvelope : writeByFrame;
-        write(operations.tracedBy(traceIn(message)).within(subjects.scopeIn(subject)), data, room(message), answer);
-      }),
+    endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
+      writeByBatch(traced(message).within(subjects.scopeIn(message.subject)), message.data, room(message), answer),
     );
   };
   const open = () => {
@@ -167,13 +152,11 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       readBySubject(operations, subjects.nameIn(subject), answer),
     );
     endpoint('read', 'envelope', subjects.read, (message, answer) =>
-      readOrList(operations, message.data, room(message), answer),
+      readByEnvelope(operations, message.data, room(message), answer),
     );
-    endpoint('read', 'batch', subjects.batchReads, (message, answer) => {
-      const { subject, data } = message;
-      const read = frameVersionOf(data) === undefined ? readOrList : readByFrame;
-      read(operations.within(subjects.scopeIn(subject)), data, room(message), answer);
-    });
+    endpoint('read', 'batch', subjects.batchReads, (message, answer) =>
+      readByBatch(operations.within(subjects.scopeIn(message.subject)), message.data, room(message), answer),
+    );
     if (isObserver) return;
     endpoint('read', 'observer', subjects.passedReadOf('*'), (message, answer) =>
       readBySubject(operations, message.string(), answer),
