@@ -18,7 +18,7 @@ function operationsOf(member: Partial<MemberApi>, payloadBytesMax = 1_000_000) {
   const failures: unknown[] = [];
   const operations = new Operations({
     member: Object.assign(new FakeMember(), member),
-    valueBytesMax: () => 10,
+    valueBytesMax: 10,
     payloadBytesMax: () => payloadBytesMax,
     newOpId: () => 'made-up',
     onFailure: (error) => failures.push(error),

@@ -26,6 +26,7 @@ const STATE = /\r\ntracestate:[ \t]*([\x20-\x7e]{1,512})(?=\r\n)/i;
 /** The length of the shortest headers with a trace. Most requests have less: an operation id, or nothing. */
 const HEADER_BYTES_MIN = `NATS/1.0\r\ntraceparent:${'-'.repeat(55)}\r\n\r\n`.length;
 
+/** Remembers the trace of a proposal for as long as the proposal is in memory. */
 const linesOfTraces = new WeakMap<Proposal, string>();
 
 /** Returns the header lines of the trace that a request belongs to; undefined if it has none that is well-formed. */
@@ -37,11 +38,6 @@ export function traceIn(request: ServiceMsg): string | undefined {
   if (parent === undefined || !PARENT_VALUE.test(parent)) return undefined;
   const state = STATE.exec(text)?.[1];
   return `traceparent: ${parent}\r\n${state === undefined ? '' : `tracestate: ${state}\r\n`}`;
-}
-
-/** Remembers the trace of a proposal for as long as the proposal is in memory. */
-export function keepTrace(proposal: Proposal, lines: string): void {
-  linesOfTraces.set(proposal, lines);
 }
 
 /** Returns the header lines to publish with the decision for a proposal. They are empty if it has no trace here. */
@@ -79,13 +75,13 @@ export type OnEntry = (index: number, result: WriteResult | ReadResult, opId: st
 
 export interface OperationsOptions {
   readonly member: MemberApi;
-  /** Returns the size of the largest value that is allowed. */
-  readonly valueBytesMax: () => number;
+  /** The size of the largest value that is allowed. */
+  readonly valueBytesMax: number;
   /**
-   * Returns the largest message that NATS carries at present. Unlimited by default. A value that members
+   * Returns the largest message that NATS carries at present. A value that members
    * cannot send each other could never be decided.
    */
-  readonly payloadBytesMax?: () => number;
+  readonly payloadBytesMax: () => number;
   readonly newOpId: () => string;
   /** The scope: names must be equal to it or below it. Any name is allowed by default. */
   readonly scope?: string;
@@ -169,7 +165,7 @@ export class Operations {
 
   #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
     const { member, trace, onFailure } = this.#options;
-    if (trace !== undefined) keepTrace(proposal, trace);
+    if (trace !== undefined) linesOfTraces.set(proposal, trace);
     try {
       member.write(name, proposal, settle);
     } catch (error) {
@@ -194,8 +190,8 @@ export class Operations {
     if (refusal !== undefined) return refusal;
     const problem = opId === undefined ? undefined : problemWithGivenOpId(opId);
     if (problem !== undefined) return refused(400, problem);
-    const { valueBytesMax, payloadBytesMax = anySize } = this.#options;
-    const tooLarge = problemWithSize(valueBytes, valueBytesMax(), payloadBytesMax());
+    const { valueBytesMax, payloadBytesMax } = this.#options;
+    const tooLarge = problemWithSize(valueBytes, valueBytesMax, payloadBytesMax());
     return tooLarge === undefined ? undefined : refused(413, tooLarge);
   }
 
@@ -206,8 +202,6 @@ export class Operations {
     return scope === undefined || isWithin(scope, String(name)) ? undefined : outside(scope, String(name));
   }
 }
-
-const anySize = () => Number.POSITIVE_INFINITY;
 
 function outside(scope: string, name: string): Refused {
   return refused(
@@ -230,7 +224,7 @@ function once<Result>(done: (result: Result) => void): (result: Result) => void 
   };
 }
 
-export function refused(code: number, error = 'The request is ill-formed.'): Refused {
+export function refused(code: number, error: string): Refused {
   return { outcome: 'refused', code, error };
 }
 
