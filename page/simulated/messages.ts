@@ -1,5 +1,4 @@
-import { message as describe } from '../../src/observe/trace-words.ts';
-import { Describer } from '../../src/observe/tracer.ts';
+import { Describer, message as describe } from '../../src/observe/trace-words.ts';
 import type { Received } from '../../src/ports.ts';
 import type { RecordedMessage } from '../recording.ts';
 

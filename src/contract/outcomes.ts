@@ -1,4 +1,5 @@
-import type { Decision } from '../protocol/register.ts';
+import type { Decision, Proposal } from '../protocol/register.ts';
+import type { MemberStatus } from './status.ts';
 
 /** Nothing was started. `code` is as in HTTP (400, 413, 429 or 503), and `error` says what was wrong and what to do. */
 export interface Refused {
@@ -58,4 +59,17 @@ export type Known = Extract<WriteResult | ReadResult, { readonly decision: Decis
 export interface Answered {
   readonly outcome: string;
   readonly code?: number;
+}
+
+/**
+ * The part of a member that the service needs. The service passes only valid names and operation ids. The
+ * member answers with one call of `done`, now or later, and `done` never throws. If the member throws before
+ * it answers, the outcome counts as unknown.
+ */
+export interface MemberApi {
+  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void;
+  read(name: string, done: (result: ReadResult) => void): void;
+  /** Rejects only if the member cannot go on. */
+  list(request: ListRequest): Promise<ListResult>;
+  status(): MemberStatus;
 }

@@ -18,7 +18,7 @@ import { serveChanges, serveTrace } from '../nats/tools.ts';
 import { type Garbage, NatsTransport, type NatsTransportOptions } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
-import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
+import { TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
 import type { FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/home.ts';
@@ -164,7 +164,7 @@ export async function assemble(
   });
   endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
   const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
-  endings.push(serveTrace(tools, tracer, (samples) => reportOf(member, metrics, samples, sharedNow())));
+  endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
     member: new TracedRequests(member, tracer),

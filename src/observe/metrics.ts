@@ -1,4 +1,5 @@
 import type { MemberStatus } from '../contract/status.ts';
+import type { Report, Sample } from '../contract/trace.ts';
 import type { MemberState } from '../events.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
@@ -65,6 +66,16 @@ export class MemberMetrics {
       ...this.#ofNats(),
     ];
     return formatMetrics(metrics, { cluster: now.cluster, member: now.member });
+  }
+
+  /** Adds the state and the counts of the member to the samples of a trace. */
+  reportOf(samples: readonly Sample[], atMs: number): Report {
+    const { member, members, epoch, state, takesWrites, commits, registers } = this.#sources.status();
+    const behindCommits = Math.max(0, ...this.#sources.load().behind.map((behind) => behind.commits));
+    const writes = this.requests.answered('write');
+    const reads = this.requests.answered('read');
+    const totals = { writes, reads, commits, registers, behindCommits };
+    return { member, members, epoch, state, takesWrites, atMs, totals, samples };
   }
 
   #ofNats(): Metric[] {
@@ -139,33 +150,13 @@ function ofLoad({ pending }: MemberStatus, load: Load, settings: Settings): Metr
 }
 
 function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined): Metric[] {
-  const bytes = (read: (disk: Disk) => number): MetricSample[] => (disk === undefined ? [] : [[{}, read(disk)]]);
+  const bytes = (field: keyof Disk): MetricSample[] => (disk === undefined ? [] : [[{}, disk[field]]]);
   return [
     metric('gauge', 'stele_registers', 'Registers that the store has a state of.', registers),
     metric('counter', 'stele_commits_total', 'Commits since the store was made.', commits),
-    metric(
-      'gauge',
-      'stele_journal_bytes',
-      'Size of the journal.',
-      bytes(({ journalBytes }) => journalBytes),
-    ),
-    metric(
-      'gauge',
-      'stele_index_bytes',
-      'Size of the saved index.',
-      bytes(({ indexBytes }) => indexBytes),
-    ),
-    metric(
-      'gauge',
-      'stele_disk_free_bytes',
-      'Free bytes of the disk.',
-      bytes(({ freeBytes }) => freeBytes),
-    ),
-    metric(
-      'gauge',
-      'stele_disk_size_bytes',
-      'Size of the disk.',
-      bytes(({ totalBytes }) => totalBytes),
-    ),
+    metric('gauge', 'stele_journal_bytes', 'Size of the journal.', bytes('journalBytes')),
+    metric('gauge', 'stele_index_bytes', 'Size of the saved index.', bytes('indexBytes')),
+    metric('gauge', 'stele_disk_free_bytes', 'Free bytes of the disk.', bytes('freeBytes')),
+    metric('gauge', 'stele_disk_size_bytes', 'Size of the disk.', bytes('totalBytes')),
   ];
 }

@@ -1,8 +1,9 @@
 import { decodeChoice } from '../contract/epoch.ts';
 import type { BallotText, RecordedMessage, RecordedRegister } from '../contract/recording.ts';
+import type { PeerMessage } from '../ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import { choosesMembers } from '../protocol/epochs.ts';
-import type { Reply, Request } from '../protocol/messages.ts';
+import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Change, Proposal } from '../protocol/register.ts';
 
 /** The most characters of a value that a recording keeps. */
@@ -31,7 +32,7 @@ export function valueText({ value }: Pick<Proposal, 'value'>, register = ''): st
   return start.length > VALUE_CHARACTERS_MAX ? `${start.slice(0, VALUE_CHARACTERS_MAX - 1)}…` : start;
 }
 
-export function recordedRequest(request: Request): RecordedMessage {
+function recordedRequest(request: Request): RecordedMessage {
   const { type, name } = request;
   switch (type) {
     case 'prepare':
@@ -45,7 +46,7 @@ export function recordedRequest(request: Request): RecordedMessage {
   }
 }
 
-export function recordedReply(reply: Reply): RecordedMessage {
+function recordedReply(reply: Reply): RecordedMessage {
   const { type, name } = reply;
   switch (type) {
     case 'promised': {
@@ -103,4 +104,70 @@ function fieldsOf({ ballot, proposal }: Accepted): RecordedMessage['fields'] {
 function heldFields(accepted: Accepted | null): RecordedMessage['fields'] {
   if (accepted === null) return { accepted: null };
   return { accepted: formatBallot(accepted.ballot), operation: accepted.proposal.opId };
+}
+
+/** The number of openings that it remembers. */
+const OPENINGS_MAX = 256;
+
+/**
+ * Describes messages between members for a recording, once for each sampled register in them. The answer to an
+ * opening names only the registers that it refuses, so this remembers recent openings with sampled registers.
+ */
+export class Describer {
+  readonly #wants: Wants;
+  readonly #openings = new Map<number, Pick<Opening, 'ballot' | 'writes'>>();
+
+  constructor(wants: Wants) {
+    this.#wants = wants;
+  }
+
+  describe(about: PeerMessage): RecordedMessage[] {
+    switch (about.type) {
+      case 'requests':
+        return about.requests.filter(({ name }) => this.#wants(name)).map(recordedRequest);
+      case 'replies':
+        return about.replies.filter(({ name }) => this.#wants(name)).map(recordedReply);
+      case 'open':
+        return this.#describeOpening(about.opening);
+      case 'opened':
+        return this.#describeOpened(about.opened);
+      default:
+        return [];
+    }
+  }
+
+  /** Describes an opening. It asks to accept its writes, and reports earlier ones that were chosen. */
+  #describeOpening({ ballot, number, writes, chosen }: Opening): RecordedMessage[] {
+    const news = chosen.flatMap((earlier) => {
+      const fields = { ballot: formatBallot(ballot), opening: earlier };
+      const told = this.#openings.get(earlier)?.writes ?? [];
+      return told.map(({ name, proposal }) => message('decide', name, ballot, proposal, fields));
+    });
+    const wanted = writes.filter(({ name }) => this.#wants(name));
+    if (wanted.length === 0) return news;
+    this.#remember(number, { ballot, writes: wanted });
+    const fields = { ballot: formatBallot(ballot), opening: number, 'registers in it': writes.length };
+    const asked = ({ name, proposal }: Write) =>
+      message('open', name, ballot, proposal, { ...fields, operation: proposal.opId });
+    return [...wanted.map(asked), ...news];
+  }
+
+  #describeOpened({ number, refusals }: Opened): RecordedMessage[] {
+    const opening = this.#openings.get(number);
+    if (opening === undefined) return [];
+    const { ballot, writes } = opening;
+    const fields = { ballot: formatBallot(ballot), opening: number };
+    return writes.map(({ name, proposal }) => {
+      const refusal = refusals.find((one) => one.name === name);
+      return refusal === undefined ? message('opened', name, ballot, proposal, fields) : recordedReply(refusal);
+    });
+  }
+
+  #remember(number: number, opening: Pick<Opening, 'ballot' | 'writes'>): void {
+    // Deleting it first makes it the latest.
+    this.#openings.delete(number);
+    this.#openings.set(number, opening);
+    const [oldest] = this.#openings.keys();
+    if (this.#openings.size > OPENINGS_MAX && oldest !== undefined) this.#openings.delete(oldest);
+  }
 }

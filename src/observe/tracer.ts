@@ -1,91 +1,14 @@
 import { RecentNames } from '../contract/names.ts';
-import type { ListRequest, ListResult, ReadResult, WriteResult } from '../contract/outcomes.ts';
+import type { ListRequest, ListResult, MemberApi, ReadResult, WriteResult } from '../contract/outcomes.ts';
 import type { RecordedMessage } from '../contract/recording.ts';
 import type { MemberStatus } from '../contract/status.ts';
-import { isSampled, type Report, type Sample, TRACE_LIMITS, type TraceRequest } from '../contract/trace.ts';
+import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../contract/trace.ts';
 import { attempt } from '../contract/way-in.ts';
 import type { Listener } from '../events.ts';
 import type { PeerMessage, Presence, Received, Respond, Store, Transport } from '../ports.ts';
-import { formatBallot, type MemberId } from '../protocol/ballot.ts';
-import type { Opened, Opening, Write } from '../protocol/messages.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import type { Proposal } from '../protocol/register.ts';
-import type { Load } from './health.ts';
-import type { MemberMetrics } from './metrics.ts';
-import {
-  ballotText,
-  message,
-  recordedRegisters,
-  recordedReply,
-  recordedRequest,
-  valueText,
-  type Wants,
-} from './trace-words.ts';
-
-/** The number of openings that it remembers. */
-const OPENINGS_MAX = 256;
-
-/**
- * Describes messages between members for a recording, once for each sampled register in them. The answer to an
- * opening names only the registers that it refuses, so this remembers recent openings with sampled registers.
- */
-export class Describer {
-  readonly #wants: Wants;
-  readonly #openings = new Map<number, Pick<Opening, 'ballot' | 'writes'>>();
-
-  constructor(wants: Wants) {
-    this.#wants = wants;
-  }
-
-  describe(about: PeerMessage): RecordedMessage[] {
-    switch (about.type) {
-      case 'requests':
-        return about.requests.filter(({ name }) => this.#wants(name)).map(recordedRequest);
-      case 'replies':
-        return about.replies.filter(({ name }) => this.#wants(name)).map(recordedReply);
-      case 'open':
-        return this.#describeOpening(about.opening);
-      case 'opened':
-        return this.#describeOpened(about.opened);
-      default:
-        return [];
-    }
-  }
-
-  /** Describes an opening. It asks to accept its writes, and reports earlier ones that were chosen. */
-  #describeOpening({ ballot, number, writes, chosen }: Opening): RecordedMessage[] {
-    const news = chosen.flatMap((earlier) => {
-      const fields = { ballot: formatBallot(ballot), opening: earlier };
-      const told = this.#openings.get(earlier)?.writes ?? [];
-      return told.map(({ name, proposal }) => message('decide', name, ballot, proposal, fields));
-    });
-    const wanted = writes.filter(({ name }) => this.#wants(name));
-    if (wanted.length === 0) return news;
-    this.#remember(number, { ballot, writes: wanted });
-    const fields = { ballot: formatBallot(ballot), opening: number, 'registers in it': writes.length };
-    const asked = ({ name, proposal }: Write) =>
-      message('open', name, ballot, proposal, { ...fields, operation: proposal.opId });
-    return [...wanted.map(asked), ...news];
-  }
-
-  #describeOpened({ number, refusals }: Opened): RecordedMessage[] {
-    const opening = this.#openings.get(number);
-    if (opening === undefined) return [];
-    const { ballot, writes } = opening;
-    const fields = { ballot: formatBallot(ballot), opening: number };
-    return writes.map(({ name, proposal }) => {
-      const refusal = refusals.find((one) => one.name === name);
-      return refusal === undefined ? message('opened', name, ballot, proposal, fields) : recordedReply(refusal);
-    });
-  }
-
-  #remember(number: number, opening: Pick<Opening, 'ballot' | 'writes'>): void {
-    // Deleting it first makes it the latest.
-    this.#openings.delete(number);
-    this.#openings.set(number, opening);
-    const [oldest] = this.#openings.keys();
-    if (this.#openings.size > OPENINGS_MAX && oldest !== undefined) this.#openings.delete(oldest);
-  }
-}
+import { ballotText, Describer, recordedRegisters, valueText } from './trace-words.ts';
 
 /** The most samples that wait for the next report. Further ones are dropped. */
 const SAMPLES_MAX = 2_000;
@@ -130,14 +53,14 @@ export class Tracer {
     const { store, subscribe } = this.#options;
     const unsubscribe = subscribe((event) => {
       if (event.type !== 'decided' || !this.wants(event.name)) return;
-      const { ballot, proposal } = event.decision;
-      const atMs = this.#options.nowMs();
+      const { name: register, decision } = event;
+      const ballot = ballotText(decision.ballot);
       this.record({
-        atMs,
+        atMs: this.nowMs,
         type: 'chosen',
-        register: event.name,
-        ballot: ballotText(ballot),
-        value: valueText(proposal, event.name),
+        register,
+        ballot,
+        value: valueText(decision.proposal, register),
       });
     });
     const release = this.#listenTo(store);
@@ -229,24 +152,16 @@ function quietly(tell: () => void): void {
   attempt(tell, () => undefined);
 }
 
-/** The part of a member that answers clients. */
-interface Answering {
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void;
-  read(name: string, done: (result: ReadResult) => void): void;
-  list(request: ListRequest): Promise<ListResult>;
-  status(): MemberStatus;
-}
-
 /** The sender of all requests: NATS does not identify it. */
 const CLIENT = 'a client';
 
 /** Records the requests of clients, while somebody watches. */
-export class TracedRequests implements Answering {
-  readonly #member: Answering;
+export class TracedRequests implements MemberApi {
+  readonly #member: MemberApi;
   readonly #tracer: Tracer;
   #calls = 0;
 
-  constructor(member: Answering, tracer: Tracer) {
+  constructor(member: MemberApi, tracer: Tracer) {
     this.#member = member;
     this.#tracer = tracer;
   }
@@ -279,16 +194,8 @@ export class TracedRequests implements Answering {
     this.#calls += 1;
     const id = `${member}/${incarnation}/${this.#calls}`;
     const written = value === undefined ? {} : { value };
-    this.#tracer.record({
-      atMs: this.#tracer.nowMs,
-      type: 'called',
-      id,
-      client: CLIENT,
-      member,
-      operation,
-      register,
-      ...written,
-    });
+    const atMs = this.#tracer.nowMs;
+    this.#tracer.record({ atMs, type: 'called', id, client: CLIENT, member, operation, register, ...written });
     return (result) => {
       const answer = 'decision' in result ? { value: valueText(result.decision.proposal) } : {};
       this.#tracer.record({ atMs: this.#tracer.nowMs, type: 'returned', id, outcome: result.outcome, ...answer });
@@ -361,28 +268,4 @@ export class TracedTransport implements Transport {
       onAnswer(answer);
     };
   }
-}
-
-interface Reporting {
-  status(): MemberStatus;
-  load(): Load;
-}
-
-/** Adds the state and the counts of a member to the samples. */
-export function reportOf(
-  reporting: Reporting,
-  { requests }: Pick<MemberMetrics, 'requests'>,
-  samples: readonly Sample[],
-  atMs: number,
-): Report {
-  const { member, members, epoch, state, takesWrites, commits, registers } = reporting.status();
-  const behindCommits = Math.max(0, ...reporting.load().behind.map((behind) => behind.commits));
-  const totals = {
-    writes: requests.answered('write'),
-    reads: requests.answered('read'),
-    commits,
-    registers,
-    behindCommits,
-  };
-  return { member, members, epoch, state, takesWrites, atMs, totals, samples };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
-import { type MemberApi, Operations } from '../../src/nats/service/operations.ts';
+import type { MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import { Operations } from '../../src/nats/service/operations.ts';
 import { FakeMember } from '../support/fake-member.ts';
 
 const WON: WriteResult = {

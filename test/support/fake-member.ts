@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { matcherOf } from '../../src/contract/names.ts';
-import type { ListRequest, ListResult, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import type { ListRequest, ListResult, MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
 import type { MemberStatus } from '../../src/contract/status.ts';
-import type { MemberApi } from '../../src/nats/service/operations.ts';
 import { type Decision, type Proposal, sameProposal } from '../../src/protocol/register.ts';
 
 export interface SeenWrite {

@@ -8,8 +8,7 @@ import {
   problemWithOpId,
   problemWithPattern,
 } from '../../contract/names.ts';
-import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
-import type { MemberStatus } from '../../contract/status.ts';
+import type { ListRequest, ListResult, MemberApi, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import type { Proposal } from '../../protocol/register.ts';
 import { largestValueBytes } from '../connection.ts';
 
@@ -43,19 +42,6 @@ export function traceIn(request: ServiceMsg): string | undefined {
 /** Returns the header lines to publish with the decision for a proposal. They are empty if it has no trace here. */
 export function traceOf(proposal: Proposal): string {
   return linesOfTraces.get(proposal) ?? '';
-}
-
-/**
- * The part of a member that the service needs. The service passes only valid names and operation ids. The
- * member answers with one call of `done`, now or later, and `done` never throws. If the member throws before
- * it answers, the outcome counts as unknown.
- */
-export interface MemberApi {
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void;
-  read(name: string, done: (result: ReadResult) => void): void;
-  /** Rejects only if the member cannot go on. */
-  list(request: ListRequest): Promise<ListResult>;
-  status(): MemberStatus;
 }
 
 /** A write as a request states it. Its name and operation id have not been checked. */

@@ -4,7 +4,7 @@ import { NatsUnfitError, ServiceStoppedError, type SteleError } from '../../cont
 import { frameVersionOf } from '../../contract/frame.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
 import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
-import type { Refused } from '../../contract/outcomes.ts';
+import type { MemberApi, Refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { after, every } from '../../contract/way-in.ts';
@@ -14,7 +14,7 @@ import { describeNeeds } from '../denials.ts';
 import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
-import { type MemberApi, Operations, refused, traceIn } from './operations.ts';
+import { Operations, refused, traceIn } from './operations.ts';
 import { Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
