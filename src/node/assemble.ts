@@ -6,6 +6,7 @@ import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { subjectsOf } from '../contract/subjects.ts';
+import { attempt, type OnFailure } from '../contract/way-in.ts';
 import { asError } from '../contract/way-out.ts';
 import type { Listener } from '../events.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
@@ -15,11 +16,11 @@ import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/service/request-subject.ts';
 import { KeptService } from '../nats/service/service.ts';
 import { serveChanges, serveTrace } from '../nats/tools.ts';
-import { type Garbage, NatsTransport, type NatsTransportOptions } from '../nats/transport.ts';
+import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
-import type { FindInStream, Store } from '../ports.ts';
+import type { Clock, FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/home.ts';
 import type { Settings } from '../settings.ts';
@@ -30,7 +31,6 @@ import { StreamPositionFile } from '../store/stream-position.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
-import { clockOf, createOpIds, randomFraction, sharedNow, within } from './process.ts';
 
 /** A member in this process. */
 export interface SteleNode {
@@ -67,7 +67,7 @@ const END_MS = 450;
 /** The parsed options of a node. */
 interface ParsedNodeOptions {
   readonly connection: NatsConnection;
-  readonly prefix?: string;
+  readonly prefix: string;
   readonly dataDir: string;
   readonly settings: Settings;
   readonly store: Store;
@@ -104,11 +104,8 @@ export async function assemble(
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
     transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
-    return new TracedTransport(
-      transport,
-      members.filter((other) => other !== id),
-      tracer,
-    );
+    const others = members.filter((other) => other !== id);
+    return new TracedTransport(transport, others, tracer);
   };
   const onGarbage = ({ subject, reason }: Garbage) => {
     metrics.nats.dropped += 1;
@@ -119,11 +116,7 @@ export async function assemble(
   // A member that threw half way through a step must not vote on. The process that embeds it lives on.
   const onBroken = (error: unknown) => member.current.abort(asSteleError(error));
   const clock = clockOf(onBroken);
-  const listening: Pick<NatsTransportOptions, 'onGarbage' | 'onBroken' | 'isDenied'> = {
-    onGarbage,
-    onBroken,
-    isDenied: () => denials.isBetweenMembers,
-  };
+  const listening = { onGarbage, onBroken, isDenied: () => denials.isBetweenMembers };
   endings.push(closeTransport);
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = isObserver ? createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken }) : undefined;
@@ -195,7 +188,7 @@ export async function assemble(
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   let isLeaving = false;
-  const onClosed = (reason: Parameters<typeof connectionClosed>[0]) => {
+  const onClosed = (reason: unknown) => {
     // Requests under way can no longer be answered. For a member that was leaving, a lost connection is no failure.
     if (isLeaving) void member.drain();
     member.current.abort(connectionClosed(reason));
@@ -249,4 +242,51 @@ function observe(
     followClosed(connection, () => metrics.onConnection('disconnect')),
   );
   return metrics;
+}
+
+/**
+ * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
+ * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
+ */
+export function clockOf(onBroken: OnFailure): Clock {
+  return {
+    now: () => performance.now(),
+    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle) => clearTimeout(handle),
+  };
+}
+
+/** Waits until a promise settles, or `waitMs` have passed. Never rejects. */
+async function within(promise: Promise<unknown>, waitMs: number): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeUp = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, waitMs);
+  });
+  await Promise.race([promise.catch(() => undefined), timeUp]);
+  clearTimeout(timer);
+}
+
+/**
+ * Returns a generator of operation ids for writes that come without one. It appends a counter to the session.
+ * A random id for each write was about a quarter of the service's cost of a register in batches of 100.
+ * @param session a random text of at least 120 bits, drawn by each process; up to 32 printable ASCII characters.
+ */
+export function createOpIds(session: string): () => string {
+  let last = 0;
+  return () => {
+    last += 1;
+    return `${session}.${last.toString(36)}`;
+  };
+}
+
+/**
+ * Uses the system's randomness, because two processes that start at the same moment must not draw the same session.
+ */
+function randomFraction(): number {
+  return randomBytes(4).readUInt32BE() / 2 ** 32;
+}
+
+/** Returns the time of day in milliseconds with fractions, which processes of one machine share. */
+function sharedNow(): number {
+  return performance.timeOrigin + performance.now();
 }

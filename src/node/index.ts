@@ -4,6 +4,7 @@ import { BadInputError, NatsUnfitError, PrefixTakenError } from '../contract/err
 import { problemWithPrefix } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
+import { DEFAULT_PREFIX } from '../contract/subjects.ts';
 import { problemWithMigration } from '../members/refusals.ts';
 import {
   assertUsable,
@@ -68,13 +69,13 @@ export interface NodeOptions {
 export async function createNode({
   nats,
   dataDir,
-  prefix,
+  prefix = DEFAULT_PREFIX,
   settings,
   observer = false,
   onProgress = () => undefined,
 }: NodeOptions): Promise<SteleNode> {
   const all = parseSettings(settings);
-  const problem = prefix === undefined ? undefined : problemWithPrefix(prefix);
+  const problem = problemWithPrefix(prefix);
   if (problem !== undefined) throw new BadInputError(problem);
   if (typeof dataDir !== 'string' || dataDir === '') {
     throw new BadInputError('The option dataDir is not a directory. Use the one that "stele init" created.');
@@ -92,8 +93,7 @@ export async function createNode({
   try {
     if (observer) requireLearner(store);
     else if (!store.enrolled) await requireNoUnknownMember(nats, store, prefix);
-    const named = prefix === undefined ? {} : { prefix };
-    return await assemble({ connection: nats, ...named, dataDir, settings: all, store, isObserver: observer }, endings);
+    return await assemble({ connection: nats, prefix, dataDir, settings: all, store, isObserver: observer }, endings);
   } catch (error) {
     await endAll(endings);
     // The first error is the one to report.
@@ -115,7 +115,7 @@ function requireLearner({ identity: { member, epoch } }: Store): void {
  * serves. A member that may ask finds that cluster as it joins.
  * @throws PrefixTakenError
  */
-async function requireNoUnknownMember(nats: NatsConnection, { identity }: Store, prefix?: string): Promise<void> {
+async function requireNoUnknownMember(nats: NatsConnection, { identity }: Store, prefix: string): Promise<void> {
   const { isGreeted, isAnswered } = await lookAround(nats, identity.member, prefix, true);
   if (isAnswered || !isGreeted) return;
   throw new PrefixTakenError(

@@ -10,7 +10,7 @@ import sqlite3 from 'sqlite3';
 import { readyHeaders } from '../../../src/contract/headers.ts';
 import { BatchQueue } from '../../../src/core/batches.ts';
 import { Distance } from '../../../src/core/distance.ts';
-import { clockOf } from '../../../src/node/process.ts';
+import { clockOf } from '../../../src/node/assemble.ts';
 import { isFar } from '../../../src/protocol/home.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';
