@@ -5,20 +5,22 @@ import { SteleError } from '../contract/errors.ts';
 import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
+import { subjectsOf } from '../contract/subjects.ts';
+import { attempt, type OnFailure } from '../contract/way-in.ts';
+import { asError } from '../contract/way-out.ts';
 import type { Listener } from '../events.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
 import { Denials } from '../nats/denials.ts';
-import { serveChanges } from '../nats/members.ts';
-import { createPassOn } from '../nats/pass-on.ts';
-import { KeptService } from '../nats/service/kept-service.ts';
-import { serveTrace } from '../nats/trace.ts';
-import { createNatsTransport, type Garbage, type NatsTransportOptions } from '../nats/transport.ts';
+import { createPassOn } from '../nats/service/request-subject.ts';
+import { KeptService } from '../nats/service/service.ts';
+import { serveChanges, serveTrace } from '../nats/tools.ts';
+import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
-import { reportOf, TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
-import type { FindInStream, Store } from '../ports.ts';
+import { TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
+import type { Clock, FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/round-zero.ts';
 import type { Settings } from '../settings.ts';
@@ -29,7 +31,6 @@ import { StreamPositionFile } from '../store/stream-position.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
-import { clockOf, createOpIds, randomFraction, sharedNow, within } from './process.ts';
 
 /** A member in this process. */
 export interface SteleNode {
@@ -66,7 +67,7 @@ const END_MS = 450;
 /** The parsed options of a node. */
 interface ParsedNodeOptions {
   readonly connection: NatsConnection;
-  readonly prefix?: string;
+  readonly prefix: string;
   readonly dataDir: string;
   readonly settings: Settings;
   readonly store: Store;
@@ -93,7 +94,7 @@ export async function assemble(
     onDenied: (what) => member.reportLasting(what, 'nats-denies'),
   });
   endings.push(() => denials.stop());
-  let transport: ReturnType<typeof createNatsTransport> | undefined;
+  let transport: NatsTransport | undefined;
   const closeTransport = async () => await transport?.close();
   const tracer: Tracer = new Tracer({ store, nowMs: sharedNow, subscribe: (listener) => member.subscribe(listener) });
   const newTransport = () => {
@@ -102,12 +103,9 @@ export async function assemble(
     // A learner may run under the name of a member that it is to replace, and that one answers.
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
-    transport = createNatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
-    return new TracedTransport(
-      transport,
-      members.filter((other) => other !== id),
-      tracer,
-    );
+    transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
+    const others = members.filter((other) => other !== id);
+    return new TracedTransport(transport, others, tracer);
   };
   const onGarbage = ({ subject, reason }: Garbage) => {
     metrics.nats.dropped += 1;
@@ -118,11 +116,7 @@ export async function assemble(
   // A member that threw half way through a step must not vote on. The process that embeds it lives on.
   const onBroken = (error: unknown) => member.current.abort(asSteleError(error));
   const clock = clockOf(onBroken);
-  const listening: Pick<NatsTransportOptions, 'onGarbage' | 'onBroken' | 'isDenied'> = {
-    onGarbage,
-    onBroken,
-    isDenied: () => denials.isBetweenMembers,
-  };
+  const listening = { onGarbage, onBroken, isDenied: () => denials.isBetweenMembers };
   endings.push(closeTransport);
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = isObserver ? createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken }) : undefined;
@@ -130,7 +124,7 @@ export async function assemble(
   const member = new Epochs(settings, { newTransport, store, clock, random: randomFraction, passOn, findInStream });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
-    member.report(error instanceof Error ? error.message : String(error), runbook);
+    member.report(asError(error).message, runbook);
   };
   const metrics = observe(member, { settings, dataDir, connection: nats.connection }, endings);
   const onUnpublished = (error: Error) => {
@@ -162,8 +156,8 @@ export async function assemble(
     isHome: () => isHome(id, store.identity.members),
   });
   endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
-  const report: Parameters<typeof serveTrace>[2] = (samples) => reportOf(member, metrics, samples, sharedNow());
-  endings.push(serveTrace(nats.connection, tracer, report, nats.prefix, onFailure));
+  const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
+  endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
     member: new TracedRequests(member, tracer),
@@ -184,7 +178,7 @@ export async function assemble(
       if (isOpen) return;
       isOpen = true;
       service.open();
-      endings.push(serveChanges(nats.connection, id, member, nats.prefix, onFailure));
+      endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
       if (isObserver) return;
       endings.push(stream.serve(keeper));
       void keeper.run();
@@ -194,7 +188,7 @@ export async function assemble(
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   let isLeaving = false;
-  const onClosed = (reason: Parameters<typeof connectionClosed>[0]) => {
+  const onClosed = (reason: unknown) => {
     // Requests under way can no longer be answered. For a member that was leaving, a lost connection is no failure.
     if (isLeaving) void member.drain();
     member.current.abort(connectionClosed(reason));
@@ -248,4 +242,51 @@ function observe(
     followClosed(connection, () => metrics.onConnection('disconnect')),
   );
   return metrics;
+}
+
+/**
+ * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
+ * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
+ */
+export function clockOf(onBroken: OnFailure): Clock {
+  return {
+    now: () => performance.now(),
+    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle) => clearTimeout(handle),
+  };
+}
+
+/** Waits until a promise settles, or `waitMs` have passed. Never rejects. */
+async function within(promise: Promise<unknown>, waitMs: number): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeUp = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, waitMs);
+  });
+  await Promise.race([promise.catch(() => undefined), timeUp]);
+  clearTimeout(timer);
+}
+
+/**
+ * Returns a generator of operation ids for writes that come without one. It appends a counter to the session.
+ * A random id for each write was about a quarter of the service's cost of a register in batches of 100.
+ * @param session a random text of at least 120 bits, drawn by each process; up to 32 printable ASCII characters.
+ */
+export function createOpIds(session: string): () => string {
+  let last = 0;
+  return () => {
+    last += 1;
+    return `${session}.${last.toString(36)}`;
+  };
+}
+
+/**
+ * Uses the system's randomness, because two processes that start at the same moment must not draw the same session.
+ */
+function randomFraction(): number {
+  return randomBytes(4).readUInt32BE() / 2 ** 32;
+}
+
+/** Returns the time of day in milliseconds with fractions, which processes of one machine share. */
+function sharedNow(): number {
+  return performance.timeOrigin + performance.now();
 }

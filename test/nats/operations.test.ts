@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
-import { type MemberApi, Operations } from '../../src/nats/service/operations.ts';
+import type { MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import { Operations } from '../../src/nats/service/operations.ts';
 import { FakeMember } from '../support/fake-member.ts';
 
 const WON: WriteResult = {
@@ -18,7 +18,7 @@ function operationsOf(member: Partial<MemberApi>, payloadBytesMax = 1_000_000) {
   const failures: unknown[] = [];
   const operations = new Operations({
     member: Object.assign(new FakeMember(), member),
-    valueBytesMax: () => 10,
+    valueBytesMax: 10,
     payloadBytesMax: () => payloadBytesMax,
     newOpId: () => 'made-up',
     onFailure: (error) => failures.push(error),

@@ -8,8 +8,7 @@ import {
   problemWithOpId,
   problemWithPattern,
 } from '../../contract/names.ts';
-import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
-import type { MemberStatus } from '../../contract/status.ts';
+import type { ListRequest, ListResult, MemberApi, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import type { Proposal } from '../../protocol/register.ts';
 import { largestValueBytes } from '../connection.ts';
 
@@ -26,6 +25,7 @@ const STATE = /\r\ntracestate:[ \t]*([\x20-\x7e]{1,512})(?=\r\n)/i;
 /** The length of the shortest headers with a trace. Most requests have less: an operation id, or nothing. */
 const HEADER_BYTES_MIN = `NATS/1.0\r\ntraceparent:${'-'.repeat(55)}\r\n\r\n`.length;
 
+/** Remembers the trace of a proposal for as long as the proposal is in memory. */
 const linesOfTraces = new WeakMap<Proposal, string>();
 
 /** Returns the header lines of the trace that a request belongs to; undefined if it has none that is well-formed. */
@@ -39,27 +39,9 @@ export function traceIn(request: ServiceMsg): string | undefined {
   return `traceparent: ${parent}\r\n${state === undefined ? '' : `tracestate: ${state}\r\n`}`;
 }
 
-/** Remembers the trace of a proposal for as long as the proposal is in memory. */
-export function keepTrace(proposal: Proposal, lines: string): void {
-  linesOfTraces.set(proposal, lines);
-}
-
 /** Returns the header lines to publish with the decision for a proposal. They are empty if it has no trace here. */
 export function traceOf(proposal: Proposal): string {
   return linesOfTraces.get(proposal) ?? '';
-}
-
-/**
- * The part of a member that the service needs. The service passes only valid names and operation ids. The
- * member answers with one call of `done`, now or later, and `done` never throws. If the member throws before
- * it answers, the outcome counts as unknown.
- */
-export interface MemberApi {
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void;
-  read(name: string, done: (result: ReadResult) => void): void;
-  /** Rejects only if the member cannot go on. */
-  list(request: ListRequest): Promise<ListResult>;
-  status(): MemberStatus;
 }
 
 /** A write as a request states it. Its name and operation id have not been checked. */
@@ -79,13 +61,13 @@ export type OnEntry = (index: number, result: WriteResult | ReadResult, opId: st
 
 export interface OperationsOptions {
   readonly member: MemberApi;
-  /** Returns the size of the largest value that is allowed. */
-  readonly valueBytesMax: () => number;
+  /** The size of the largest value that is allowed. */
+  readonly valueBytesMax: number;
   /**
-   * Returns the largest message that NATS carries at present. Unlimited by default. A value that members
+   * Returns the largest message that NATS carries at present. A value that members
    * cannot send each other could never be decided.
    */
-  readonly payloadBytesMax?: () => number;
+  readonly payloadBytesMax: () => number;
   readonly newOpId: () => string;
   /** The scope: names must be equal to it or below it. Any name is allowed by default. */
   readonly scope?: string;
@@ -169,7 +151,7 @@ export class Operations {
 
   #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
     const { member, trace, onFailure } = this.#options;
-    if (trace !== undefined) keepTrace(proposal, trace);
+    if (trace !== undefined) linesOfTraces.set(proposal, trace);
     try {
       member.write(name, proposal, settle);
     } catch (error) {
@@ -194,8 +176,8 @@ export class Operations {
     if (refusal !== undefined) return refusal;
     const problem = opId === undefined ? undefined : problemWithGivenOpId(opId);
     if (problem !== undefined) return refused(400, problem);
-    const { valueBytesMax, payloadBytesMax = anySize } = this.#options;
-    const tooLarge = problemWithSize(valueBytes, valueBytesMax(), payloadBytesMax());
+    const { valueBytesMax, payloadBytesMax } = this.#options;
+    const tooLarge = problemWithSize(valueBytes, valueBytesMax, payloadBytesMax());
     return tooLarge === undefined ? undefined : refused(413, tooLarge);
   }
 
@@ -206,8 +188,6 @@ export class Operations {
     return scope === undefined || isWithin(scope, String(name)) ? undefined : outside(scope, String(name));
   }
 }
-
-const anySize = () => Number.POSITIVE_INFINITY;
 
 function outside(scope: string, name: string): Refused {
   return refused(
@@ -230,7 +210,7 @@ function once<Result>(done: (result: Result) => void): (result: Result) => void 
   };
 }
 
-export function refused(code: number, error = 'The request is ill-formed.'): Refused {
+export function refused(code: number, error: string): Refused {
   return { outcome: 'refused', code, error };
 }
 

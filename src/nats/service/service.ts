@@ -1,18 +1,22 @@
 import type { Msg, NatsConnection, Service, ServiceMsg } from 'nats';
-import { NatsUnfitError } from '../../contract/errors.ts';
+import { followStatus } from '../../contract/connection-status.ts';
+import { NatsUnfitError, ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
 import { frameVersionOf } from '../../contract/frame.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
-import type { Refused } from '../../contract/outcomes.ts';
+import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
+import type { MemberApi, Refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
-import { every, listen } from '../../contract/way-in.ts';
-import { payloadBytesMaxOf, watchPayloadLimit } from '../connection.ts';
+import { after, every } from '../../contract/way-in.ts';
+import { asError } from '../../contract/way-out.ts';
+import { payloadBytesMaxOf, receiveOn, watchPayloadLimit } from '../connection.ts';
+import { describeNeeds } from '../denials.ts';
+import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
-import { type MemberApi, Operations, refused, traceIn } from './operations.ts';
+import { Operations, refused, traceIn } from './operations.ts';
 import { Replies, type ServiceReply, statusReply } from './reply.ts';
-import { readOrList, wholeReply, writeByEnvelope } from './request-batch.ts';
-import { readByFrame, writeByFrame } from './request-frame.ts';
+import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
 
 export interface RegisterServiceOptions {
@@ -72,14 +76,9 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const { counterOf = () => () => undefined, isObserver = false, coversSilent = () => false } = options;
   const subjects = subjectsOf(prefix);
   const payloadBytesMax = () => payloadBytesMaxOf(connection);
-  const replies = new Replies({ payloadBytesMax, subjects, onFailure });
-  const operations = new Operations({
-    member,
-    valueBytesMax: () => settings.valueBytesMax,
-    payloadBytesMax,
-    newOpId,
-    onFailure,
-  });
+  const replies = new Replies({ connection, subjects, onFailure });
+  const { valueBytesMax } = settings;
+  const operations = new Operations({ member, valueBytesMax, payloadBytesMax, newOpId, onFailure });
   const status = (): ServiceStatus => ({ ...member.status(), prefix: subjects.prefix });
   const { member: id, incarnation } = status();
   const writes = new Switch();
@@ -109,14 +108,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
     const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
-    const take = answering(parts, IF_BROKEN[op], carryOut);
-    if (op === 'read' || form !== 'envelope') {
-      const takeToo = op === 'read' ? answering({ ...parts, isHelping: true }, IF_BROKEN[op], carryOut) : take;
-      const callback = (error: Error | null, message: Msg) => {
-        if (error === null && (op === 'read' || hasOpId(message))) takeToo(message as ServiceMsg);
+    const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
+    if (op === 'read') {
+      const help = answering({ ...parts, isHelping: true }, IF_BROKEN.read, carryOut);
+      strayReads.subscription(() => receiveOn(connection, subject, (stray) => help(stray as ServiceMsg), onFailure));
+    } else if (form !== 'envelope') {
+      const takeStray = (stray: Msg) => {
+        if (hasOpId(stray)) take(stray as ServiceMsg);
       };
-      const strays = op === 'read' ? strayReads : strayWrites;
-      strays.subscription(() => listen(connection, subject, { callback }, onFailure));
+      strayWrites.subscription(() => receiveOn(connection, subject, takeStray, onFailure));
     }
     service.addEndpoint(form === 'subject' ? op : `${op}-${form}`, {
       subject,
@@ -133,31 +133,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   });
   const openWrites = () => {
-    endpoint(
-      'write',
-      'subject',
-      subjects.writes,
-      atInbox(refuseBare, (message, answer) =>
-        writeBySubject(operations.tracedBy(traceIn(message)), subjects.nameIn(message.subject), message, answer),
-      ),
+    const traced = (message: ServiceMsg) => operations.tracedBy(traceIn(message));
+    endpoint('write', 'subject', subjects.writes, (message, answer) =>
+      writeBySubject(traced(message), subjects.nameIn(message.subject), message, answer),
     );
-    endpoint(
-      'write',
-      'envelope',
-      subjects.write,
-      atInbox(wholeReply, (message, answer) =>
-        writeByEnvelope(operations.tracedBy(traceIn(message)), message.data, room(message), answer),
-      ),
+    endpoint('write', 'envelope', subjects.write, (message, answer) =>
+      writeByEnvelope(traced(message), message.data, room(message), answer),
     );
-    endpoint(
-      'write',
-      'batch',
-      subjects.batchWrites,
-      atInbox(refuseBare, (message, answer) => {
-        const { subject, data } = message;
-        const write = frameVersionOf(data) === undefined ? writeByEnvelope : writeByFrame;
-        write(operations.tracedBy(traceIn(message)).within(subjects.scopeIn(subject)), data, room(message), answer);
-      }),
+    endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
+      writeByBatch(traced(message).within(subjects.scopeIn(message.subject)), message.data, room(message), answer),
     );
   };
   const open = () => {
@@ -167,13 +151,11 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       readBySubject(operations, subjects.nameIn(subject), answer),
     );
     endpoint('read', 'envelope', subjects.read, (message, answer) =>
-      readOrList(operations, message.data, room(message), answer),
+      readByEnvelope(operations, message.data, room(message), answer),
     );
-    endpoint('read', 'batch', subjects.batchReads, (message, answer) => {
-      const { subject, data } = message;
-      const read = frameVersionOf(data) === undefined ? readOrList : readByFrame;
-      read(operations.within(subjects.scopeIn(subject)), data, room(message), answer);
-    });
+    endpoint('read', 'batch', subjects.batchReads, (message, answer) =>
+      readByBatch(operations.within(subjects.scopeIn(message.subject)), message.data, room(message), answer),
+    );
     if (isObserver) return;
     endpoint('read', 'observer', subjects.passedReadOf('*'), (message, answer) =>
       readBySubject(operations, message.string(), answer),
@@ -237,4 +219,148 @@ async function stop(service: Service, connection: NatsConnection, underWay: Unde
   await service.stop();
   await underWay.none();
   if (!connection.isClosed()) await connection.flush().catch(() => undefined);
+}
+
+export interface KeptServiceOptions extends RegisterServiceOptions {
+  /** Called if NATS ended the service right after its start, so that the member cannot be reached. */
+  readonly onRefused: (error: SteleError) => void;
+}
+
+/** A service that ends within this time never had the permission. NATS reports that within a round trip. */
+const BEGINNING_MS = 5_000;
+const START_AGAIN_MS = 2_000;
+
+/**
+ * Keeps the service of a member running: it restarts the service whenever NATS ends it. The library ends a
+ * service as soon as one of its subscriptions is denied, and a mistake in the permissions of a running
+ * cluster must not end all of its members.
+ */
+export class KeptService {
+  readonly #options: KeptServiceOptions;
+  #service: RegisterService | undefined;
+  #beganMs = 0;
+  #hasLasted = false;
+  #isOpen = false;
+  #takesWrites = false;
+  #isStopped = false;
+  #stopRetry: () => void = () => undefined;
+  #unfollow: () => void = () => undefined;
+
+  private constructor(options: KeptServiceOptions) {
+    this.#options = options;
+  }
+
+  static async start(options: KeptServiceOptions): Promise<KeptService> {
+    const kept = new KeptService(options);
+    await kept.#start();
+    kept.#follow();
+    return kept;
+  }
+
+  /** Starts to take requests. See `RegisterService`. */
+  open(): void {
+    this.#isOpen = true;
+    this.#openNow();
+  }
+
+  /** Starts or stops taking writes. See `RegisterService`. */
+  takeWrites(takes: boolean): void {
+    this.#takesWrites = takes;
+    if (this.#isOpen) this.#begin((service) => service.takeWrites(takes));
+  }
+
+  /** Stops taking requests. Resolves once all earlier ones are answered. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#stopRetry();
+    this.#unfollow();
+    await this.#service?.stop();
+  }
+
+  async #start(): Promise<void> {
+    const service = await startRegisterService(this.#options);
+    this.#service = service;
+    this.#beganMs = performance.now();
+    void service.stopped.then((cause) => {
+      if (this.#service === service) this.#onStopped(cause);
+    });
+    if (this.#isStopped) await service.stop();
+    else if (this.#isOpen) this.#openNow();
+  }
+
+  #openNow(): void {
+    this.#begin((service) => {
+      service.takeWrites(this.#takesWrites);
+      service.open();
+    });
+  }
+
+  #begin(take: (service: RegisterService) => void): void {
+    // A service that has run for a while is kept, even if a later subscription is denied.
+    if (!this.#lasts()) this.#beganMs = performance.now();
+    try {
+      if (this.#service !== undefined) take(this.#service);
+    } catch (error) {
+      // A connection that is closing ends the member anyway.
+      if (natsFaultOf(error) !== 'closed') throw error;
+    }
+  }
+
+  /**
+   * Restarts the service if a changed permission removed one of its subscriptions. The server reports that on the
+   * connection, but the library does not relate the report to the subscription of a queue group, so the service would
+   * stay without it.
+   */
+  #follow(): void {
+    const { connection, prefix, member } = this.#options;
+    const { isOwn, isInternal, statusOf } = subjectsOf(prefix);
+    const isOfService = (subject: string) =>
+      (isOwn(subject) && !isInternal(subject)) || subject === statusOf(member.status().member);
+    this.#unfollow = followStatus(connection, (status) => {
+      const denied = status.type === 'error' ? deniedIn(status) : undefined;
+      if (denied?.operation === 'subscribe' && isOfService(denied.subject)) this.#onDenied();
+    });
+  }
+
+  /** A young service has only just asked for the subscription, and the library ends it by itself. */
+  #onDenied(): void {
+    const lost = this.#service;
+    if (lost === undefined || this.#isStopped || !this.#lasts()) return;
+    this.#service = undefined;
+    void lost.stop();
+    this.#startAgain();
+  }
+
+  #lasts(): boolean {
+    this.#hasLasted ||= performance.now() - this.#beganMs > BEGINNING_MS;
+    return this.#hasLasted;
+  }
+
+  #onStopped(cause: Error | null): void {
+    const { connection, prefix, member, isObserver, onRefused, onFailure } = this.#options;
+    if (cause === null || this.#isStopped || connection.isClosed() || connection.isDraining()) return;
+    this.#service = undefined;
+    if (!this.#lasts()) {
+      const needed = describeNeeds(member.status().member, prefix, isObserver);
+      onRefused(
+        new ServiceStoppedError(
+          `NATS ended the service of this member (${cause.message}), so it stops; nothing that was decided is lost. A member must be able to ${needed}.`,
+          cause,
+        ),
+      );
+      return;
+    }
+    // Denied operations are reported elsewhere, with their consequences.
+    if (natsFaultOf(cause) !== 'permissions') onFailure?.(cause);
+    this.#startAgain();
+  }
+
+  #startAgain(): void {
+    this.#stopRetry();
+    this.#stopRetry = after(
+      START_AGAIN_MS,
+      () => this.#start(),
+      (error) => this.#onStopped(asError(error)),
+    );
+  }
 }
