@@ -39,7 +39,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'an epoch that ends with one seal',
-    seed: 72,
+    seed: 125,
     rules: { hasEnded: (_, seals) => seals.length > 0, hasContinuing: () => true },
     faults: { ...CHANGES, changeMeanMs: 300 },
     world: STREWN,
@@ -71,7 +71,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a carryover without what a sealed member had not followed',
-    seed: 18,
+    seed: 19,
     tampering: { boastsWhenSealed: true },
     faults: CHANGES,
   },
@@ -86,7 +86,7 @@ export const EPOCH_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a seal forgotten at restart',
-    seed: 28,
+    seed: 34,
     tampering: {
       beforeStart: (disk) => {
         if (disk.epoch !== NO_EPOCH) disk.isSealed = false;
