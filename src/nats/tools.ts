@@ -12,7 +12,7 @@ import { every } from '../contract/way-in.ts';
 import { send } from '../contract/way-out.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import { ADDED_BYTES_MAX, payloadBytesMaxOf, receiveOn } from './connection.ts';
+import { ADDED_BYTES_MAX, jsonIn, payloadBytesMaxOf, receiveOn } from './connection.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
 /* Serves the tools of operators: the commands that ask one member, and the page that watches all. */
@@ -46,17 +46,12 @@ export function serveChanges(
   member: MemberId,
   change: (epoch: number, change: MembershipChange) => string | null,
 ): () => void {
-  const changeBy = (request: string) => {
-    try {
-      const { epoch, ...asked } = CHANGE.parse(JSON.parse(request));
-      return change(epoch, asked);
-    } catch {
-      return 'The request for other members is ill-formed. Nothing was changed. Use "stele members" of the same release.';
-    }
-  };
-  return serveCommand(options, options.subjects.changeOf(member), (request, answer) =>
-    answer({ problem: changeBy(request.string()) }),
-  );
+  return serveCommand(options, options.subjects.changeOf(member), (request, answer) => {
+    const { data } = CHANGE.safeParse(jsonIn(request.data));
+    const illFormed =
+      'The request for other members is ill-formed. Nothing was changed. Use "stele members" of the same release.';
+    answer({ problem: data === undefined ? illFormed : change(data.epoch, data) });
+  });
 }
 
 /** The number of pages that can watch a member at the same time. Others are ignored until one leaves. */

@@ -122,7 +122,7 @@ const noResults = (): Record<RoundResult, number> => ({ won: 0, found: 0, beaten
 
 /** Counts the events of a member. Batches are counted as a whole where that is possible. */
 export class EventCounts {
-  readonly #members: readonly MemberId[];
+  readonly #members: () => readonly MemberId[];
   readonly #batches = {
     opening: registersHistogram(),
     prepare: registersHistogram(),
@@ -142,7 +142,7 @@ export class EventCounts {
    * Creates the counts of a member.
    * @param members the members of the cluster. Processes of any other name share one label.
    */
-  constructor(members: readonly MemberId[]) {
+  constructor(members: () => readonly MemberId[]) {
     this.#members = members;
   }
 
@@ -222,7 +222,7 @@ export class EventCounts {
   }
 
   #countRefusal({ member, refusal }: Extract<MemberEvent, { type: 'peer-refused' }>): void {
-    const peer = this.#members.includes(member) ? member : 'other';
+    const peer = this.#members().includes(member) ? member : 'other';
     const key = `${peer} ${refusal}`;
     const counted = this.#refusals.get(key) ?? { labels: { peer, refusal }, times: 0 };
     counted.times += 1;

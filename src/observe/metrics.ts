@@ -37,7 +37,7 @@ export class MemberMetrics {
 
   constructor(sources: Sources) {
     this.#sources = sources;
-    this.events = new EventCounts(sources.status().members);
+    this.events = new EventCounts(() => sources.status().members);
   }
 
   /**

@@ -13,7 +13,9 @@ test('a value is counted in the first bucket that is large enough for it', () =>
 });
 
 test('processes that are no members share one series, however many there are', () => {
-  const counts = new EventCounts(['n1', 'n2']);
+  let members = ['n1'];
+  const counts = new EventCounts(() => members);
+  members = ['n1', 'n2'];
   const refuse = (member: string) => counts.hear({ type: 'peer-refused', member, refusal: 'not-a-member' });
   for (const member of ['n2', 'x1', 'x2', 'x3']) refuse(member);
   const series = [...seriesIn(formatMetrics(counts.metrics()))].filter(([name]) => name.includes('refused'));
