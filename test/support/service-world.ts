@@ -35,6 +35,7 @@ export interface ServiceWorldOptions {
   readonly config?: string;
   readonly valueBytesMax?: number;
   readonly prefix?: string;
+  readonly coversSilent?: true;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -55,6 +56,7 @@ export async function startServiceWorld(options: ServiceWorldOptions = {}): Prom
       opIds += 1;
       return `made-up-${opIds}`;
     },
+    coversSilent: () => options.coversSilent === true,
     version: '1.2.3',
     onFailure: (error) => failures.push(error),
   });

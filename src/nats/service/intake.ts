@@ -99,6 +99,8 @@ export interface AnsweringOptions {
   readonly onAnswered: OnAnswered;
   /** Whether another member may have the request too. Then only outcomes that settle it are sent. */
   readonly isHelping?: boolean;
+  /** Returns whether another copy of a write may run. Then a member without room must not say that nothing was started. */
+  readonly isShared: (message: ServiceMsg) => boolean;
 }
 
 /** Outcomes after which a client has to ask again. */
@@ -112,7 +114,7 @@ export type CarryOut = (message: ServiceMsg, answer: SendReply) => void;
  * `ifBroken`.
  */
 export function answering(options: AnsweringOptions, ifBroken: WriteResult | ReadResult, carryOut: CarryOut) {
-  const { replies, underWay, intake, onFailure, onAnswered, isHelping = false } = options;
+  const { replies, underWay, intake, onFailure, onAnswered, isShared, isHelping = false } = options;
   const isWanted = (message: ServiceMsg, results: readonly Answered[]) =>
     replies.isWanted(message) && !(isHelping && results.some(({ outcome }) => UNSETTLED.has(outcome)));
   const brokenReply = () => bareReply(ifBroken, undefined);
@@ -121,16 +123,19 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const refuse = (message: ServiceMsg, receivedMs: number): void => {
     const { headers } = busyReply;
     const reply = headers === undefined ? busyReply : { ...busyReply, headers: copyOf(headers) };
-    if (!isHelping) replies.send(message, reply);
+    if (!isHelping) replies.send(message, isShared(message) ? brokenReply() : reply);
     onAnswered([BUSY], performance.now() - receivedMs);
     underWay.end();
   };
   const handle = (message: ServiceMsg, receivedMs: number): void => {
     let isAnswered = false;
+    const mayRunTwice = isShared(message);
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      if (isWanted(message, results)) replies.send(message, replyOf(make, brokenReply, onFailure));
+      const isUnknown = mayRunTwice && results.some(({ code }) => code === 429 || code === 503);
+      if (isWanted(message, results))
+        replies.send(message, isUnknown ? brokenReply() : replyOf(make, brokenReply, onFailure));
       onAnswered(results, performance.now() - receivedMs);
       underWay.end();
     };

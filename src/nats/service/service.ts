@@ -1,8 +1,7 @@
 import type { Msg, NatsConnection, Service, ServiceMsg } from 'nats';
 import { followStatus } from '../../contract/connection-status.ts';
 import { NatsUnfitError, ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
-import { frameVersionOf } from '../../contract/frame.ts';
-import { OP_ID_HEADER } from '../../contract/headers.ts';
+import { decodeEntries, isFrame } from '../../contract/frame.ts';
 import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
 import type { MemberApi, Refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
@@ -15,7 +14,7 @@ import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
 import { Operations, refused, traceIn } from './operations.ts';
-import { Replies, type ServiceReply, statusReply } from './reply.ts';
+import { opIdIn, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
 
@@ -107,14 +106,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
-    const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
+    const isShared = (message: ServiceMsg) => op === 'write' && strayWrites.isOn && hasOpIds(message, form);
+    const parts = { isShared, replies, underWay, intake, refuse, onFailure, onAnswered };
     const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     if (op === 'read') {
       const help = answering({ ...parts, isHelping: true }, IF_BROKEN.read, carryOut);
       strayReads.subscription(() => receiveOn(connection, subject, (stray) => help(stray as ServiceMsg), onFailure));
     } else if (form !== 'envelope') {
       const takeStray = (stray: Msg) => {
-        if (hasOpId(stray)) take(stray as ServiceMsg);
+        if (hasOpIds(stray as ServiceMsg, form)) take(stray as ServiceMsg);
       };
       strayWrites.subscription(() => receiveOn(connection, subject, takeStray, onFailure));
     }
@@ -191,12 +191,15 @@ const LOOK_MS = 200;
  */
 const LOOKS_BEFORE_READS = 5;
 
-/**
- * Returns whether two members may run the same write. Both report the same outcome only if it has an operation id. A
- * frame has one for each entry.
- */
-function hasOpId({ headers, data }: Msg): boolean {
-  return (headers?.get(OP_ID_HEADER) ?? '') !== '' || frameVersionOf(data) !== undefined;
+/** Returns whether two members may run the same writes. Without an operation id, one would lose to the other. */
+function hasOpIds(message: ServiceMsg, form: Form): boolean {
+  try {
+    if (form === 'subject') return opIdIn(message) !== undefined;
+    return form === 'batch' && isFrame(message.data) && decodeEntries(message.data).every(({ opId }) => opId !== '');
+  } catch {
+    // The member that gets it in the queue group refuses it.
+    return false;
+  }
 }
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
