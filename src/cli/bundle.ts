@@ -8,7 +8,7 @@ import { VERSION } from '../version.ts';
 import { byteLines } from './byte-lines.ts';
 import { connectClient } from './connect/connection.ts';
 import { sentenceOf } from './failure.ts';
-import type { ServiceFlags } from './options.ts';
+import { type ServiceFlags, STATUS_TIMEOUT_MS } from './options.ts';
 import { gatherStatus } from './status/gather.ts';
 import { answersOf, reportOf } from './status/report.ts';
 
@@ -65,8 +65,6 @@ function isForeign(word: string): boolean {
   const core = word.replace(/^\W+|\W+$/g, '');
   return /[@/=.]/.test(core) && !/^[\d.]+$/.test(core);
 }
-
-const STATUS_TIMEOUT_MS = 1_000;
 
 export interface BundleFlags extends ServiceFlags {
   readonly data?: string;

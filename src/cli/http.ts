@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import {
   constants,
@@ -29,6 +29,13 @@ export function parseAddress(text: string): Address | undefined {
 export function problemWithAddress(text: string): string | undefined {
   if (parseAddress(text) !== undefined) return undefined;
   return 'It must be an address and a port, such as 127.0.0.1:8223 or [::1]:8223.';
+}
+
+/** Makes a server listen, and returns its URL with the port that it got. */
+export async function listenAt(server: Server, { host, port }: Address): Promise<string> {
+  await once(server.listen(port, host), 'listening');
+  const { address, family, port: actual } = server.address() as AddressInfo;
+  return `http://${family === 'IPv6' ? `[${address}]` : address}:${actual}`;
 }
 
 /** The interval at which the delay of the event loop is sampled. */
@@ -105,20 +112,17 @@ const WAITING: readonly Check[] = [{ name: 'nats', isOk: false, found: 'not reac
  */
 export async function serveHttp({ host, port }: Address, running: Running): Promise<string> {
   const server = createServer();
-  try {
-    await once(server.listen(port, host), 'listening');
-  } catch (error) {
+  const origin = await listenAt(server, { host, port }).catch((error: unknown) => {
     throw new NotReadyError(
       `Cannot listen on ${host}:${port} (--http, STELE_HTTP): ${systemReason(error) ?? String(error)}. The member was not started, and nothing was changed. Choose another address, or stop the process that listens there.`,
     );
-  }
+  });
   const pages = pagesOf(running);
   server.on('request', async ({ method, url = '' }, response) => {
     const { status, type, body } = await pageAt(pages, method, url).catch(broken);
     response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
   });
-  const { address, family, port: actual } = server.address() as AddressInfo;
-  return `http://${family === 'IPv6' ? `[${address}]` : address}:${actual}`;
+  return origin;
 }
 
 type Pages = Readonly<Record<string, () => HttpPage | Promise<HttpPage>>>;

@@ -3,7 +3,7 @@ import { say } from './output.ts';
 /** The time in which signals count as one. A terminal, npm and a TypeScript runner may each pass on one Ctrl-C. */
 const SAME_KEYSTROKE_MS = 300;
 /** The exit codes of commands that a signal ended, as in a shell. */
-export const EXIT_CODES: Readonly<Record<string, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
+const EXIT_CODES: Readonly<Record<string, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
 export interface Shutdown {
   /** Aborted by the first request to stop. */

@@ -7,7 +7,7 @@ import { decodeUtf8, parseJsonBytes } from '../contract/json-bytes.ts';
  */
 export async function writeOut(data: string | Uint8Array): Promise<void> {
   try {
-    if (isFile()) writeAll(Buffer.from(data));
+    if (isFile()) writeAll(process.stdout.fd, Buffer.from(data));
     else await pass(data);
   } catch (error) {
     const { diskFailure } = await import('./disk-failure.ts');
@@ -25,8 +25,8 @@ function isFile(): boolean {
 }
 
 /** Writes all data to a file. Node's stream reports success if a full disk took only a part. */
-function writeAll(data: Uint8Array): void {
-  for (let at = 0; at < data.length; ) at += writeSync(process.stdout.fd, data, at);
+export function writeAll(fd: number, data: Uint8Array): void {
+  for (let at = 0; at < data.length; ) at += writeSync(fd, data, at);
 }
 
 function pass(data: string | Uint8Array): Promise<void> {

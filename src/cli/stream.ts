@@ -17,7 +17,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 import { majority } from '../protocol/quorum.ts';
 import { withRegisters } from './connect/connection.ts';
 import { EXIT } from './failure.ts';
-import type { ServiceFlags } from './options.ts';
+import { type ServiceFlags, STATUS_TIMEOUT_MS } from './options.ts';
 import { printLine } from './output.ts';
 import { gatherStatus } from './status/gather.ts';
 import { answersOf, isServingMember } from './status/report.ts';
@@ -142,7 +142,6 @@ function isDecision({ data, header }: StoredMsg, decided: { readonly bytes: Uint
   return Buffer.compare(data, decided.bytes) === 0 && header.get(OP_ID_HEADER) === decided.winner;
 }
 
-const STATUS_TIMEOUT_MS = 1_000;
 const PAGE_TIMEOUT_MS = 60_000;
 /** The pause for JetStream to store messages, and the number of comparisons of a page after it. */
 const STORING_MS = 250;

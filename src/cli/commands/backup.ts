@@ -5,6 +5,7 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { printLine, say } from '../output.ts';
+import { Progress } from '../progress.ts';
 
 const MORE = `
 This copies the journal of a running member. The file contains values, and only this user can access
@@ -44,7 +45,6 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { pullJournal } = await import('../journal/pull.ts');
   const { writeBackup } = await import('../backup/backup-file.ts');
-  const { Progress } = await import('../progress.ts');
   return await withRegisters(flags, async (_, connection) => {
     const pages = pullJournal(connection, subjectsOf(flags.prefix), flags.member);
     const progress = new Progress();

@@ -5,11 +5,19 @@ import { UnavailableError } from '../../contract/errors.ts';
 import { matcherOf, problemWithPattern } from '../../contract/names.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
+import { interruptible } from '../interruption.ts';
 import type { ExportedRegister } from '../journal/parse-line.ts';
-import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import {
+  addServiceFlags,
+  checked,
+  OPERATION_TIMEOUT_MS,
+  type ServiceFlags,
+  STATUS_TIMEOUT_MS,
+  timeoutOption,
+} from '../options.ts';
 import { onReaderGone, say } from '../output.ts';
-
-const STATUS_TIMEOUT_MS = 1_000;
+import { Progress } from '../progress.ts';
+import { answersOf } from '../status/report.ts';
 
 const MORE = `
 Each register is a line of JSON: {"register":"orders.17","value":…,"opId":"…"}, with "base64"
@@ -53,10 +61,8 @@ export function addExportCommand(program: Command): void {
 
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { interruptible } = await import('../interruption.ts');
   const { copyDecided, openOutput } = await import('../journal/export.ts');
   const { formatLine } = await import('../journal/lines.ts');
-  const { Progress } = await import('../progress.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));
   const progress = new Progress();
@@ -89,7 +95,6 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
  */
 async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promise<readonly ServiceStatus[]> {
   const { gatherStatus } = await import('../status/gather.ts');
-  const { answersOf } = await import('../status/report.ts');
   const gathered = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);
   const answers = gathered.filter(({ prefix }) => prefix === flags.prefix);
   if (new Set(answers.map(({ cluster }) => cluster)).size > 1) {

@@ -1,9 +1,11 @@
 import type { Command } from 'commander';
 import type { Registers } from '../../client/index.ts';
 import { action, EXIT } from '../failure.ts';
+import { interruptible } from '../interruption.ts';
 import type { Restored } from '../journal/import.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
+import { Progress } from '../progress.ts';
 
 const MORE = `
 The input is the output of \`stele export\`. Each register is written with the operation id of its
@@ -51,8 +53,6 @@ async function importRegisters(file: string, flags: ServiceFlags & { readonly ti
   const { withRegisters } = await import('../connect/connection.ts');
   const { writeExported } = await import('../journal/import.ts');
   const { isReadOnce, readLines } = await import('../journal/lines.ts');
-  const { Progress } = await import('../progress.ts');
-  const { interruptible } = await import('../interruption.ts');
   let total = 0;
   if (!(await isReadOnce(file))) for await (const _ of readLines(file, 'Nothing was written.')) total += 1;
   const counts: Counts = { won: 0, there: 0, conflict: 0, refused: 0, unknown: 0 };

@@ -5,6 +5,7 @@ import { action, EXIT } from '../failure.ts';
 import type { ChangeKind } from '../members/change.ts';
 import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
+import { Progress } from '../progress.ts';
 
 /** The time for the members to vote in the new epoch, after a learner has copied the registers. */
 const CHANGE_TIMEOUT_MS = 60_000;
@@ -186,7 +187,6 @@ export function addRewriteCommand(members: Command): void {
 
 async function rewrite({ json, ...flags }: RewriteFlags): Promise<number> {
   const { describeLoss, rewriteMembers } = await import('../members/rewrite.ts');
-  const { Progress } = await import('../progress.ts');
   const progress = new Progress();
   const onProgress = (registers: number, share: number) => progress.show(registers, share);
   const made = await rewriteMembers({ ...flags, onProgress }).finally(() => progress.end());

@@ -3,8 +3,10 @@ import type { Pulled } from '../../contract/journal.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import type { Summary } from '../backup/backup-file.ts';
 import { action, EXIT } from '../failure.ts';
+import { orNothing } from '../interruption.ts';
 import { checked } from '../options.ts';
 import { printLine } from '../output.ts';
+import { Progress } from '../progress.ts';
 
 const MORE = `
 This creates the store of one member of a new cluster, with all registers of the backups. Run it
@@ -56,9 +58,7 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   const { id, members, data, json } = flags;
   const { readBackup, summaryOf } = await import('../backup/backup-file.ts');
   const { restoreStores } = await import('../../store/restore.ts');
-  const { orNothing } = await import('../interruption.ts');
   const { nameOfNewCluster } = await import('../members/new-cluster.ts');
-  const { Progress } = await import('../progress.ts');
   // Check all files first, so that a damaged one is found before anything is created.
   const summaries: Summary[] = [];
   for (const file of files) summaries.push(await summaryOf(file));

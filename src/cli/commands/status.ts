@@ -8,7 +8,7 @@ import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, type NatsFlags, timeoutOption } from '../options.ts';
+import { addServiceFlags, checked, type NatsFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
 import type { MemberAnswer } from '../status/gather.ts';
 import { answersOf, type ClusterReport, reportOf, silence } from '../status/report.ts';
@@ -43,7 +43,6 @@ function quorumLine({ quorum, serving, clash, size }: ClusterReport): string {
   return `quorum: no, ${up}, and ${majority(size)} are needed: until then writes are unknown and reads unavailable`;
 }
 
-const STATUS_TIMEOUT_MS = 1_000;
 const WATCH_PAUSE_MS = 2_000;
 /** The control sequences of terminals that clear the screen and move to its first line. */
 const CLEAR_SCREEN = '\x1b[2J\x1b[H';

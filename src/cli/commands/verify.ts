@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { action, EXIT } from '../failure.ts';
 import { printLine } from '../output.ts';
+import { Progress } from '../progress.ts';
 
 const MORE = `
 For the directory of a stopped member, this reads every commit with its checksum and checks every
@@ -39,7 +40,6 @@ async function verify(path: string, { json }: { readonly json?: true }): Promise
 
 async function verifiedStore(path: string) {
   const { verifyStore } = await import('../../store/verify.ts');
-  const { Progress } = await import('../progress.ts');
   const progress = new Progress();
   const show = ({ commit, lastCommit }: { commit: number; lastCommit: number }, registers: number) =>
     progress.show(registers, commit / lastCommit);

@@ -5,7 +5,7 @@ import { SteleError } from '../../contract/errors.ts';
 import { Pulse } from '../../contract/pulse.ts';
 import type { NatsFlags, ServiceFlags } from '../options.ts';
 import { type Access, parseAccess } from './access.ts';
-import { diagnose, dial, showFailures } from './dial.ts';
+import { diagnose, dial, RECONNECT_PAUSE_MS, showFailures } from './dial.ts';
 import { showServers } from './servers.ts';
 
 /**
@@ -46,7 +46,6 @@ const CONNECT_TIMEOUT_MS = 3_000;
 const SERVER_TIMEOUT_MS = 2_000;
 /** The time for each server in the diagnosis after a failure. */
 const DIAGNOSIS_TIMEOUT_MS = 1_000;
-const RECONNECT_PAUSE_MS = 1_000;
 /** The time after which a member tries the next server. */
 const MEMBER_DIAL_TIMEOUT_MS = 5_000;
 

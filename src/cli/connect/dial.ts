@@ -57,7 +57,7 @@ async function greetingOf({ host, port }: Server): Promise<string | undefined> {
   }
 }
 
-const RECONNECT_PAUSE_MS = 1_000;
+export const RECONNECT_PAUSE_MS = 1_000;
 const DIAGNOSIS_TIMEOUT_MS = 2_000;
 /** The pause before the next server, if the library skips one. */
 const NEXT_SERVER_MS = 50;

@@ -1,4 +1,4 @@
-import { fstatSync, ftruncateSync, writeSync } from 'node:fs';
+import { fstatSync, ftruncateSync } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
@@ -11,7 +11,7 @@ import { majority } from '../../protocol/quorum.ts';
 import { exists, sync } from '../../store/files.ts';
 import { diskFailure } from '../disk-failure.ts';
 import { systemReason } from '../failure.ts';
-import { writeOut } from '../output.ts';
+import { writeAll, writeOut } from '../output.ts';
 import { isServingMember } from '../status/report.ts';
 import { giveName } from '../whole-file.ts';
 import { readLines } from './lines.ts';
@@ -63,10 +63,9 @@ async function endOfLastLine(file: FileHandle): Promise<number> {
  * @throws StoreFailedError if the disk is full, or fails.
  */
 export function addLines({ fd }: FileHandle, path: string, lines: string): void {
-  const bytes = Buffer.from(lines);
   const { size } = fstatSync(fd);
   try {
-    for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
+    writeAll(fd, Buffer.from(lines));
   } catch (error) {
     ftruncateSync(fd, size);
     throw diskFailure(path, error, 'It has the registers found before.');

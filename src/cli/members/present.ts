@@ -3,10 +3,9 @@ import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { STATUS_TIMEOUT_MS } from '../options.ts';
 import { gatherStatus } from '../status/gather.ts';
 import { answersOf, isObserver } from '../status/report.ts';
-
-const STATUS_TIMEOUT_MS = 1_000;
 
 export interface Where {
   readonly prefix: string;

@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process';
 import { timingSafeEqual } from 'node:crypto';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { type AddressInfo, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -11,7 +10,7 @@ import { BadInputError } from '../../contract/errors.ts';
 import type { Action } from '../../contract/recording.ts';
 import { TRACE_LIMITS } from '../../contract/trace.ts';
 import { systemReason } from '../failure.ts';
-import type { Address } from '../http.ts';
+import { type Address, listenAt } from '../http.ts';
 import { Observer, type ObserverOptions } from './observer.ts';
 
 /** The number of successive delays after which a slow browser is dropped. */
@@ -147,21 +146,17 @@ export async function servePage(
         return refuse(response, 404, 'There is nothing here. The page is at /.');
     }
   });
-  try {
-    await once(server.listen(port, host), 'listening');
-  } catch (error) {
+  const origin = await listenAt(server, { host, port }).catch((error: unknown) => {
     throw new BadInputError(
       `Cannot listen on ${host}:${port}: ${systemReason(error) ?? String(error)}. Nothing was started. Choose another address with --http.`,
     );
-  }
-  const { address, family, port: actual } = server.address() as AddressInfo;
+  });
   const close = async () => {
     audience.dismiss();
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   };
-  const origin = `http://${family === 'IPv6' ? `[${address}]` : address}:${actual}/`;
-  return { url: stage === undefined ? origin : `${origin}#${stage.token}`, observer, close };
+  return { url: stage === undefined ? `${origin}/` : `${origin}/#${stage.token}`, observer, close };
 }
 
 const SAFE = {
