@@ -1,8 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
-import { action, EXIT } from '../failure.ts';
+import { eachOf } from '../../client/many.ts';
+import { UnavailableError } from '../../contract/errors.ts';
+import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
-import type { Restored } from '../journal/import.ts';
+import type { ExportedRegister } from '../journal/parse-line.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -29,13 +33,7 @@ Exit codes:
   3  some are unknown, or NATS cannot be reached or does not permit it: run it again`;
 
 /** The numbers of registers by outcome. */
-interface Counts {
-  won: number;
-  there: number;
-  conflict: number;
-  refused: number;
-  unknown: number;
-}
+type Counts = Record<Restored['outcome'], number>;
 
 export function addImportCommand(program: Command): void {
   const command = program
@@ -51,12 +49,11 @@ export function addImportCommand(program: Command): void {
 
 async function importRegisters(file: string, flags: ServiceFlags & { readonly timeout: number }): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { writeExported } = await import('../journal/import.ts');
   const { isReadOnce, readLines } = await import('../journal/lines.ts');
   let total = 0;
   if (!(await isReadOnce(file))) for await (const _ of readLines(file, 'Nothing was written.')) total += 1;
   const counts: Counts = { won: 0, there: 0, conflict: 0, refused: 0, unknown: 0 };
-  const soFar = () => `${sentenceOf(counts)} Run it again to continue: written registers stay.`;
+  const soFar = () => `${showCounts(counts)} Run it again to continue: written registers stay.`;
   const importAll = async (registers: Registers) => {
     const progress = new Progress();
     let count = 0;
@@ -72,19 +69,15 @@ async function importRegisters(file: string, flags: ServiceFlags & { readonly ti
     progress.end();
   };
   return await withRegisters(flags, async (registers) => {
-    await interruptible(soFar, () => importAll(registers)).finally(() => say(`stele: ${sentenceOf(counts)}`));
-    return await exitCodeOf(counts, flags);
+    await interruptible(soFar, () => importAll(registers)).finally(() => say(`stele: ${showCounts(counts)}`));
+    if (flags.json) await printLine(JSON.stringify(counts));
+    if (counts.unknown > 0) return EXIT.unavailable;
+    if (counts.refused > 0) return EXIT.badInput;
+    return counts.conflict > 0 ? EXIT.otherwise : EXIT.ok;
   });
 }
 
-async function exitCodeOf(counts: Counts, flags: ServiceFlags): Promise<number> {
-  if (flags.json) await printLine(JSON.stringify(counts));
-  if (counts.unknown > 0) return EXIT.unavailable;
-  if (counts.refused > 0) return EXIT.badInput;
-  return counts.conflict > 0 ? EXIT.otherwise : EXIT.ok;
-}
-
-function sentenceOf({ won, there, conflict, refused, unknown }: Counts): string {
+function showCounts({ won, there, conflict, refused, unknown }: Counts): string {
   const more = refused === 0 ? '' : `, ${refused} refused`;
   return `${won} written, ${there} already there, ${conflict} with another value${more}, ${unknown} unknown.`;
 }
@@ -93,4 +86,73 @@ function lineOf({ name, outcome, why }: Restored, { json }: ServiceFlags): strin
   return json
     ? JSON.stringify({ register: name, outcome, error: why })
     : [outcome, name, ...(outcome === 'refused' ? [why] : [])].join('  ');
+}
+
+/** The number of successive failures after which the service counts as gone. */
+const FAILURES_MAX = 2_000;
+
+/** The outcome for one register. */
+export interface Restored {
+  readonly name: string;
+  /** `won`: written now. `there`: it had this value before. `refused`: no register can have this value. */
+  readonly outcome: 'won' | 'there' | 'conflict' | 'refused' | 'unknown';
+  /** The reason, for `refused` and `unknown`. */
+  readonly why?: string;
+}
+
+/**
+ * Writes registers, many at once, and yields their outcomes in order.
+ * @throws UnavailableError if the service no longer answers.
+ */
+export async function* writeExported(
+  registers: Registers,
+  exported: AsyncIterable<ExportedRegister>,
+): AsyncGenerator<Restored> {
+  const writing = new Map<string, Promise<Restored>>();
+  const restore = (register: ExportedRegister): Promise<Restored> => {
+    const { name } = register;
+    // If there are several lines for one register, the first one counts.
+    const before = writing.get(name)?.catch(() => undefined);
+    const restored = Promise.resolve(before).then(() => restoreOne(registers, register));
+    writing.set(name, restored);
+    return restored.finally(() => {
+      if (writing.get(name) === restored) writing.delete(name);
+    });
+  };
+  let failures = 0;
+  for await (const outcome of eachOf(exported, ({ name }) => name, restore)) {
+    const restored = outcome.outcome === 'failed' ? failureOf(outcome.name, outcome.error) : outcome;
+    yield restored;
+    failures = restored.outcome === 'unknown' ? failures + 1 : 0;
+    if (failures < FAILURES_MAX) continue;
+    const what = `The last ${FAILURES_MAX} registers got no answer, so the import stopped. Run it again once the service answers. ${restored.why}`;
+    throw new UnavailableError(what);
+  }
+}
+
+async function restoreOne(registers: Registers, { name, bytes, opId }: ExportedRegister): Promise<Restored> {
+  // An operation that won before would win again, so only a read shows the earlier value.
+  const held = (await registers.find(name)) ?? (await registers.write(name, bytes, { opId }));
+  if ('outcome' in held && held.outcome === 'won') return { name, outcome: 'won' };
+  return { name, outcome: isSameValue(held.bytes, bytes) ? 'there' : 'conflict' };
+}
+
+/** Returns whether two values are the same bytes, or the same JSON: an export writes JSON in its own form. */
+function isSameValue(held: Uint8Array, bytes: Uint8Array): boolean {
+  if (Buffer.compare(held, bytes) === 0) return true;
+  const [one, other] = [parseExactly(held), parseExactly(bytes)];
+  if (one === undefined || other === undefined) return false;
+  // A single number may be a version: 1.10 is not 1.1.
+  if (typeof one.value === 'number')
+    return Buffer.from(held).toString().trim() === Buffer.from(bytes).toString().trim();
+  try {
+    return isDeepStrictEqual(one.value, other.value);
+  } catch {
+    return false; // They are nested too deeply for that.
+  }
+}
+
+function failureOf(name: string, error: unknown): Restored {
+  const isRefused = exitCodeOf(error, EXIT.unavailable) === EXIT.badInput;
+  return { name, outcome: isRefused ? 'refused' : 'unknown', why: sentenceOf(error) };
 }
