@@ -1,7 +1,7 @@
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { lastLines, withoutNames } from '../../src/cli/bundle.ts';
+import { lastLines, withoutNames } from '../../src/cli/commands/report.ts';
 import { initStore } from '../../src/store/init.ts';
 import { undo } from '../support/undo.ts';
 import { freePort, natsServer, run, start, temporaryDirectory } from './support.ts';
