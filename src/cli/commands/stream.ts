@@ -1,7 +1,25 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import type { JetStreamManager, NatsConnection, NatsError, StoredMsg, StreamConfig, StreamInfo } from 'nats';
+import type { Registers } from '../../client/index.ts';
+import {
+  decisionsStreamOf,
+  decisionsStreamSettings,
+  type StreamCheck,
+  type StreamCheckRequest,
+} from '../../contract/decisions-stream.ts';
+import { BadInputError, NatsUnfitError, RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { OP_ID_HEADER } from '../../contract/headers.ts';
+import { natsFaultOf } from '../../contract/nats-errors.ts';
+import { type Subjects, subjectsOf } from '../../contract/subjects.ts';
+import { ask } from '../../contract/way-in.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { majority } from '../../protocol/quorum.ts';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, wholeNumber } from '../options.ts';
-import type { StreamFlags } from '../stream.ts';
+import { addServiceFlags, type ServiceFlags, STATUS_TIMEOUT_MS, wholeNumber } from '../options.ts';
+import { printLine, say } from '../output.ts';
+import { answersOf, isServingMember } from '../status/report.ts';
 
 /** The most replicas of JetStream. */
 const REPLICAS_MAX = 5;
@@ -74,27 +92,334 @@ export function addStreamCommand(program: Command): void {
     .command('stream')
     .description('Keep every decision in a JetStream stream')
     .addHelpText('after', ABOUT);
-  const add = (name: 'create' | 'info' | 'verify' | 'repair', description: string, more: string) => {
+  const add = (name: string, run: StreamAction, description: string, more: string) => {
     const command = stream
       .command(name)
       .description(description)
       .option('--json', 'print the result as JSON')
       .addHelpText('after', more)
-      .action(
-        action(EXIT.unavailable, async (flags: StreamFlags) => {
-          const { runStreamAction } = await import('../stream.ts');
-          return await runStreamAction(name, flags);
-        }),
-      );
+      .action(action(EXIT.unavailable, (flags: StreamFlags) => runStreamAction(run, flags)));
     addServiceFlags(command);
     return command;
   };
-  add('create', 'Create the stream, if there is none', CREATE).option(
+  add('create', create, 'Create the stream, if there is none', CREATE).option(
     '--replicas <n>',
     'the number of NATS servers that keep it',
     wholeNumber(1, REPLICAS_MAX),
   );
-  add('info', 'Show the size of the stream', INFO);
-  add('verify', 'Compare the stream with the registers', VERIFY);
-  add('repair', 'Publish the decisions that the stream lacks', REPAIR);
+  add('info', info, 'Show the size of the stream', INFO);
+  add('verify', verify, 'Compare the stream with the registers', VERIFY);
+  add('repair', repair, 'Publish the decisions that the stream lacks', REPAIR);
+}
+
+interface StreamFlags extends ServiceFlags {
+  readonly replicas?: number;
+}
+
+interface StreamContext extends StreamFlags {
+  readonly stream: string;
+  readonly registers: Registers;
+  readonly connection: NatsConnection;
+  readonly manager: JetStreamManager;
+  readonly subjects: Subjects;
+}
+
+/** The result of a command: its exit code, the object that `--json` prints, and the lines for people. */
+interface CommandResult {
+  readonly code?: number;
+  readonly data: object;
+  readonly lines: readonly string[];
+}
+
+type StreamAction = (context: StreamContext) => Promise<CommandResult>;
+
+async function runStreamAction(run: StreamAction, flags: StreamFlags): Promise<number> {
+  const { withRegisters } = await import('../connect/connection.ts');
+  return await withRegisters(flags, async (registers, connection) => {
+    const manager = await manageStreams(connection);
+    const subjects = subjectsOf(flags.prefix);
+    const context = { ...flags, registers, connection, manager, subjects, stream: decisionsStreamOf(subjects) };
+    const { code = EXIT.ok, data, lines } = await run(context);
+    await printLine(flags.json ? JSON.stringify(data) : lines.join('\n'));
+    return code;
+  });
+}
+
+/**
+ * Creates the stream of decisions, unless it exists with the right settings.
+ * The number of replicas is by default the present one, or 3 in a cluster of NATS servers, or 1 on a single one.
+ * @throws BadInputError if it exists with other settings.
+ * @throws RefusedError if JetStream refused it.
+ */
+async function create({ connection, manager, subjects, stream, replicas }: StreamContext): Promise<CommandResult> {
+  const isCluster = connection.info?.cluster !== undefined;
+  const wanted = decisionsStreamSettings(subjects, replicas ?? (isCluster ? REPLICAS_IN_A_CLUSTER : 1));
+  const existing = await findStream(manager, stream);
+  if (existing === undefined) {
+    const info = await manager.streams.add(wanted as unknown as StreamConfig).catch(refuse);
+    return {
+      data: { isNew: true, ...summaryOf(info) },
+      lines: [`created the stream ${stream}; the members fill it with all decisions`],
+    };
+  }
+  const config = existing.config as unknown as Readonly<Record<string, unknown>>;
+  const differences = Object.entries(wanted)
+    .filter(([key, value]) => !isDeepStrictEqual(config[key] ?? emptyLike(value), value))
+    .filter(([key]) => key !== 'num_replicas' || replicas !== undefined)
+    .map(([key, value]) => `${key} is ${JSON.stringify(config[key])}, not ${JSON.stringify(value)}`);
+  if (differences.length === 0) {
+    return { data: { isNew: false, ...summaryOf(existing) }, lines: [`the stream ${stream} already exists`] };
+  }
+  throw new BadInputError(
+    `The stream ${stream} exists with other settings: ${differences.join('; ')}. Nothing was changed. Change them with the NATS tools, or delete the stream and create it again: the members fill it from the registers.`,
+  );
+}
+
+/** Returns the value that stands for a setting that JetStream leaves out. */
+function emptyLike(value: unknown): unknown {
+  return typeof value === 'boolean' ? false : typeof value === 'number' ? 0 : undefined;
+}
+
+function refuse(error: unknown): never {
+  const reason = apiErrorOf(error)?.description;
+  if (reason === undefined) throw error;
+  throw new RefusedError(
+    503,
+    `JetStream did not create the stream: ${reason}. Nothing was changed. If there are too few servers for the replicas, use fewer with --replicas; if another stream has these subjects, remove that one first.`,
+    error,
+  );
+}
+
+async function info(context: StreamContext): Promise<CommandResult> {
+  const data = summaryOf(await requireStream(context));
+  const { stream, messages, bytes, replicas, subject, lastAt } = data;
+  const lines = [
+    `stream ${stream}, subjects ${subject}, replicas: ${replicas}`,
+    `${messages} decisions, ${bytes} bytes${messages === 0 ? '' : `; the last one was stored at ${lastAt}`}`,
+  ];
+  return { data, lines };
+}
+
+async function verify(context: StreamContext): Promise<CommandResult> {
+  await requireStream(context);
+  const journals = await compareJournals({ ...context, repairs: false });
+  const { state } = await requireStream(context);
+  const strangers = { count: 0, names: [] as string[] };
+  for await (const name of strangersIn(context, state.last_seq)) {
+    strangers.count += 1;
+    if (strangers.names.length < NAMES_SHOWN) strangers.names.push(name);
+  }
+  const { messages, num_subjects: names = 0 } = state;
+  const doubles = messages - names;
+  const isWhole = doubles === 0 && strangers.count === 0 && journals.every(({ lacking }) => lacking === 0);
+  const lines = [
+    ...journals.map(
+      ({ member, lacking, names }) => `decisions of ${member} that are missing: ${lacking}${listed(names)}`,
+    ),
+    `messages that are not the decision of their register: ${strangers.count}${listed(strangers.names)}`,
+    `second messages of a register: ${doubles}`,
+    isWhole ? `whole: ${messages} decisions, one message each` : `not whole: ${adviceFor(strangers.count + doubles)}`,
+  ];
+  return { code: isWhole ? EXIT.ok : EXIT.otherwise, data: { isWhole, messages, doubles, strangers, journals }, lines };
+}
+
+async function repair(context: StreamContext): Promise<CommandResult> {
+  await requireStream(context);
+  const journals = await compareJournals({ ...context, repairs: true });
+  const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);
+  return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
+}
+
+function adviceFor(wrongMessages: number): string {
+  if (wrongMessages === 0) return '`stele stream repair` publishes what is missing';
+  return 'a message stays for good. Permit only the members to publish decisions, delete the stream with the tools of NATS, and create it again: the members fill it';
+}
+
+function listed(names: readonly string[]): string {
+  return names.length === 0 ? '' : ` (${names.join(', ')})`;
+}
+
+function summaryOf({ config, state }: StreamInfo) {
+  const { name: stream, subjects, num_replicas: replicas } = config;
+  const { messages, bytes, last_ts: lastAt } = state;
+  return { stream, subject: subjects.join(), replicas, messages, bytes, lastAt };
+}
+
+const STREAM_NOT_FOUND = 10_059;
+/** The number of replicas that survives the loss of any one NATS server. */
+const REPLICAS_IN_A_CLUSTER = 3;
+
+/**
+ * Returns the manager of streams.
+ * @throws NatsUnfitError if JetStream is off.
+ */
+export async function manageStreams(connection: NatsConnection): Promise<JetStreamManager> {
+  try {
+    return await connection.jetstreamManager();
+  } catch (error) {
+    if (['permissions', 'closed'].includes(natsFaultOf(error))) throw error;
+    throw new NatsUnfitError(
+      'JetStream does not answer, and the stream of decisions needs it. Nothing was changed. Enable it in the configuration of the NATS servers (`jetstream { store_dir: … }`), and for this account.',
+      error,
+    );
+  }
+}
+
+/** Returns the stream of decisions. Undefined if there is none. */
+export async function findStream(manager: JetStreamManager, name: string): Promise<StreamInfo | undefined> {
+  try {
+    return await manager.streams.info(name);
+  } catch (error) {
+    if (apiErrorOf(error)?.err_code === STREAM_NOT_FOUND) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * Returns the stream of decisions.
+ * @throws UnavailableError if there is none.
+ */
+export async function requireStream({ manager, stream }: StreamContext): Promise<StreamInfo> {
+  const found = await findStream(manager, stream);
+  if (found !== undefined) return found;
+  throw new UnavailableError(
+    `There is no stream ${stream}. The registers have all decisions. Run \`stele stream create\`, and the members fill the stream.`,
+  );
+}
+
+function apiErrorOf(error: unknown): NatsError['api_error'] {
+  return error instanceof Error ? (error as NatsError).api_error : undefined;
+}
+
+const AT_ONCE = 500;
+
+/**
+ * Reads the register of every message in the stream, and yields the names of those with another value.
+ * @param last the sequence of the last message.
+ */
+export async function* strangersIn(
+  { manager, registers, stream, subjects }: StreamContext,
+  last: number,
+): AsyncGenerator<string> {
+  for (let from = 1; from <= last; from += AT_ONCE) {
+    const sequences = Array.from({ length: Math.min(AT_ONCE, last + 1 - from) }, (_, index) => from + index);
+    const messages = await Promise.all(sequences.map((seq) => manager.streams.getMessage(stream, { seq })));
+    const names = messages.map(({ subject }) => subjects.nameIn(subject));
+    let index = 0;
+    for await (const found of registers.readMany(names)) {
+      if (found.outcome === 'failed' && !BadInputError.is(found.error)) throw found.error;
+      const message = messages[index];
+      const isSame = found.outcome === 'decided' && message !== undefined && isDecision(message, found);
+      if (!isSame) yield found.name;
+      index += 1;
+    }
+  }
+}
+
+function isDecision({ data, header }: StoredMsg, decided: { readonly bytes: Uint8Array; readonly winner: string }) {
+  return Buffer.compare(data, decided.bytes) === 0 && header.get(OP_ID_HEADER) === decided.winner;
+}
+
+const PAGE_TIMEOUT_MS = 60_000;
+/** The pause for JetStream to store messages, and the number of comparisons of a page after it. */
+const STORING_MS = 250;
+const VERIFY_AGAIN = 4;
+const REPAIR_AGAIN = 240;
+/** The most names that a report lists. */
+export const NAMES_SHOWN = 20;
+
+/** The decided registers in the journal of a member that the stream lacks, or lacked before the repair. */
+export interface JournalReport {
+  readonly member: MemberId;
+  readonly lacking: number;
+  /** The first of them. */
+  readonly names: readonly string[];
+}
+
+export interface JournalOptions {
+  readonly connection: NatsConnection;
+  readonly subjects: Subjects;
+  readonly inboxPrefix?: string | undefined;
+  /** Whether the members publish missing decisions. */
+  readonly repairs: boolean;
+}
+
+/**
+ * Makes each serving member compare its whole journal with the stream, one after the other. Every decision is in the
+ * journals of a majority, so the journals of any majority have all of them.
+ * @throws UnavailableError if fewer than a majority serve, or a member gave no answer.
+ */
+export async function compareJournals(options: JournalOptions): Promise<JournalReport[]> {
+  const { connection, subjects, inboxPrefix } = options;
+  const { gatherStatus } = await import('../status/gather.ts');
+  const statuses = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix });
+  const answers = answersOf(statuses, subjects.prefix);
+  const serving = answers.filter(isServingMember);
+  const members = serving.map(({ member }) => member);
+  const size = (serving[0] ?? answers[0])?.members.length ?? 0;
+  if (members.length < majority(size)) {
+    throw new UnavailableError(
+      `Only ${members.length} of ${size} members serve, and the others may hold decisions that these do not. Start them, and try again.`,
+    );
+  }
+  const reports: JournalReport[] = [];
+  for (const member of members) reports.push(await compareJournal(member, options));
+  return reports;
+}
+
+async function compareJournal(member: MemberId, options: JournalOptions): Promise<JournalReport> {
+  const report = { member, lacking: 0, names: [] as string[] };
+  let isOver = false;
+  for (let after = 0; !isOver; ) {
+    const { upTo, commits, lacking, names } = await comparePage(member, after, options);
+    report.lacking += lacking;
+    report.names.push(...names.slice(0, NAMES_SHOWN - report.names.length));
+    isOver = upTo >= commits;
+    after = upTo;
+  }
+  return report;
+}
+
+/** Compares a page until nothing is missing, or JetStream has had its time to store the messages. */
+async function comparePage(member: MemberId, after: number, options: JournalOptions): Promise<StreamCheck> {
+  const { repairs } = options;
+  const first = await askForCheck(member, { after, repairs }, options);
+  let last = first;
+  let told: string | undefined;
+  for (let times = 0; last.lacking > 0 && times < (repairs ? REPAIR_AGAIN : VERIFY_AGAIN); times += 1) {
+    if (repairs && last.refusal !== undefined && last.refusal !== told) {
+      told = last.refusal;
+      say(`waiting for JetStream to store what member ${member} publishes; it says: ${told}`);
+    }
+    await sleep(STORING_MS);
+    last = await askForCheck(member, { after, repairs }, options);
+  }
+  if (!repairs) return last;
+  if (last.lacking === 0) return first;
+  const why = last.refusal === undefined ? '' : ` It says: ${last.refusal}.`;
+  throw new UnavailableError(
+    `JetStream does not store what member ${member} publishes: ${last.names[0]}, for one.${why} The registers keep all decisions. See the log of the NATS servers, and repair again.`,
+  );
+}
+
+async function askForCheck(
+  member: MemberId,
+  request: StreamCheckRequest,
+  { connection, subjects }: JournalOptions,
+): Promise<StreamCheck> {
+  const options = { timeout: PAGE_TIMEOUT_MS };
+  const failed = (why: string, cause?: unknown) =>
+    new UnavailableError(`Member ${member} did not compare its journal with the stream: ${why} Try again.`, cause);
+  try {
+    const ofMember = subjects.streamCheckOf(member);
+    const answer = await ask(connection, () => connection.request(ofMember, JSON.stringify(request), options));
+    const check = answer.json<StreamCheck | { readonly error: string }>();
+    if ('error' in check) throw failed(check.error);
+    return check;
+  } catch (error) {
+    const fault = natsFaultOf(error);
+    if (fault === 'no-responders') throw failed('it is gone, or runs an earlier release.', error);
+    if (fault === 'timeout') throw failed('it did not answer in time.', error);
+    throw error;
+  }
 }
