@@ -1,15 +1,17 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { UnavailableError } from '../../contract/errors.ts';
+import { BadInputError, UnavailableError } from '../../contract/errors.ts';
+import type { Action, MemberStage } from '../../contract/recording.ts';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { connectClient } from '../connect/connection.ts';
 import { makeLearner } from '../members/learner.ts';
 import { lookAt, type Present } from '../members/present.ts';
 import { say } from '../output.ts';
+import type { Network } from './network.ts';
 import { steleCommand } from './screen.ts';
 import { rememberMembers, storesIn } from './stores.ts';
-import type { Supervised } from './supervised.ts';
+import { Supervised } from './supervised.ts';
 
 const WHERE = { prefix: process.env.STELE_PREFIX ?? DEFAULT_PREFIX };
 
@@ -17,41 +19,25 @@ const WHERE = { prefix: process.env.STELE_PREFIX ?? DEFAULT_PREFIX };
 export class Roster {
   readonly #url: string;
   readonly #dataDir: string;
-  readonly #run: (id: string) => Supervised;
+  readonly #network: Network;
   readonly #processes: Supervised[] = [];
   /** The known stores. A new one that replaces another is not among them. */
-  readonly #seen: Set<string>;
-  #members: readonly string[];
-  #remembered: string;
+  #seen = new Set<string>();
+  #members: readonly string[] = [];
+  #remembered = '';
 
-  /**
-   * Starts the members.
-   * @param run starts the process of one.
-   */
-  static async start(
-    url: string,
-    dataDir: string,
-    members: readonly string[],
-    run: (id: string) => Supervised,
-  ): Promise<Roster> {
-    const roster = new Roster(url, dataDir, members, run, new Set((await storesIn(dataDir)).keys()));
-    for (const id of members) roster.#processes.push(run(id));
-    return roster;
-  }
-
-  private constructor(
-    url: string,
-    dataDir: string,
-    members: readonly string[],
-    run: (id: string) => Supervised,
-    seen: Set<string>,
-  ) {
+  constructor(url: string, dataDir: string, network: Network) {
     this.#url = url;
     this.#dataDir = dataDir;
+    this.#network = network;
+  }
+
+  /** Starts the members. */
+  async start(members: readonly string[]): Promise<void> {
+    this.#seen = new Set((await storesIn(this.#dataDir)).keys());
     this.#members = members;
     this.#remembered = String(members);
-    this.#run = run;
-    this.#seen = seen;
+    for (const id of members) this.#run(id);
   }
 
   get processes(): readonly Supervised[] {
@@ -93,11 +79,47 @@ export class Roster {
     }
   }
 
+  /** Runs an action of the page on a member. */
+  async act(type: Action['type'], target: string | undefined): Promise<void> {
+    const member = this.#processes.findLast(({ name }) => name === target);
+    if (member === undefined) throw new BadInputError(`There is no member ${target} here. Nothing was done.`);
+    switch (type) {
+      case 'kill':
+        return member.halt();
+      case 'restart':
+        return member.restart();
+      case 'pause':
+        return member.pause();
+      case 'resume':
+        return member.resume();
+      case 'cut':
+        return await this.#network.cut(member.name);
+      case 'heal':
+        return await this.#network.heal(member.name);
+      default:
+        throw new BadInputError(`A running cluster cannot do this: ${type}. Nothing was done.`);
+    }
+  }
+
+  /** Returns the state of a member that does not report. */
+  readonly stageAfterSilence = (id: string, before: MemberStage): MemberStage => {
+    const member = this.#processes.findLast(({ name }) => name === id);
+    if (member?.isPaused) return 'paused';
+    // Nobody receives its messages, so its last state still counts.
+    return this.#network.cutOff.includes(id) ? before : 'down';
+  };
+
+  #run(id: string): void {
+    void this.#network.admit([id]);
+    const flags = ['--data', join(this.#dataDir, id), '--nats', this.#network.urlFor(id, this.#url)];
+    this.#processes.push(new Supervised(id, ['node', ...flags, '--log-format', 'text']));
+  }
+
   async #runNew(): Promise<void> {
     for (const [store, id] of await storesIn(this.#dataDir)) {
       if (this.#seen.has(store)) continue;
       this.#seen.add(store);
-      this.#processes.push(this.#run(id));
+      this.#run(id);
     }
   }
 

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import { createRegisters, type Registers } from '../../client/index.ts';
+import { createRegisters } from '../../client/index.ts';
 import { BadInputError } from '../../contract/errors.ts';
-import type { Action, MemberStage, RecordedEvent } from '../../contract/recording.ts';
+import type { Action, RecordedEvent } from '../../contract/recording.ts';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { requireDrivers } from '../../store/sqlite/driver.ts';
@@ -14,7 +14,7 @@ import { forgetNats } from '../environment.ts';
 import { EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
-import { type ClusterActions, type PageServer, servePage } from '../page/server.ts';
+import { type PageServer, servePage } from '../page/server.ts';
 import { gatherStatus } from '../status/gather.ts';
 import { isServingMember } from '../status/report.ts';
 import { ensureNatsServer, Network } from './network.ts';
@@ -22,96 +22,6 @@ import { Roster } from './roster.ts';
 import { devScreen } from './screen.ts';
 import { prepareStores } from './stores.ts';
 import { Supervised } from './supervised.ts';
-
-export interface DevStageOptions {
-  readonly connection: NatsConnection;
-  readonly prefix: string;
-  readonly network: Network;
-  /** The present processes of the members. */
-  readonly processes: () => readonly Supervised[];
-  /** Adds an event that no member can report: a partition. */
-  readonly tell: (event: RecordedEvent) => void;
-}
-
-/** Runs the actions of the page on the members of a development cluster. */
-export class DevStage implements ClusterActions {
-  readonly token = randomBytes(18).toString('base64url');
-  readonly #options: DevStageOptions;
-  readonly #registers: Registers;
-
-  constructor(options: DevStageOptions) {
-    this.#options = options;
-    this.#registers = createRegisters(options.connection, { prefix: options.prefix });
-  }
-
-  async act({ type, target, register = '', value = '' }: Action): Promise<void> {
-    if (type === 'write') {
-      await this.#registers.write(register, Buffer.from(value));
-      return;
-    }
-    const member = this.#options.processes().findLast(({ name }) => name === target);
-    if (member === undefined) throw new BadInputError(`There is no member ${target} here. Nothing was done.`);
-    switch (type) {
-      case 'kill':
-        return member.halt();
-      case 'restart':
-        return member.restart();
-      case 'pause':
-        return member.pause();
-      case 'resume':
-        return member.resume();
-      case 'cut':
-        await this.#options.network.cut(member.name);
-        return this.#tellOfCuts();
-      case 'heal':
-        await this.#options.network.heal(member.name);
-        return this.#tellOfCuts();
-      default:
-        throw new BadInputError(`A running cluster cannot do this: ${type}. Nothing was done.`);
-    }
-  }
-
-  /** Returns the state of a member that does not report. */
-  readonly stageAfterSilence = (id: string, before: MemberStage): MemberStage => {
-    const member = this.#options.processes().findLast(({ name }) => name === id);
-    if (member?.isPaused) return 'paused';
-    // Nobody receives its messages, so its last state still counts.
-    return this.#options.network.cutOff.includes(id) ? before : 'down';
-  };
-
-  #tellOfCuts(): void {
-    const { network, processes, tell } = this.#options;
-    const { cutOff } = network;
-    const others = processes().flatMap(({ name }) => (cutOff.includes(name) ? [] : [name]));
-    const atMs = Date.now();
-    tell(cutOff.length === 0 ? { atMs, type: 'healed' } : { atMs, type: 'cut', between: [cutOff, others] });
-  }
-}
-
-export interface DevPageOptions {
-  readonly connection: NatsConnection;
-  readonly host: string;
-  readonly network: Network;
-  readonly roster: Roster;
-}
-
-/**
- * Serves the page of a development cluster, whose reader can cause failures. The cluster works without the page too.
- */
-export async function openPage({ connection, host, network, roster }: DevPageOptions): Promise<PageServer | undefined> {
-  const { STELE_PREFIX: prefix = DEFAULT_PREFIX } = process.env;
-  const tell = (event: RecordedEvent) => server?.observer.add(event);
-  const stage = new DevStage({ connection, prefix, network, processes: () => roster.processes, tell });
-  const watched = { connection, prefix, members: roster.members, stageAfterSilence: stage.stageAfterSilence };
-  let server: PageServer | undefined;
-  try {
-    server = await servePage({ host, port: 0 }, watched, stage);
-  } catch (error) {
-    if (!(error instanceof BadInputError)) throw error;
-    say(`stele: ${error.message} The cluster runs without it.`);
-  }
-  return server;
-}
 
 const LOOPBACK = '127.0.0.1';
 const NATS_START_TIMEOUT_MS = 15_000;
@@ -127,6 +37,12 @@ export interface DevOptions {
   readonly data: string;
 }
 
+/** The processes to stop at the end. */
+interface Started {
+  nats?: Supervised;
+  roster?: Roster;
+}
+
 /**
  * Runs a cluster until it is stopped, or cannot have a quorum any more.
  * @returns the exit code.
@@ -134,30 +50,31 @@ export interface DevOptions {
 export async function runDev(options: DevOptions): Promise<number> {
   forgetNats(process.env);
   requireDrivers();
-  const running: Supervised[] = [];
+  const started: Started = {};
   const { signal, request } = listenForShutdown(() => {
-    for (const child of running) child.kill();
+    started.nats?.kill();
+    for (const member of started.roster?.processes ?? []) member.kill();
   });
   onReaderGone(() => request('nobody reads its output'));
   try {
-    return await serve(options, running, signal);
+    return await serve(options, started, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
     return EXIT.ok;
   } finally {
     if (signal.aborted) say('\nStopping the members, then NATS…');
-    const [nats, ...members] = running;
+    const members = started.roster?.processes ?? [];
     await Promise.all(members.map((member) => member.stop()));
-    await nats?.stop();
+    await started.nats?.stop();
     if (signal.aborted) say(`Stopped. The registers are in ${options.data}, for the next \`stele dev\`.`);
   }
 }
 
 /**
  * Starts the NATS server and then the members, and waits while they can have a quorum.
- * @param running receives each process when it starts, the NATS server first.
+ * @param started receives the processes when they start.
  */
-async function serve({ nodes, port, data }: DevOptions, running: Supervised[], signal: AbortSignal): Promise<number> {
+async function serve({ nodes, port, data }: DevOptions, started: Started, signal: AbortSignal): Promise<number> {
   const dataDir = resolve(data);
   const url = `nats://${LOOPBACK}:${port}`;
   const ids = await prepareStores(dataDir, nodes);
@@ -170,18 +87,14 @@ async function serve({ nodes, port, data }: DevOptions, running: Supervised[], s
   const jetStream = ['--jetstream', '--store_dir', dataDir];
   const natsFlags = [...network.flags, '--addr', LOOPBACK, '--port', String(port), ...jetStream];
   const nats = new Supervised('nats', ['keep', '--', 'nats-server', ...natsFlags]);
-  running.push(nats);
+  started.nats = nats;
   const connection = await connectOnceUp(url, signal);
-  const roster = await Roster.start(url, dataDir, ids, (id) => {
-    void network.admit([id]);
-    const nats = network.urlFor(id, url);
-    const member = new Supervised(id, ['node', '--data', join(dataDir, id), '--nats', nats, '--log-format', 'text']);
-    running.push(member);
-    return member;
-  });
+  const roster = new Roster(url, dataDir, network);
+  started.roster = roster;
+  await roster.start(ids);
   await untilServing(connection, roster, signal);
   await roster.follow();
-  const page = await openPage({ connection, host: LOOPBACK, network, roster });
+  const page = await openPage(connection, network, roster);
   try {
     if (roster.canHaveQuorum) await printLine(devScreen(url, dataDir, nats, roster.processes, page?.url));
     while (roster.canHaveQuorum) {
@@ -238,4 +151,34 @@ async function untilServing(connection: NatsConnection, roster: Roster, signal: 
     if (serving >= majority(roster.size)) polls += 1;
     await sleep(POLL_MS, undefined, { signal });
   }
+}
+
+/**
+ * Serves the page of a development cluster, whose reader can cause failures. The cluster works without the page too.
+ */
+async function openPage(connection: NatsConnection, network: Network, roster: Roster): Promise<PageServer | undefined> {
+  const { STELE_PREFIX: prefix = DEFAULT_PREFIX } = process.env;
+  const registers = createRegisters(connection, { prefix });
+  const act = async ({ type, target, register = '', value = '' }: Action) => {
+    if (type === 'write') await registers.write(register, Buffer.from(value));
+    else await roster.act(type, target);
+    // No member can report a partition.
+    if (type === 'cut' || type === 'heal') server?.observer.add(partitionOf(network, roster));
+  };
+  const watched = { connection, prefix, members: roster.members, stageAfterSilence: roster.stageAfterSilence };
+  const token = randomBytes(18).toString('base64url');
+  let server: PageServer | undefined;
+  try {
+    server = await servePage({ host: LOOPBACK, port: 0 }, watched, { token, act });
+  } catch (error) {
+    if (!(error instanceof BadInputError)) throw error;
+    say(`stele: ${error.message} The cluster runs without it.`);
+  }
+  return server;
+}
+
+function partitionOf({ cutOff }: Network, { processes }: Roster): RecordedEvent {
+  const others = processes.flatMap(({ name }) => (cutOff.includes(name) ? [] : [name]));
+  const atMs = Date.now();
+  return cutOff.length === 0 ? { atMs, type: 'healed' } : { atMs, type: 'cut', between: [cutOff, others] };
 }
