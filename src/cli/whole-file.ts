@@ -25,7 +25,9 @@ export async function writeWhole<Result>(path: string, write: (file: FileHandle)
   const discard = () => rmSync(draft, { force: true });
   return await orNothing(discard, async () => {
     try {
-      const file = await opened(draft, path);
+      const file = await open(draft, 'wx', 0o600).catch((error: unknown) => {
+        throw new BadInputError(`${path} cannot be created: ${systemReason(error)}. Choose another path.`, error);
+      });
       const result = await written(file, write).finally(() => file.close());
       await giveName(draft, path);
       return result;
@@ -49,14 +51,6 @@ async function removeDrafts(path: string): Promise<void> {
   const names = await readdir(directory).catch(() => []);
   const drafts = names.filter((one) => one.startsWith(name) && DRAFT.test(one.slice(name.length)));
   await Promise.all(drafts.map((one) => rm(join(directory, one), { force: true })));
-}
-
-async function opened(draft: string, path: string): Promise<FileHandle> {
-  try {
-    return await open(draft, 'wx', 0o600);
-  } catch (error) {
-    throw new BadInputError(`${path} cannot be created: ${systemReason(error)}. Choose another path.`, error);
-  }
 }
 
 /**

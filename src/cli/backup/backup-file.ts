@@ -73,7 +73,9 @@ export async function writeBackup(
  * @throws BadInputError if the file is not a backup, or is incomplete or damaged.
  */
 export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary> {
-  const file = await opened(path);
+  const file = await open(path, 'r').catch((error: unknown) => {
+    throw new BadInputError(`${path} cannot be opened: ${systemReason(error)}. Nothing was changed.`, error);
+  });
   try {
     assertFormat(path, await read(file, FIRST_LINE.length));
     const hash = createHash('sha256');
@@ -96,14 +98,6 @@ export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary>
     return summary;
   } finally {
     await file.close();
-  }
-}
-
-async function opened(path: string): Promise<FileHandle> {
-  try {
-    return await open(path, 'r');
-  } catch (error) {
-    throw new BadInputError(`${path} cannot be opened: ${systemReason(error)}. Nothing was changed.`, error);
   }
 }
 

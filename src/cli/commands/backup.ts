@@ -42,10 +42,10 @@ export function addBackupCommand(program: Command): void {
 }
 
 async function backup(file: string, flags: BackupFlags): Promise<number> {
-  const { withRegisters } = await import('../connect/connection.ts');
+  const { withConnection } = await import('../connect/connection.ts');
   const { pullJournal } = await import('../journal/pull.ts');
   const { writeBackup } = await import('../backup/backup-file.ts');
-  return await withRegisters(flags, async (_, connection) => {
+  return await withConnection(flags, async (connection) => {
     const pages = pullJournal(connection, subjectsOf(flags.prefix), flags.member);
     const progress = new Progress();
     const onPage = ({ next, sender }: Pulled, states: number) => progress.show(states, next.commit / sender.commits);

@@ -12,15 +12,19 @@ Exit codes:
   0  the script was printed
   2  bad usage`;
 
+/** The makers of the script for each shell. No script starts a process when a key is pressed. */
+const SCRIPTS = { bash, zsh, fish };
+
 export function addCompletionCommand(program: Command): void {
   program
     .command('completion')
     .description('Print a script that completes commands and flags in a shell')
-    .addArgument(new Argument('<shell>', 'the shell').choices(['bash', 'zsh', 'fish']))
+    .addArgument(new Argument('<shell>', 'the shell').choices(Object.keys(SCRIPTS)))
     .addHelpText('after', MORE)
     .action(
-      action(EXIT.otherwise, async (shell: 'bash' | 'zsh' | 'fish') => {
-        await writeOut(completionScript(program, shell));
+      action(EXIT.otherwise, async (shell: keyof typeof SCRIPTS) => {
+        const commands = program.createHelp().visibleCommands(program).map(completedOf);
+        await writeOut(SCRIPTS[shell](program.name(), commands));
         return EXIT.ok;
       }),
     );
@@ -33,16 +37,6 @@ interface Completed {
   readonly flags: readonly { readonly name: string; readonly description: string; readonly takesValue: boolean }[];
   /** The possible first arguments. If there are none, the shell offers files. */
   readonly words: readonly string[];
-}
-
-type Shell = 'bash' | 'zsh' | 'fish';
-
-/**
- * Creates the script that completes the commands and flags of a program. It starts no process when a key is pressed.
- */
-export function completionScript(program: Command, shell: Shell): string {
-  const commands = program.createHelp().visibleCommands(program).map(completedOf);
-  return { bash, zsh, fish }[shell](program.name(), commands);
 }
 
 function completedOf(command: Command): Completed {
@@ -60,7 +54,7 @@ function completedOf(command: Command): Completed {
 function bash(program: string, commands: readonly Completed[]): string {
   const cases = commands.map(
     ({ name, flags, words }) =>
-      `    ${name}) flags='${flags.map((flag) => flag.name).join(' ')}' words='${words.join(' ')}' ;;`,
+      `    *:${name}) flags='${flags.map((flag) => flag.name).join(' ')}' words='${words.join(' ')}' ;;`,
   );
   return `# bash completion of ${program}. Where it offers nothing, bash offers files.
 _${program}() {
@@ -68,7 +62,7 @@ _${program}() {
   COMPREPLY=()
   case "$COMP_CWORD:\${COMP_WORDS[1]}" in
     1:*) words='${commands.map(({ name }) => name).join(' ')}' ;;
-${cases.join('\n').replaceAll(/^ {4}/gm, '    *:')}
+${cases.join('\n')}
   esac
   [[ $2 == -* ]] && words=$flags
   COMPREPLY=($(compgen -W "$words" -- "$2"))

@@ -69,7 +69,7 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   const cluster = nameOfNewCluster(flags.cluster, hashes);
   const store = {
     options: { dataDir: data, member: id, members, cluster },
-    registers: registersOf(files, readBackup, onPage),
+    registers: registersOf(files.map(readBackup), onPage),
   };
   const { registers } = await restoreStores([store], orNothing).finally(() => progress.end());
   const made = `Made the store of ${id} (of ${members.join(', ')}, cluster ${cluster}) in ${data}, with ${registers} registers. Run it with: stele node --data ${data}`;
@@ -77,15 +77,11 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   return EXIT.ok;
 }
 
-/** Reads the registers of all files. */
-async function* registersOf(
-  files: readonly string[],
-  read: (file: string) => AsyncIterable<Pulled>,
-  onPage: (states: number) => void,
-) {
+/** Reads the registers of all backups. */
+async function* registersOf(backups: readonly AsyncIterable<Pulled>[], onPage: (states: number) => void) {
   let states = 0;
-  for (const file of files) {
-    for await (const { registers, sender } of read(file)) {
+  for (const pages of backups) {
+    for await (const { registers, sender } of pages) {
       const { epoch } = sender;
       // A register without a proposal was never written.
       yield registers.flatMap(({ accepted, ...register }) =>

@@ -15,8 +15,7 @@ import { writeAll, writeOut } from '../output.ts';
 import { isServingMember } from '../status/report.ts';
 import { giveName } from '../whole-file.ts';
 import { readLines } from './lines.ts';
-import type { ExportedRegister } from './parse-line.ts';
-import { LINE_BYTES_MAX, parseLine } from './parse-line.ts';
+import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
 import { pullJournal } from './pull.ts';
 
 /** The beginning of each line that an export writes. */

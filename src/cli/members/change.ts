@@ -38,7 +38,8 @@ export async function changeMembers(
 ): Promise<Present> {
   const learner = needsLearner(change) ? member : undefined;
   let present = await lookAt(connection, options, learner);
-  requireNames(change, member, present);
+  // The start of a learner cannot make the member of a change valid.
+  refuse(problemOfNames(change, member, present));
   for (let look = 1; look < LEARNER_LOOKS && isMissing(learner, present); look += 1) {
     options.tell(`waits for a learner called ${member}`);
     present = await lookAt(connection, options, learner);
@@ -192,8 +193,7 @@ export function needsLearner(change: ChangeKind): boolean {
  * @throws UnavailableError if no majority is up now.
  */
 export function requireSense(change: ChangeKind, member: MemberId, present: Present): void {
-  requireNames(change, member, present);
-  refuse(problemOfLearner(change, member, present));
+  refuse(problemOfNames(change, member, present) ?? problemOfLearner(change, member, present));
   const ids = present.members.map((one) => one.member);
   const up = present.members.filter(({ state }) => state === 'serving').map((one) => one.member);
   if (up.length < majority(ids.length)) {
@@ -224,14 +224,6 @@ export function requireDisks(change: ChangeKind, member: MemberId, { members }: 
   throw new UnavailableError(
     `The disk of ${names} does not answer, and without ${names} too few of ${next.join(', ')} could serve. ${soFar} Stop ${names} first, or remove it: "stele members remove ${silent[0]}".`,
   );
-}
-
-/**
- * Checks the member of a change, which the start of a learner cannot make valid.
- * @throws BadInputError if the change is invalid for this member.
- */
-export function requireNames(change: ChangeKind, member: MemberId, present: Present): void {
-  refuse(problemOfNames(change, member, present));
 }
 
 function refuse(problem: string | undefined): void {
