@@ -104,7 +104,7 @@ export interface Restored {
  * Writes registers, many at once, and yields their outcomes in order.
  * @throws UnavailableError if the service no longer answers.
  */
-export async function* writeExported(
+async function* writeExported(
   registers: Registers,
   exported: AsyncIterable<ExportedRegister>,
 ): AsyncGenerator<Restored> {

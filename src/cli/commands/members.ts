@@ -168,7 +168,7 @@ interface RewriteFlags {
   readonly json?: true;
 }
 
-export function addRewriteCommand(members: Command): void {
+function addRewriteCommand(members: Command): void {
   const isMember = checked((directory) => problemWithMemberId(basename(resolve(directory))));
   members
     .command('rewrite')

@@ -121,7 +121,7 @@ interface NodeFlags extends ServiceFlags {
  * Runs a member until it is stopped, or fails.
  * @returns the exit code.
  */
-export async function runNode(flags: NodeFlags): Promise<number> {
+async function runNode(flags: NodeFlags): Promise<number> {
   const { createNode } = await import('../../node/index.ts');
   const { parseSettings } = await import('../../settings.ts');
   const { requireStore } = await import('../../store/open.ts');

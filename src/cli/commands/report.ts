@@ -112,7 +112,7 @@ interface ReportFlags extends ServiceFlags {
  * Collects diagnostics: no values, names of registers or secrets. If a part is not available, the result has the
  * reason.
  */
-export async function collect(flags: ReportFlags): Promise<object> {
+async function collect(flags: ReportFlags): Promise<object> {
   const { factsOf } = await import('../../store/verify.ts');
   const { connectClient } = await import('../connect/connection.ts');
   const { gatherStatus } = await import('../status/gather.ts');

@@ -253,7 +253,7 @@ const REPLICAS_IN_A_CLUSTER = 3;
  * Returns the manager of streams.
  * @throws NatsUnfitError if JetStream is off.
  */
-export async function manageStreams(connection: NatsConnection): Promise<JetStreamManager> {
+async function manageStreams(connection: NatsConnection): Promise<JetStreamManager> {
   try {
     return await connection.jetstreamManager();
   } catch (error) {
@@ -266,7 +266,7 @@ export async function manageStreams(connection: NatsConnection): Promise<JetStre
 }
 
 /** Returns the stream of decisions. Undefined if there is none. */
-export async function findStream(manager: JetStreamManager, name: string): Promise<StreamInfo | undefined> {
+async function findStream(manager: JetStreamManager, name: string): Promise<StreamInfo | undefined> {
   try {
     return await manager.streams.info(name);
   } catch (error) {
@@ -279,7 +279,7 @@ export async function findStream(manager: JetStreamManager, name: string): Promi
  * Returns the stream of decisions.
  * @throws UnavailableError if there is none.
  */
-export async function requireStream({ manager, stream }: StreamContext): Promise<StreamInfo> {
+async function requireStream({ manager, stream }: StreamContext): Promise<StreamInfo> {
   const found = await findStream(manager, stream);
   if (found !== undefined) return found;
   throw new UnavailableError(
@@ -297,7 +297,7 @@ const AT_ONCE = 500;
  * Reads the register of every message in the stream, and yields the names of those with another value.
  * @param last the sequence of the last message.
  */
-export async function* strangersIn(
+async function* strangersIn(
   { manager, registers, stream, subjects }: StreamContext,
   last: number,
 ): AsyncGenerator<string> {

@@ -22,12 +22,7 @@ import { isSameLogin, type Login, parseServers, type Server } from './servers.ts
  * @param problem describes such a file, as the rest of a sentence that begins with it.
  * @throws NotReadyError without the path, because it may be a key that was given in place of its path.
  */
-export function readNamedFile(
-  flag: string,
-  path: string,
-  check: (content: Buffer) => unknown,
-  problem: string,
-): Buffer {
+function readNamedFile(flag: string, path: string, check: (content: Buffer) => unknown, problem: string): Buffer {
   let content: Buffer;
   try {
     content = readFileSync(path);
@@ -52,7 +47,7 @@ export function readNamedFile(
  * content.
  * @throws NotReadyError if the file is not valid at first.
  */
-export function followFile(...file: Parameters<typeof readNamedFile>): () => Buffer {
+function followFile(...file: Parameters<typeof readNamedFile>): () => Buffer {
   let good = readNamedFile(...file);
   return () => {
     try {
@@ -74,10 +69,7 @@ export interface Tls extends TlsOptions {
  * because the NATS library may switch to any of them.
  * @throws BadInputError for a file that cannot be used.
  */
-export function tlsOf(
-  { tlsCa, tlsCert, tlsKey, tlsFirst = false }: NatsFlags,
-  servers: readonly Server[],
-): Tls | undefined {
+function tlsOf({ tlsCa, tlsCert, tlsKey, tlsFirst = false }: NatsFlags, servers: readonly Server[]): Tls | undefined {
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw new BadInputError('--tls-cert and --tls-key go together, but one of them is missing.');
   }

@@ -16,7 +16,7 @@ const GREETING_MS = 500;
  * server sends.
  * @returns undefined if that explains nothing.
  */
-export async function faultInGreeting(server: Server): Promise<Fault | undefined> {
+async function faultInGreeting(server: Server): Promise<Fault | undefined> {
   const greeting = await greetingOf(server);
   if (greeting === '') {
     const reason =
@@ -174,7 +174,7 @@ const CERTIFICATE_PROBLEM = /^(UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|CERT_|INVALID
  * Describes why connecting to a server failed, and what to do.
  * @param tls the options of the attempt.
  */
-export function faultOf(error: unknown, tls: Tls | undefined): Fault {
+function faultOf(error: unknown, tls: Tls | undefined): Fault {
   const { code, message } = causeOf(error);
   if (natsFaultOf(error) === 'authentication') return { isThere: true, reason: refusal(code) };
   const unsafe = whyNotOwn(code, tls) ?? whyUnsafe(code, message);

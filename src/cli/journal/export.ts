@@ -25,7 +25,7 @@ const LINE_START = '{"register":';
  * Reads the names of the registers in a file, and removes an incomplete last line.
  * @throws BadInputError if the file has anything but lines of an export. It is left unchanged.
  */
-export async function registersIn(file: FileHandle, path: string): Promise<ReadonlySet<string>> {
+async function registersIn(file: FileHandle, path: string): Promise<ReadonlySet<string>> {
   const wholeBytes = await endOfLastLine(file);
   const { size } = await file.stat();
   const rest = Buffer.alloc(Math.min(size - wholeBytes, LINE_BYTES_MAX + 1));
@@ -61,7 +61,7 @@ async function endOfLastLine(file: FileHandle): Promise<number> {
  * Appends lines to a file, all or none. It is synchronous, so no signal can interrupt it.
  * @throws StoreFailedError if the disk is full, or fails.
  */
-export function addLines({ fd }: FileHandle, path: string, lines: string): void {
+function addLines({ fd }: FileHandle, path: string, lines: string): void {
   const { size } = fstatSync(fd);
   try {
     writeAll(fd, Buffer.from(lines));

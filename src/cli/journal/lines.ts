@@ -23,7 +23,7 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Describes a file that is not lines of text, and what to do. Returns undefined if its beginning does not show it. */
-export function foreignKindOf(begin: Buffer): string | undefined {
+function foreignKindOf(begin: Buffer): string | undefined {
   const bytes = begin.toString('hex', 0, 16);
   return KINDS.find(([pattern]) => pattern.test(bytes))?.[1];
 }

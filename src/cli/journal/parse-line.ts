@@ -39,7 +39,7 @@ class JsonSyntaxError extends Error {}
  * Describes the place where a line stops being JSON, or where JavaScript would read another value. Returns undefined
  * if there is none.
  */
-export function faultInJson(text: string): string | undefined {
+function faultInJson(text: string): string | undefined {
   try {
     new JsonScanner(text).read();
     return undefined;

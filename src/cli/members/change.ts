@@ -183,7 +183,7 @@ async function askToChange(
 export type ChangeKind = 'replace' | 'add' | 'remove' | 'home';
 
 /** Returns whether a change needs a learner, whose store becomes a voter. */
-export function needsLearner(change: ChangeKind): boolean {
+function needsLearner(change: ChangeKind): boolean {
   return change === 'replace' || change === 'add';
 }
 
@@ -215,7 +215,7 @@ export function requireSense(change: ChangeKind, member: MemberId, present: Pres
  * @param soFar describes the progress of the change, as a sentence.
  * @throws UnavailableError if not.
  */
-export function requireDisks(change: ChangeKind, member: MemberId, { members }: Present, soFar: string): void {
+function requireDisks(change: ChangeKind, member: MemberId, { members }: Present, soFar: string): void {
   const ids = members.map((one) => one.member);
   const next = idsAfter(change, member, ids);
   const silent = members.filter((one) => hasSilentDisk(one) && next.includes(one.member)).map((one) => one.member);

@@ -149,7 +149,7 @@ function parseReport(data: Uint8Array): Report | undefined {
  * a clock is shifted only if its times contradict that, and then so that the fastest messages in both directions take
  * equally long.
  */
-export class Clocks {
+class Clocks {
   readonly #offsetsMs = new Map<MemberId, number>();
   /** The least time from one member to another, by their own clocks. */
   readonly #leastMs = new Map<string, number>();
@@ -285,7 +285,7 @@ interface KnownMember {
 }
 
 /** Combines the reports of the members into one recording. */
-export class Chronicle {
+class Chronicle {
   readonly #stageAfterSilence: StageAfterSilence;
   readonly #meeting = new Meeting();
   readonly #members = new Map<MemberId, KnownMember>();

@@ -17,7 +17,7 @@ import { Observer, type ObserverOptions } from './observer.ts';
 const LATE_MAX = 30;
 
 /** The browsers that receive a recording as server-sent events. */
-export class Audience {
+class Audience {
   readonly #late = new Map<ServerResponse, number>();
   readonly #onChange: (isAnybodyThere: boolean) => void;
 
@@ -67,7 +67,7 @@ const PAGE = new URL('dist/page/index.html', ROOT);
  * Reads the page, which is one HTML file. If stele runs from source and the page was not built, it is built now.
  * @throws BadInputError if there is none.
  */
-export async function readBuiltPage(): Promise<string> {
+async function readBuiltPage(): Promise<string> {
   try {
     return await readFile(PAGE, 'utf8').catch(async () => {
       await promisify(execFile)(process.execPath, ['--import', 'tsx', 'scripts/build-page.ts'], {
