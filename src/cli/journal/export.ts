@@ -1,4 +1,4 @@
-import { fstatSync, ftruncateSync, writeSync } from 'node:fs';
+import { fstatSync, ftruncateSync } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
@@ -11,12 +11,11 @@ import { majority } from '../../protocol/quorum.ts';
 import { exists, sync } from '../../store/files.ts';
 import { diskFailure } from '../disk-failure.ts';
 import { systemReason } from '../failure.ts';
-import { writeOut } from '../output.ts';
+import { writeAll, writeOut } from '../output.ts';
 import { isServingMember } from '../status/report.ts';
 import { giveName } from '../whole-file.ts';
 import { readLines } from './lines.ts';
-import type { ExportedRegister } from './parse-line.ts';
-import { LINE_BYTES_MAX, parseLine } from './parse-line.ts';
+import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
 import { pullJournal } from './pull.ts';
 
 /** The beginning of each line that an export writes. */
@@ -26,7 +25,7 @@ const LINE_START = '{"register":';
  * Reads the names of the registers in a file, and removes an incomplete last line.
  * @throws BadInputError if the file has anything but lines of an export. It is left unchanged.
  */
-export async function registersIn(file: FileHandle, path: string): Promise<ReadonlySet<string>> {
+async function registersIn(file: FileHandle, path: string): Promise<ReadonlySet<string>> {
   const wholeBytes = await endOfLastLine(file);
   const { size } = await file.stat();
   const rest = Buffer.alloc(Math.min(size - wholeBytes, LINE_BYTES_MAX + 1));
@@ -62,11 +61,10 @@ async function endOfLastLine(file: FileHandle): Promise<number> {
  * Appends lines to a file, all or none. It is synchronous, so no signal can interrupt it.
  * @throws StoreFailedError if the disk is full, or fails.
  */
-export function addLines({ fd }: FileHandle, path: string, lines: string): void {
-  const bytes = Buffer.from(lines);
+function addLines({ fd }: FileHandle, path: string, lines: string): void {
   const { size } = fstatSync(fd);
   try {
-    for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
+    writeAll(fd, Buffer.from(lines));
   } catch (error) {
     ftruncateSync(fd, size);
     throw diskFailure(path, error, 'It has the registers found before.');

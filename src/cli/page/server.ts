@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process';
 import { timingSafeEqual } from 'node:crypto';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { type AddressInfo, isIP } from 'node:net';
+import { isIP } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -11,14 +10,14 @@ import { BadInputError } from '../../contract/errors.ts';
 import type { Action } from '../../contract/recording.ts';
 import { TRACE_LIMITS } from '../../contract/trace.ts';
 import { systemReason } from '../failure.ts';
-import type { Address } from '../http.ts';
+import { type Address, listenAt } from '../http.ts';
 import { Observer, type ObserverOptions } from './observer.ts';
 
 /** The number of successive delays after which a slow browser is dropped. */
 const LATE_MAX = 30;
 
 /** The browsers that receive a recording as server-sent events. */
-export class Audience {
+class Audience {
   readonly #late = new Map<ServerResponse, number>();
   readonly #onChange: (isAnybodyThere: boolean) => void;
 
@@ -68,7 +67,7 @@ const PAGE = new URL('dist/page/index.html', ROOT);
  * Reads the page, which is one HTML file. If stele runs from source and the page was not built, it is built now.
  * @throws BadInputError if there is none.
  */
-export async function readBuiltPage(): Promise<string> {
+async function readBuiltPage(): Promise<string> {
   try {
     return await readFile(PAGE, 'utf8').catch(async () => {
       await promisify(execFile)(process.execPath, ['--import', 'tsx', 'scripts/build-page.ts'], {
@@ -147,21 +146,17 @@ export async function servePage(
         return refuse(response, 404, 'There is nothing here. The page is at /.');
     }
   });
-  try {
-    await once(server.listen(port, host), 'listening');
-  } catch (error) {
+  const origin = await listenAt(server, { host, port }).catch((error: unknown) => {
     throw new BadInputError(
       `Cannot listen on ${host}:${port}: ${systemReason(error) ?? String(error)}. Nothing was started. Choose another address with --http.`,
     );
-  }
-  const { address, family, port: actual } = server.address() as AddressInfo;
+  });
   const close = async () => {
     audience.dismiss();
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   };
-  const origin = `http://${family === 'IPv6' ? `[${address}]` : address}:${actual}/`;
-  return { url: stage === undefined ? origin : `${origin}#${stage.token}`, observer, close };
+  return { url: stage === undefined ? `${origin}/` : `${origin}/#${stage.token}`, observer, close };
 }
 
 const SAFE = {
