@@ -1,6 +1,8 @@
 import { InvalidArgumentError, type Option } from 'commander';
 
-const SWITCHES = ['STELE_JSON', 'STELE_DEBUG', 'STELE_OBSERVER', 'STELE_TLS_FIRST'];
+const SWITCHES = ['JSON', 'DEBUG', 'OBSERVER', 'LEARNER', 'TLS_FIRST', 'VALUES', 'WATCH'].map(
+  (name) => `STELE_${name}`,
+);
 const NO = ['0', 'false', 'no', 'off'];
 /**
  * Matches a quoted value. Programs that read variables from a file, such as `docker run --env-file`, may keep the

@@ -5,6 +5,7 @@ import type { Action, MemberStage } from '../../contract/recording.ts';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { connectClient } from '../connect/connection.ts';
+import { sentenceOf } from '../failure.ts';
 import { makeLearner } from '../members/learner.ts';
 import { lookAt, type Present } from '../members/present.ts';
 import { say } from '../output.ts';
@@ -110,7 +111,7 @@ export class Roster {
   };
 
   #run(id: string): void {
-    void this.#network.admit([id]);
+    this.#network.admit([id]).catch((error: unknown) => say(`NATS did not admit ${id}: ${sentenceOf(error)}`));
     const flags = ['--data', join(this.#dataDir, id), '--nats', this.#network.urlFor(id, this.#url)];
     this.#processes.push(new Supervised(id, ['node', ...flags, '--log-format', 'text']));
   }

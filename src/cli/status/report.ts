@@ -58,7 +58,7 @@ export function answersOf<Answer extends Pick<ServiceStatus, 'prefix' | 'cluster
   const clusters = distinct(onPrefix.map((answer) => answer.cluster));
   if (cluster === undefined && clusters.length > 1) {
     throw new BadInputError(
-      `Members of several clusters answered on the prefix ${prefix}, which only one can use. Choose one with --cluster (${clusters.join(', ')}).`,
+      `Members of several clusters answered on the prefix ${prefix}, which only one can use. Stop all but one. To see the members of each, run stele status with --cluster (${clusters.join(', ')}).`,
     );
   }
   const answers = onPrefix.filter((answer) => answer.cluster === (cluster ?? answer.cluster));
