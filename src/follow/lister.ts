@@ -7,15 +7,15 @@ import { isOfEpochs, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { CatchUpParts } from './catch-up.ts';
 import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
-import { Follower, type FollowerContext } from './follower.ts';
-import { GoneError, offerAt, type Source } from './source.ts';
+import type { FollowerContext } from './follower.ts';
+import { followedBy, GoneError, offerAt, pagesOf, type Source } from './source.ts';
 
 interface ListContext extends FollowerContext {
   readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
   readonly findInStream?: FindInStream | undefined;
 }
 
-type SurveyParts = Omit<CatchUpParts, 'mayFollow'>;
+type SurveyParts = Pick<CatchUpParts, 'up' | 'sourceOf'> & Pick<Target, 'take'> & { readonly read: QuorumRead };
 
 /**
  * Completes the journal of this member with every decided register. It reads the journals of a majority, from the
@@ -70,11 +70,22 @@ export class Survey {
    * @returns whether that was possible in time.
    */
   async #goThrough(replica: Replica, endMs: number): Promise<boolean> {
-    const { sourceOf, target } = this.#parts;
-    const follower = new Follower(this.#context, replica, sourceOf(replica), target);
+    const { store, clock, rules } = this.#context;
+    const { sourceOf, take, read } = this.#parts;
+    const source = sourceOf(replica);
+    // A vote is enough to put a register into the journal. The list reads it, if it matches.
+    const lacking = async (names: readonly string[]) => {
+      const own = await store.load(names);
+      return names.filter((name) => (own.get(name)?.accepted ?? null) === null);
+    };
     try {
-      while (this.#context.clock.now() < endMs && (await follower.follow(Number.POSITIVE_INFINITY)));
-      return follower.heldMs !== undefined;
+      for await (const { registers } of pagesOf(source, { commit: followedBy(store, replica), skip: 0 })) {
+        if (clock.now() >= endMs) return false;
+        const names = registers.map(({ name }) => name);
+        const { unmarked } = await copyMarked(offerAt(source, names), { lacking, take }, rules);
+        if ((await copyByReads(unmarked, { take }, read)).failed.size > 0) return false;
+      }
+      return true;
     } catch (cause) {
       if (cause instanceof GoneError) return false;
       throw cause;
@@ -93,7 +104,9 @@ const VALUE_AROUND_BYTES = 256;
 const SAMPLED_COMMITS = 64;
 /** The number of the stream's registers that are looked up at once, and the time for their page. */
 const LOOKED_UP_MAX = 256;
-const STREAM_PAGE_MS = 1_500;
+const STREAM_PAGE_MS = 750;
+/** The time for which lists do without the stream after it took longer, so that a client's next attempt is answered. */
+const STREAM_PAUSE_MS = 10_000;
 
 export interface ListerParts {
   readonly sourceOf: (replica: Replica) => Source;
@@ -116,6 +129,7 @@ export class Lister {
   readonly #context: ListContext;
   readonly #parts: ListerParts;
   #pages = 0;
+  #streamAgainMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: ListContext, parts: ListerParts) {
     this.#context = context;
@@ -132,7 +146,7 @@ export class Lister {
     try {
       const place = request.after === undefined ? await this.#begin() : placeIn(request.after);
       if ('outcome' in place) return place;
-      const found = request.after === undefined ? await this.#pageFromStream(request, place) : undefined;
+      const found = request.after === undefined ? await this.#tryStream(request, place) : undefined;
       return found ?? (await this.#page(request, place));
     } catch (cause) {
       if (cause instanceof GoneError) return GONE;
@@ -149,6 +163,17 @@ export class Lister {
     return { member, storeId, position: JOURNAL_START, passed: 0, last: store.commits };
   }
 
+  /** Returns the first page by the stream of decisions, if that is possible in time. */
+  async #tryStream(request: ListRequest, place: ListCursor): Promise<ListResult | undefined> {
+    const { clock, findInStream } = this.#context;
+    if (findInStream === undefined || clock.now() < this.#streamAgainMs) return undefined;
+    const timeUp = new Promise<'slow'>((resolve) => clock.setTimeout(() => resolve('slow'), STREAM_PAGE_MS));
+    const page = await Promise.race([this.#pageFromStream(request, place), timeUp]);
+    if (page !== 'slow') return page;
+    this.#streamAgainMs = clock.now() + STREAM_PAUSE_MS;
+    return undefined;
+  }
+
   /**
    * Lists the part of the journal that the stream of decisions covers, by JetStream's index of subjects. The stream
    * only supplies names: anybody may have published there.
@@ -158,7 +183,6 @@ export class Lister {
     const { clock, rules, findInStream } = this.#context;
     const { pattern, withValues, bytesMax } = request;
     const source = this.#parts.sourceOf(place);
-    const endMs = clock.now() + STREAM_PAGE_MS;
     const found = await findInStream?.(pattern, bytesMax / NAME_AROUND_BYTES, () => this.#isNarrow(request, place));
     if (found === undefined) return undefined;
     const registers: Listed[] = [];
@@ -179,7 +203,7 @@ export class Lister {
         rules,
       );
       const { failed } = await copyByReads(unmarked, page, this.#parts.read);
-      if (failed.size > 0 || room < 0 || clock.now() > endMs) return undefined;
+      if (failed.size > 0 || room < 0 || clock.now() < this.#streamAgainMs) return undefined;
     }
     const { commit } = found;
     return listed(registers, commit >= place.last ? undefined : { ...place, position: { commit, skip: 0 } });

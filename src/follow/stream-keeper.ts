@@ -115,9 +115,6 @@ const STORED_NAMES = 65_536;
 const NAMES_SHOWN = 20;
 /** The most open registers that a position names. With more, lists do not use the stream. */
 const OPEN_MAX = 10_000;
-/** The time that a list waits for JetStream, and for which lists do without it if it took longer. */
-const FIND_MS = 1_000;
-const SLOW_MS = 60_000;
 
 /** The position up to which the journal was compared with a stream: every decided register up to `commit` is in it. */
 export interface StreamPosition extends StreamExtent {
@@ -163,7 +160,8 @@ export class StreamKeeper {
   #hasLost = false;
   /** The number of times that it began again, because the stream had lost messages. */
   #losses = 0;
-  #slowUntilMs = Number.NEGATIVE_INFINITY;
+  /** The number of times that it may have missed acknowledgements. */
+  #gaps = 0;
   #position = NOWHERE;
   /** The position of the first value that was larger than NATS carried, and the limit at that time. */
   #tooLarge: { readonly after: number; readonly bytesMax: number } | undefined;
@@ -188,6 +186,7 @@ export class StreamKeeper {
     while (!this.#isOver) {
       // A failed store stops the member. Any other error may be temporary.
       const isSwept = await this.#sweep().catch(() => false);
+      if (!isSwept) this.onGap();
       await this.#pause(isSwept ? pauseMs : LOOK_AGAIN_MS);
     }
   }
@@ -201,8 +200,15 @@ export class StreamKeeper {
   onStored(name: string, sequence: number): void {
     // JetStream has used this sequence before, so it has lost the message that had it.
     if (sequence <= (this.#lastStored?.sequence ?? 0)) this.#hasLost = true;
+    if (sequence > (this.#lastStored?.sequence ?? sequence) + 1) this.onGap();
     this.#lastStored = { name, sequence };
     this.#stored.add(name);
+  }
+
+  /** Called when acknowledgements may have been missed. They could have shown that earlier ones no longer hold. */
+  onGap(): void {
+    this.#gaps += 1;
+    this.#stored.clear();
   }
 
   /** Compares one page of the journal with the stream, without relying on earlier acknowledgements. */
@@ -215,11 +221,11 @@ export class StreamKeeper {
 
   /** See `FindInStream`. */
   readonly find: FindInStream = async (pattern, namesMax, isWorthIt) => {
-    const { stream, clock } = this.#options;
+    const { stream } = this.#options;
     const { created, witness, open } = this.#position;
     const commit = this.#tooLarge?.after ?? this.#position.commit;
     const losses = this.#losses;
-    if (witness?.stamp === undefined || open.length > OPEN_MAX || clock.now() < this.#slowUntilMs) return undefined;
+    if (witness?.stamp === undefined || open.length > OPEN_MAX) return undefined;
     if (!(await isWorthIt())) return undefined;
     const ask = async () => {
       const found = await stream.find(pattern, namesMax);
@@ -227,11 +233,7 @@ export class StreamKeeper {
       if (!(await this.#holds(witness)) || this.#hasLost || this.#losses !== losses) return undefined;
       return { commit, names: [...new Set([...found.names, ...open.filter(matcherOf(pattern))])] };
     };
-    const timeUp = new Promise<'slow'>((resolve) => clock.setTimeout(() => resolve('slow'), FIND_MS));
-    const found = await Promise.race([ask().catch(() => undefined), timeUp]);
-    if (found !== 'slow') return found;
-    this.#slowUntilMs = clock.now() + SLOW_MS;
-    return undefined;
+    return await ask().catch(() => undefined);
   };
 
   /**
@@ -291,31 +293,33 @@ export class StreamKeeper {
   }
 
   async #sweepUpTo(last: number): Promise<void> {
-    const isWanted = (name: string) => !this.#stored.has(name);
     let storingMs = STORING_MS;
     while (this.#position.commit < last && !this.#isOver) {
-      const after = this.#position.commit;
-      const sweep = new Sweep(this.#options, true);
-      const upTo = await sweep.run(after, { last, isWanted });
-      if (sweep.isTooLarge) this.#tooLarge ??= { after, bytesMax: this.#options.stream.payloadBytesMax };
-      if (sweep.missing.size === 0) {
-        const next = await this.#positionAt(upTo, sweep);
-        // A later witness must not hide that an earlier one was lost.
-        if (!(await this.#holdsWitness())) this.#hasLost = true;
-        if (this.#hasLost) return;
-        this.#position = next;
-        await this.#savePosition();
-        storingMs = STORING_MS;
-      } else {
+      const gaps = this.#gaps;
+      let next = await this.#sweepPage({ last, isWanted: (name) => !this.#stored.has(name) });
+      if (next !== undefined && this.#gaps !== gaps) next = await this.#sweepPage({ last });
+      if (next === undefined) {
         // The next comparison shows whether the stream has stored them.
         await this.#pause(storingMs);
         storingMs = Math.min(storingMs * 2, STORING_MS_MAX);
+        continue;
       }
+      // A later witness must not hide that an earlier one was lost.
+      if (!(await this.#holdsWitness())) this.#hasLost = true;
+      if (this.#hasLost) return;
+      this.#position = next;
+      await this.#savePosition();
+      storingMs = STORING_MS;
     }
   }
 
-  async #positionAt(commit: number, sweep: Sweep): Promise<StreamPosition> {
+  /** Returns the position after the next page. Undefined if the stream lacked decisions, which are published now. */
+  async #sweepPage(filter: PageFilter): Promise<StreamPosition | undefined> {
     const before = this.#position;
+    const sweep = new Sweep(this.#options, true);
+    const commit = await sweep.run(before.commit, filter);
+    if (sweep.isTooLarge) this.#tooLarge ??= { after: before.commit, bytesMax: this.#options.stream.payloadBytesMax };
+    if (sweep.missing.size > 0) return undefined;
     const last = laterOf(before.witness, laterOf(sweep.lastHeld, this.#lastStored));
     const open = [...new Set([...before.open, ...sweep.open])].filter((name) => !this.#stored.has(name));
     // An acknowledgement has no stamp. A replica that is behind may not know it yet.

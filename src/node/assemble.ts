@@ -155,6 +155,11 @@ export async function assemble(
     positions: new StreamPositionFile(dataDir, storeId),
     isHome: () => isHome(id, store.identity.members),
   });
+  endings.push(
+    followStatus(nats.connection, ({ type }) => {
+      if (type === 'reconnect') keeper.onGap();
+    }),
+  );
   endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
   const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));

@@ -74,6 +74,10 @@ class World {
     return await this.#keeper?.find('>', 1_000, async () => true);
   }
 
+  reconnect(): void {
+    this.#keeper?.onGap();
+  }
+
   start(): void {
     this.#keeper?.stop();
     const positions = {
@@ -270,16 +274,20 @@ test('a position that an earlier release has moved does not hide an open registe
   expect(await world.find()).toEqual({ commit: 2, names: ['decided', 'open'] });
 });
 
-test('a stream that does not answer holds up one list for a second, and the next one not at all', async () => {
+test.each([
+  ['a gap in the sequences', ['r0', 'x', 'y', 'z'], false],
+  ['a reconnect', ['r0', 'x', 'y'], true],
+])('acknowledgements from before %s do not hide a loss', async (_, messages, reconnects) => {
   const world = new World();
   world.start();
-  await world.write('a');
+  await world.write('r0');
   await world.clock.pass(MINUTE_MS);
-  world.stream.find = () => new Promise(() => undefined);
-  const first = world.find();
-  await world.clock.pass(0);
-  await world.clock.pass(1_000);
-  expect([await first, await world.find()]).toEqual([undefined, undefined]);
+  await world.writeMany(2, true);
+  world.stream.messages = messages;
+  if (reconnects) world.reconnect();
+  await world.write('later');
+  await world.clock.pass(MINUTE_MS);
+  expect(world.stream.messages).toEqual(expect.arrayContaining(['r1', 'r2']));
 });
 
 test('a loss is noticed although another member has put the last decision back at its sequence', async () => {

@@ -89,10 +89,6 @@ export class Switch {
   readonly #subscriptions = new Set<SwitchedSubscription>();
   #isOn = false;
 
-  get isOn(): boolean {
-    return this.#isOn;
-  }
-
   /**
    * Creates a subscription that can be switched.
    * @param begin subscribes.

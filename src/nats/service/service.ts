@@ -96,6 +96,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   );
   let stopping = false;
+  let sharedUntilMs = 0;
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
@@ -106,7 +107,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
-    const isShared = (message: ServiceMsg) => op === 'write' && strayWrites.isOn && hasOpIds(message, form);
+    const isShared = (message: ServiceMsg) =>
+      op === 'write' && performance.now() < sharedUntilMs && hasOpIds(message, form);
     const parts = { isShared, replies, underWay, intake, refuse, onFailure, onAnswered };
     const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     if (op === 'read') {
@@ -170,6 +172,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     let looks = 0;
     const look = () => {
       looks = coversSilent() ? looks + 1 : 0;
+      if (looks > 0) sharedUntilMs = performance.now() + SHARED_MS;
       strayWrites.turn(looks > 0);
       strayReads.turn(looks >= LOOKS_BEFORE_READS);
     };
@@ -185,6 +188,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
 
 /** The interval at which a member in charge checks whether another one gets a share of the writes. */
 const LOOK_MS = 200;
+/** The time after such a check in which a second copy of a write may still arrive, or wait for its turn. */
+const SHARED_MS = 3_000;
 /**
  * The number of such checks before it also takes all reads, which is more work. A member that is only busy has time
  * to come back.
