@@ -25,7 +25,10 @@ test('a connection that lives on keeps nothing of the members that ran over it',
     return queryObjects(Object, { format: 'count' });
   };
   const before = await half();
-  expect((await half()) - before).toBeLessThan(ROUNDS * KEPT_MAX_A_ROUND);
+  await half();
+  // The last members stay until their timers have run out.
+  const kept = () => queryObjects(Object, { format: 'count' }) - before;
+  await expect.poll(kept, { timeout: 30_000, interval: 1_000 }).toBeLessThan(ROUNDS * KEPT_MAX_A_ROUND);
 });
 
 test('a member that lasts keeps nothing of ten thousand rounds of requests', async () => {
