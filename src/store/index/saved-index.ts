@@ -5,8 +5,8 @@ import { endianness } from 'node:os';
 import { crc32 } from 'node:zlib';
 import type { Followed } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import type { Commits } from '../commits.ts';
 import { closingOnFailure, createPrivate, exists, sideFilesOf } from '../files.ts';
+import type { Extent } from '../journal/block.ts';
 import { RESULT, resultCode } from '../sqlite/codes.ts';
 import { Database, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
@@ -236,6 +236,12 @@ const REPLAY_SHARE = 8;
 const COMMIT_REGISTERS = 8;
 const GROUPS = SEGMENTS / GROUP_SEGMENTS;
 
+/** The part of `Commits` that a snapshot depends on. */
+interface IndexedCommits {
+  readonly begun: Extent;
+  settled(replayedFrom: number): Promise<void>;
+}
+
 /**
  * Saves the keydir in the background, one group of segments at a time, in step with the journal. So a start replays
  * only the commits after the oldest group, and the bytes written for each register do not depend on the size of the
@@ -244,7 +250,7 @@ const GROUPS = SEGMENTS / GROUP_SEGMENTS;
 export class Snapshots {
   readonly #keydir: Keydir;
   readonly #file: IndexFile;
-  readonly #commits: Commits;
+  readonly #commits: IndexedCommits;
   readonly #onFailed: (error: unknown) => void;
   /** The growth of the journal since the start, in registers, and its value when each group was last saved. */
   #grown = 0;
@@ -257,7 +263,7 @@ export class Snapshots {
   #isEnding = false;
   #work: Promise<void> | undefined;
 
-  constructor(keydir: Keydir, file: IndexFile, commits: Commits, onFailed: (error: unknown) => void) {
+  constructor(keydir: Keydir, file: IndexFile, commits: IndexedCommits, onFailed: (error: unknown) => void) {
     this.#keydir = keydir;
     this.#file = file;
     this.#commits = commits;
