@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { BadInputError, NoStoreError, StoreFailedError } from '../contract/errors.ts';
+import { BadInputError, NoStoreError } from '../contract/errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
 import type { Store } from '../ports.ts';
 import { nextIncarnation } from '../protocol/ballot.ts';
@@ -11,7 +11,6 @@ import type { StoreParts } from './commits.ts';
 import { openFailure } from './environment.ts';
 import {
   closingOnFailure,
-  diskUsageOf,
   filesOf,
   indexFileOf,
   logOf,
@@ -26,13 +25,13 @@ import { completeUpTo, IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
 import { beginFreshLog, verifyLog } from './log/verify-log.ts';
-import { EARLIER_BLOCKS_SCHEMA } from './migrations/schema-2.ts';
+import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
 import { Database, prepareToRead, prepareToWrite } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { writeIdentity } from './sqlite/identity.ts';
 import { applyNotes } from './sqlite/peers.ts';
-import { renewSchema, SCHEMA_VERSION } from './sqlite/schema.ts';
+import { SCHEMA_VERSION } from './sqlite/schema.ts';
 import { SqliteStore } from './sqlite-store.ts';
 
 /** 16 MiB. */
@@ -187,44 +186,4 @@ export async function findStore(dataDir: string): Promise<string> {
       error,
     );
   }
-}
-
-const MEGABYTE = 1_000_000;
-
-/**
- * Converts a store of an earlier release to the present format. Commits keep their numbers. It is one transaction, so
- * a crash leaves the store unchanged.
- */
-async function migrate(
-  database: Database,
-  file: string,
-  { schema, stored, lastCommit }: Checked,
-  onProgress: (progress: OpenProgress) => void,
-): Promise<void> {
-  if (schema === SCHEMA_VERSION) return;
-  const earlier = await Journal.open(database, file);
-  await database.exec('BEGIN');
-  if (schema === EARLIER_BLOCKS_SCHEMA) {
-    for await (const { commit, bytes } of earlier.after(0, lastCommit)) {
-      await database.write('UPDATE journal SET block = ? WHERE id = ?', 1, [bytes, commit]);
-      onProgress({ step: 'migrate', commit, lastCommit });
-    }
-  }
-  await renewSchema(database);
-  await writeIdentity(database, stored);
-  await database.exec('COMMIT');
-}
-
-/**
- * Checks the free space for `migrate`: the write-ahead log has all new blocks for a while.
- * @throws StoreFailedError if there is not enough.
- */
-async function requireRoom(file: string, { schema }: Checked): Promise<void> {
-  if (schema !== EARLIER_BLOCKS_SCHEMA) return;
-  const { journalBytes, freeBytes } = await diskUsageOf(dirname(file));
-  if (journalBytes <= freeBytes) return;
-  const [needed, free] = [journalBytes, freeBytes].map((bytes) => `${(bytes / MEGABYTE).toFixed(1)} MB`);
-  throw new StoreFailedError(
-    `${file} was written by an earlier version of stele, and must be converted at the first start. This temporarily needs its own size again, ${needed}, but its disk has ${free} free. Nothing was changed. Free some space there; then start again.`,
-  );
 }

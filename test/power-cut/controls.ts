@@ -69,8 +69,8 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'a migration in more than one transaction',
     edits: [
-      { file: 'store/open.ts', from: "await database.exec('BEGIN');", to: '' },
-      { file: 'store/open.ts', from: "await database.exec('COMMIT');", to: '' },
+      { file: 'store/migrations/migrate.ts', from: "await database.exec('BEGIN');", to: '' },
+      { file: 'store/migrations/migrate.ts', from: "await database.exec('COMMIT');", to: '' },
     ],
     explore: cutMigration,
   },

@@ -1,9 +1,10 @@
 import { LRUCache } from 'lru-cache';
 import { damaged } from '../environment.ts';
-import { blocksOfSchema2, EARLIER_BLOCKS_SCHEMA } from '../migrations/schema-2.ts';
+import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
 import { schemaOf } from '../sqlite/schema.ts';
-import { type Block, type ParseBlock, readBlock } from './block.ts';
+import type { ParseBlock } from './block.ts';
+import { type Block, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
@@ -26,13 +27,12 @@ export class Journal {
   readonly #parse: ParseBlock | undefined;
 
   /**
-   * Opens the journal of a store of this release or of an earlier one. The caller has its lock, or does not trust the
-   * results.
+   * Opens the journal of a store of this release or of an earlier one.
    * @param cacheBytesMax the memory for blocks. None are kept by default.
    */
   static async open(database: Database, file: string, cacheBytesMax = 1): Promise<Journal> {
-    const isEarlier = (await schemaOf(database)) === EARLIER_BLOCKS_SCHEMA;
-    return new Journal(database, file, cacheBytesMax, isEarlier ? await blocksOfSchema2(database, file) : undefined);
+    const earlier = EARLIER_BLOCKS.get(await schemaOf(database));
+    return new Journal(database, file, cacheBytesMax, await earlier?.(database, file));
   }
 
   private constructor(database: Database, file: string, cacheBytesMax: number, parse: ParseBlock | undefined) {

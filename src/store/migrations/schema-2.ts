@@ -11,9 +11,6 @@ import { Database } from '../sqlite/database.ts';
 import { readIdentity } from '../sqlite/identity.ts';
 import { checksumOf } from '../sqlite/schema.ts';
 
-/** The only schema with blocks of another format. Later ones have the blocks of this version. */
-export const EARLIER_BLOCKS_SCHEMA = 2;
-
 /*
  * The blocks of schema 2. After the CRC-32 of the rest: the commit and the registers of the store with it, 8 bytes
  * each; the number of registers in the block, the length of the JSON, and that of the JSON with all texts, 4 bytes
