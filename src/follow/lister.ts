@@ -3,7 +3,7 @@ import { matcherOf } from '../contract/names.ts';
 import type { Listed, ListRequest, ListResult, ReadResult, Refused } from '../contract/outcomes.ts';
 import type { FindInStream } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { isOfEpochs, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
+import { isOfEpochs, NO_EPOCH, type Replica, registerOfEpoch } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { CatchUpParts } from './catch-up.ts';
 import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
@@ -15,7 +15,12 @@ interface ListContext extends FollowerContext {
   readonly findInStream?: FindInStream | undefined;
 }
 
-type SurveyParts = Pick<CatchUpParts, 'up' | 'sourceOf'> & Pick<Target, 'take'> & { readonly read: QuorumRead };
+type SurveyParts = Pick<CatchUpParts, 'up' | 'sourceOf'> &
+  Pick<Target, 'take'> & {
+    readonly read: QuorumRead;
+    /** Returns the epoch whose members this store knows. */
+    readonly epoch: () => number;
+  };
 
 /**
  * Completes the journal of this member with every decided register. It reads the journals of a majority, from the
@@ -48,16 +53,20 @@ export class Survey {
     return this.#next;
   }
 
-  #run(): Promise<boolean> {
+  async #run(): Promise<boolean> {
     const { clock, settings, store, rules } = this.#context;
-    const { members, epoch } = store.identity;
+    const { members, epoch: votesIn } = store.identity;
+    const epoch = this.#parts.epoch();
+    const choice = registerOfEpoch(epoch + 1);
+    const own = store.find([choice]) ?? (await store.load([choice]));
+    if (epoch === NO_EPOCH) return false;
     // A learner does not count towards the majority.
-    let missing = rules.journalsToList(members.length) - (epoch === NO_EPOCH ? 0 : 1);
-    if (missing <= 0) return Promise.resolve(true);
+    let missing = rules.journalsToList(members.length) - (rules.countsForList(epoch, votesIn, own.get(choice)) ? 1 : 0);
+    if (missing <= 0) return true;
     const endMs = clock.now() + settings.operationTimeoutMs;
     return new Promise((resolve, reject) => {
       const goThrough = async ([member, { storeId }]: [MemberId, PeerRecord]) => {
-        if (!(await this.#goThrough({ member, storeId }, endMs))) return;
+        if (!(await this.#goThrough({ member, storeId }, epoch, endMs))) return;
         missing -= 1;
         if (missing === 0) resolve(true);
       };
@@ -67,9 +76,9 @@ export class Survey {
 
   /**
    * Reads the journal of a store to its end.
-   * @returns whether that was possible in time.
+   * @returns whether that was possible in time, and the journal counts.
    */
-  async #goThrough(replica: Replica, endMs: number): Promise<boolean> {
+  async #goThrough(replica: Replica, epoch: number, endMs: number): Promise<boolean> {
     const { store, clock, rules } = this.#context;
     const { sourceOf, take, read } = this.#parts;
     const source = sourceOf(replica);
@@ -85,7 +94,9 @@ export class Survey {
         const { unmarked } = await copyMarked(offerAt(source, names), { lacking, take }, rules);
         if ((await copyByReads(unmarked, { take }, read)).failed.size > 0) return false;
       }
-      return true;
+      const names = [registerOfEpoch(epoch + 1)];
+      const { sender, registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
+      return rules.countsForList(epoch, sender.epoch, registers[0]);
     } catch (cause) {
       if (cause instanceof GoneError) return false;
       throw cause;

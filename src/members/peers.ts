@@ -20,6 +20,8 @@ const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-cop
 export class Peers extends KnownPeers {
   /** Called when a member says that it votes in a later epoch. */
   onMoved: (epoch: Epoch, by: Credentials) => void = () => undefined;
+  /** For a learner, the latest epoch that has as many members as it knows. */
+  followedEpoch: number = NO_EPOCH;
   readonly #context: MemberContext;
   readonly #admission: Admission;
   readonly #openedCommits: number;
@@ -213,6 +215,7 @@ export class Peers extends KnownPeers {
     const isLearner = this.#context.store.identity.epoch === NO_EPOCH;
     if (answer.type === 'moved' && isLearner && peer.record?.storeId === answer.sender.storeId) {
       this.heard(answer.sender.member, peer);
+      this.#noteFollowed(answer.epoch);
     }
     if (answer.type === 'welcome') {
       if (answer.hello.credentials.member !== answer.sender.member) return;
@@ -227,6 +230,10 @@ export class Peers extends KnownPeers {
     } else if (answer.type === 'refusal') {
       this.#onRefusal(peer, answer.sender, answer.refusal);
     }
+  }
+
+  #noteFollowed({ number, replicas }: Epoch): void {
+    if (replicas.length === this.#context.members) this.followedEpoch = Math.max(this.followedEpoch, number);
   }
 
   #onRefusal(peer: Peer, refuser: Credentials, refusal: Refusal): void {

@@ -48,7 +48,8 @@ export class Journals {
       target: { take, holds, read: isLearner ? undefined : read },
       mayFollow: () => isLearner || (life.state === 'serving' && rules.mayServe(presence.clash !== null)),
     });
-    const survey = new Survey(context, { up, sourceOf, take, read });
+    const epoch = () => (isLearner ? peers.followedEpoch : store.identity.epoch);
+    const survey = new Survey(context, { epoch, up, sourceOf, take, read });
     this.lister = new Lister(context, { sourceOf: this.sourceOf, survey: () => survey.run(), read });
   }
 

@@ -38,6 +38,16 @@ export function journalsToList(members: number): number {
   return majority(members);
 }
 
+/**
+ * Returns whether a journal counts for a list. The next members are chosen by a majority, so while a majority has no
+ * vote on them, no later epoch has decided anything.
+ * @param votesIn the epoch of the journal's store.
+ * @param choice its state of the register that chooses the members after `epoch`.
+ */
+export function countsForList(epoch: number, votesIn: number, choice: Held): boolean {
+  return votesIn === epoch && (choice?.accepted ?? null) === null;
+}
+
 /** The end of a member's journal, and the last part of it that has nothing but openings. */
 export interface JournalEnd {
   readonly commit: number;

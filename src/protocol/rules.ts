@@ -1,6 +1,6 @@
 import { mayLeave, onRequest } from './acceptor.ts';
 import { BallotSource, type MemberId } from './ballot.ts';
-import { decisionIn, journalsToList, mayFollow, mayPassOver, mustTake } from './catch-up.ts';
+import { countsForList, decisionIn, journalsToList, mayFollow, mayPassOver, mustTake } from './catch-up.ts';
 import {
   adopted,
   carriedOver,
@@ -87,6 +87,7 @@ export const RULES = Object.freeze({
   decisionIn,
   mayFollow,
   mayPassOver,
+  countsForList,
   journalsToList,
   /** Membership. */
   admit,

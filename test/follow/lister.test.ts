@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Lister } from '../../src/follow/lister.ts';
-import { JournalPages } from '../../src/follow/source.ts';
+import { Lister, Survey } from '../../src/follow/lister.ts';
+import { JournalPages, type Source } from '../../src/follow/source.ts';
 import type { FindInStream } from '../../src/ports.ts';
 import { RULES } from '../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
@@ -66,4 +66,30 @@ test('a stream that does not answer holds up one list for a moment, and the next
   await clock.pass(0);
   await clock.pass(1_000);
   expect([await first, await list('*.8')]).toEqual([['r.7'], ['r.8']]);
+});
+
+test.each([
+  { what: 'nobody has voted on the next members', voted: [], peerEpoch: 0, isWhole: true },
+  { what: 'this member has', voted: ['n1'], peerEpoch: 0, isWhole: false },
+  { what: 'the peer has', voted: ['n2'], peerEpoch: 0, isWhole: false },
+  { what: 'the peer is in another epoch', voted: [], peerEpoch: 1, isWhole: false },
+])('two of three journals are enough only while their epoch lasts: $what', async ({ voted, peerEpoch, isWhole }) => {
+  const [store, peer] = [new MemoryStore('n1', ['n1', 'n2', 'n3']), new MemoryStore('n2', ['n1', 'n2', 'n3'])];
+  const vote = { name: '_epoch.1', before: undefined, after: { ...DECIDED, decided: false } };
+  for (const member of voted) await (member === 'n1' ? store : peer).save([vote as never]);
+  const sender = { ...processOf('n2'), epoch: peerEpoch, commits: peer.commits };
+  const source: Source = (pull) =>
+    new JournalPages(
+      { store: peer, transport: { payloadBytesMax: 1_048_576 }, credentials: () => sender, fail: () => undefined },
+      { journalEnd: { commit: peer.commits, openingsAfter: 0, incarnation: 0, opening: 0 } },
+    ).read(pull);
+  const up = () => new Map([['n2', { ...sender, enrolled: true }]]);
+  const survey = (rules: typeof RULES) =>
+    new Survey(
+      { store, clock: new ManualClock(), rules, settings: DEFAULT_SETTINGS },
+      { epoch: () => 0, up, sourceOf: () => source, take: () => undefined, read: () => undefined },
+    ).run();
+  expect(await survey(RULES)).toBe(isWhole);
+  // The planted mistake: every journal counts.
+  expect(await survey({ ...RULES, countsForList: () => true })).toBe(true);
 });

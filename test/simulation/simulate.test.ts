@@ -19,6 +19,7 @@ describe('simulated clusters keep every promise', () => {
     100_544,
     401_474,
     3_000_274,
+    6_001_242,
   ])('with faults, seed %i', async (seed) => {
     const run = await simulate(drawOptions(seed));
     expect([...explain(run)]).toEqual([]);
