@@ -3,7 +3,7 @@ import type { World } from './world.ts';
 
 /** 1: failed while running; 4: the store may not be used. */
 const STOPPED_BY_ITSELF: ReadonlySet<number | string> = new Set([1, 4]);
-const SAYS_WHAT_TO_DO = /check|start|stop|bring|put|run|leave|copy|make one with/i;
+const SAYS_WHAT_TO_DO = /check|start|stop|bring|put|run|leave|copy|make one with|directory is not needed any more/i;
 
 /** A process whose disk is not to be trusted has ended: as it should, and with words that help. */
 export async function expectRefusal(world: World, running: Running | undefined, fault: string): Promise<void> {
