@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { compareJournals } from '../../src/cli/commands/stream.ts';
+import { compareJournals } from '../../src/cli/journal/compare.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
