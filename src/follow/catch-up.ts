@@ -2,7 +2,7 @@ import type { Follows } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import { Follower, type FollowerContext, type FollowingStore } from './follower.ts';
+import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
 import { GoneError, type Source } from './source.ts';
 
 /** The share of its time that a member may spend on looking for decisions that it most likely has. */
@@ -52,7 +52,7 @@ export interface Behind {
 export class CatchUp {
   readonly #context: CatchUpContext;
   readonly #parts: CatchUpParts;
-  readonly #followers = new Map<MemberId, Follower>();
+  readonly #journals = new Map<MemberId, PeerJournal>();
   #timer: unknown;
   #isStopped = false;
   #hurriesUntilMs = Number.NEGATIVE_INFINITY;
@@ -65,23 +65,23 @@ export class CatchUp {
   /** The distance of this member behind each peer that it hears. */
   get behind(): readonly Behind[] {
     const up = this.#parts.up();
-    return [...this.#followers].flatMap(([member, { behind }]) => (up.has(member) ? { member, ...behind } : []));
+    return [...this.#journals].flatMap(([member, { behind }]) => (up.has(member) ? { member, ...behind } : []));
   }
 
   /** See `MemberStatus`. */
   get behindMs(): number | null {
     let behindMs = 0;
     for (const [member, { storeId }] of this.#parts.up()) {
-      const follower = this.#followers.get(member);
-      if (follower?.heldMs === undefined || follower.replica.storeId !== storeId) return null;
-      behindMs = Math.max(behindMs, this.#context.clock.now() - follower.heldMs);
+      const journal = this.#journals.get(member);
+      if (journal?.heldMs === undefined || journal.replica.storeId !== storeId) return null;
+      behindMs = Math.max(behindMs, this.#context.clock.now() - journal.heldMs);
     }
-    return this.#followers.size === 0 && this.#isLearner ? null : Math.round(behindMs);
+    return this.#journals.size === 0 && this.#isLearner ? null : Math.round(behindMs);
   }
 
   /** The positions up to which this member has every decision in its peers' journals. */
   get follows(): readonly Follows[] {
-    return Array.from(this.#followers.values(), ({ follows }) => follows);
+    return Array.from(this.#journals.values(), ({ follows }) => follows);
   }
 
   start(): void {
@@ -126,7 +126,7 @@ export class CatchUp {
       percent = Math.max(percent, further);
       workMs += distance.workMs(clock.now() - startedMs, member, QUESTIONS);
       // The other journals have the same registers. Once this one is copied, their names are enough.
-      if (further > 0 && this.#followerOf(member, storeId).isCopying) break;
+      if (further > 0 && this.#journalOf(member, storeId).isCopying) break;
     }
     const idleMs = this.#hurries ? HURRY_PAUSE_MS : settings.heartbeatMs;
     const pauseMs = percent === 0 ? idleMs : (workMs * (100 - percent)) / percent;
@@ -139,27 +139,27 @@ export class CatchUp {
    * ones.
    */
   async #follow(member: MemberId, storeId: string, heard: number): Promise<number> {
-    const follower = this.#followerOf(member, storeId);
+    const journal = this.#journalOf(member, storeId);
     // Members do not report their commits to a learner.
     const commits = this.#isLearner ? Number.POSITIVE_INFINITY : heard;
     try {
-      if (!(await follower.follow(commits))) return 0;
+      if (!(await journal.follow(commits))) return 0;
     } catch (cause) {
       if (cause instanceof GoneError) return 0;
       throw cause;
     }
     if (this.#isLearner || this.#hurries) return 100;
     const { catchUpPercent } = this.#context.settings;
-    return follower.isLikelyBehind(commits) ? catchUpPercent : Math.min(catchUpPercent, UNLIKELY_PERCENT);
+    return journal.isLikelyBehind(commits) ? catchUpPercent : Math.min(catchUpPercent, UNLIKELY_PERCENT);
   }
 
-  #followerOf(member: MemberId, storeId: string): Follower {
-    const known = this.#followers.get(member);
+  #journalOf(member: MemberId, storeId: string): PeerJournal {
+    const known = this.#journals.get(member);
     if (known?.replica.storeId === storeId) return known;
     const { sourceOf, target } = this.#parts;
     const replica = { member, storeId };
-    const follower = new Follower(this.#context, replica, sourceOf(replica), target);
-    this.#followers.set(member, follower);
-    return follower;
+    const journal = new PeerJournal(this.#context, replica, sourceOf(replica), target);
+    this.#journals.set(member, journal);
+    return journal;
   }
 }

@@ -58,24 +58,24 @@ export async function copyMarked(
 
 /**
  * Reads registers, and copies those that are decided.
- * @returns the registers that are still open, and the results of the reads that failed.
+ * @returns the registers that are still open, and those whose read failed.
  */
 export async function copyByReads(
   names: readonly string[],
-  target: Pick<Target, 'take'>,
+  target: Target,
   read: QuorumRead,
-): Promise<{ readonly open: readonly string[]; readonly failed: ReadonlyMap<string, ReadResult | undefined> }> {
+): Promise<{ readonly open: readonly string[]; readonly failed: ReadonlySet<string> }> {
   const results = await Promise.all(
     names.map((name) => new Promise<ReadResult | undefined>((done) => read(name, done))),
   );
   const decides: Decide[] = [];
   const open: string[] = [];
-  const failed = new Map<string, ReadResult | undefined>();
+  const failed = new Set<string>();
   for (const [at, name] of names.entries()) {
     const result = results[at];
     if (result?.outcome === 'decided') decides.push({ type: 'decide', name, decision: result.decision });
     else if (result?.outcome === 'empty') open.push(name);
-    else failed.set(name, result);
+    else failed.add(name);
   }
   if (decides.length > 0) await target.take(decides);
   return { open, failed };

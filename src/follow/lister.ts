@@ -7,8 +7,9 @@ import { isOfEpochs, NO_EPOCH, type Replica, registerOfEpoch } from '../protocol
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { CatchUpParts } from './catch-up.ts';
 import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
-import type { FollowerContext } from './follower.ts';
-import { followedBy, GoneError, offerAt, pagesOf, type Source } from './source.ts';
+import { Follower } from './follower.ts';
+import type { FollowerContext } from './peer-journal.ts';
+import { followedBy, GoneError, offerAt, type Source } from './source.ts';
 
 interface ListContext extends FollowerContext {
   readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
@@ -87,13 +88,14 @@ export class Survey {
       const own = await store.load(names);
       return names.filter((name) => (own.get(name)?.accepted ?? null) === null);
     };
+    const follower = new Follower(source, {
+      after: followedBy(store, replica),
+      target: { lacking, take },
+      read,
+      rules,
+    });
     try {
-      for await (const { registers } of pagesOf(source, { commit: followedBy(store, replica), skip: 0 })) {
-        if (clock.now() >= endMs) return false;
-        const names = registers.map(({ name }) => name);
-        const { unmarked } = await copyMarked(offerAt(source, names), { lacking, take }, rules);
-        if ((await copyByReads(unmarked, { take }, read)).failed.size > 0) return false;
-      }
+      for await (const _ of follower.pages()) if (clock.now() >= endMs) return false;
       const names = [registerOfEpoch(epoch + 1)];
       const { sender, registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
       return rules.countsForList(epoch, sender.epoch, registers[0]);

@@ -27,33 +27,12 @@ export interface PageFilter {
   readonly last?: number;
 }
 
-/** The error for a peer that does not answer. */
+/** The error for a peer, or a majority, that does not answer. */
 export class GoneError extends Error {}
 
 const ATTEMPTS = 3;
 /** The most registers in a request by name. */
 const NAMES_MAX = 1_024;
-
-/**
- * Reads a journal from a position to its end at the start of the call. Some registers come more than once, each time
- * with the latest state.
- * @param withProposals whether the pages include the proposals.
- */
-export async function* pagesOf(
-  source: Source,
-  after: JournalPosition = JOURNAL_START,
-  withProposals = false,
-): AsyncGenerator<Pulled> {
-  let position = after;
-  // Under load the journal grows endlessly.
-  for (let last = Number.POSITIVE_INFINITY; position.commit < last; ) {
-    const page = await source({ type: 'pull', after: position, withProposals });
-    last = Math.min(last, page.sender.commits);
-    yield page;
-    if (page.end !== undefined) return;
-    position = page.next;
-  }
-}
 
 /** Returns the states of some registers in a store, without those for which it has accepted nothing. */
 export async function heldAt(source: Source, names: readonly string[]): Promise<ReadonlyMap<string, Held>> {
@@ -72,10 +51,10 @@ export function offerAt(source: Source, names: readonly string[]): Offer {
   return { names, statesOf: (lacking) => heldAt(source, lacking) };
 }
 
-/** Returns the commit up to which a store has every decision in the journal of another one. */
-export function followedBy({ followed }: Store, { member, storeId }: Replica): number {
+/** Returns the position up to which a store has every decision in the journal of another one. */
+export function followedBy({ followed }: Store, { member, storeId }: Replica): JournalPosition {
   const mark = followed.get(member);
-  return mark?.storeId === storeId ? mark.commit : 0;
+  return mark?.storeId === storeId ? { commit: mark.commit, skip: 0 } : JOURNAL_START;
 }
 
 interface SourceContext {

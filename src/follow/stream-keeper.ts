@@ -2,7 +2,8 @@ import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stre
 import { matcherOf, RecentNames } from '../contract/names.ts';
 import type { Clock, DecisionsStream, FindInStream, Store, StreamExtent } from '../ports.ts';
 import type { Decide } from '../protocol/messages.ts';
-import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
+import type { QuorumRead, Target } from './copy.ts';
+import { Follower } from './follower.ts';
 import type { PageFilter, Source } from './source.ts';
 
 /**
@@ -29,6 +30,8 @@ export interface StoredDecision {
   readonly stamp?: string;
 }
 
+type Compared = Pick<StreamPosition, 'commit' | 'open'>;
+
 /** Returns the decision with the higher sequence. */
 function laterOf<One extends StoredDecision | undefined>(one: One, other: One): One {
   return (one?.sequence ?? 0) < (other?.sequence ?? 0) ? other : one;
@@ -41,8 +44,6 @@ function laterOf<One extends StoredDecision | undefined>(one: One, other: One): 
 class Sweep implements Target {
   /** The decided registers that the stream lacked. After a repair, those that were published. */
   readonly missing = new Set<string>();
-  /** The registers that have a vote here, and are not decided. */
-  readonly open: string[] = [];
   /** The last decision among those that the stream had. */
   lastHeld: StoredDecision | undefined;
   /** Whether a value was skipped because it is larger than NATS carries at present. */
@@ -57,28 +58,30 @@ class Sweep implements Target {
   }
 
   /**
-   * Compares the page after a commit.
-   * @returns its last commit.
+   * Compares the page after a position.
+   * @returns the position after it.
    * @throws if the stream or a register gave no answer. The page can be repeated.
    */
-  async run(commit: number, filter: PageFilter): Promise<number> {
-    const { source, clock } = this.#parts;
-    let after = { commit, skip: 0 };
+  async run({ commit, open }: Compared, filter: PageFilter): Promise<Compared> {
+    const options = { after: { commit, skip: 0 }, open, target: this, read: this.#read, withProposals: true };
+    const follower = new Follower(this.#parts.source, options);
     do {
-      const { registers, next } = await source({ type: 'pull', after, withProposals: true }, filter);
-      for (let from = 0; from < registers.length; from += AT_ONCE) {
-        if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
-        await this.#read((await copyMarked(offerOf(registers.slice(from, from + AT_ONCE)), this)).unmarked);
-      }
-      after = next;
-    } while (after.skip > 0);
-    return after.commit;
+      if (!(await follower.step(filter))) throw new Error('Some registers of the journal could not be read.');
+    } while (!follower.isBetweenCommits);
+    return { commit: follower.commit, open: follower.open };
   }
 
   async lacking(names: readonly string[]): Promise<readonly string[]> {
-    const places = await Promise.all(names.map((name) => this.#parts.stream.placeOf(name)));
-    this.lastHeld = names.map((name, at) => places[at] && { name, ...places[at] }).reduce(laterOf, this.lastHeld);
-    return names.filter((_, at) => places[at] === undefined);
+    const { stream, clock } = this.#parts;
+    const lacking: string[] = [];
+    for (let from = 0; from < names.length; from += AT_ONCE) {
+      if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
+      const some = names.slice(from, from + AT_ONCE);
+      const places = await Promise.all(some.map((name) => stream.placeOf(name)));
+      this.lastHeld = some.map((name, at) => places[at] && { name, ...places[at] }).reduce(laterOf, this.lastHeld);
+      lacking.push(...some.filter((_, at) => places[at] === undefined));
+    }
+    return lacking;
   }
 
   take(decides: readonly Decide[]): void {
@@ -88,15 +91,13 @@ class Sweep implements Target {
     }
   }
 
-  async #read(names: readonly string[]): Promise<void> {
-    const { open, failed } = await copyByReads(names, this, this.#parts.read);
-    this.open.push(...open);
-    for (const [name, result] of failed) {
-      // Members cannot settle a register whose value is larger than NATS carries between them.
-      if (result !== undefined && 'heldBytes' in result) this.isTooLarge = true;
-      else throw new Error(`Register ${name} could not be read (${result?.outcome}).`);
-    }
-  }
+  /** Leaves a register open if its value is larger than NATS carries between members: they cannot settle it. */
+  readonly #read: QuorumRead = (name, done) =>
+    this.#parts.read(name, (result) => {
+      const isTooLarge = result !== undefined && 'heldBytes' in result;
+      this.isTooLarge ||= isTooLarge;
+      done(isTooLarge ? { outcome: 'empty' } : result);
+    });
 }
 
 /** The pause between two sweeps. Other members let the home publish its own decisions first. */
@@ -215,7 +216,7 @@ export class StreamKeeper {
   async check({ after, repairs }: StreamCheckRequest): Promise<StreamCheck> {
     const { commits } = this.#options.store;
     const sweep = new Sweep(this.#options, repairs);
-    const upTo = await sweep.run(after, { last: commits });
+    const { commit: upTo } = await sweep.run({ commit: after, open: [] }, { last: commits });
     return { upTo, commits, lacking: sweep.missing.size, names: [...sweep.missing].slice(0, NAMES_SHOWN) };
   }
 
@@ -317,11 +318,11 @@ export class StreamKeeper {
   async #sweepPage(filter: PageFilter): Promise<StreamPosition | undefined> {
     const before = this.#position;
     const sweep = new Sweep(this.#options, true);
-    const commit = await sweep.run(before.commit, filter);
+    const { commit, open: unsettled } = await sweep.run(before, filter);
     if (sweep.isTooLarge) this.#tooLarge ??= { after: before.commit, bytesMax: this.#options.stream.payloadBytesMax };
     if (sweep.missing.size > 0) return undefined;
     const last = laterOf(before.witness, laterOf(sweep.lastHeld, this.#lastStored));
-    const open = [...new Set([...before.open, ...sweep.open])].filter((name) => !this.#stored.has(name));
+    const open = unsettled.filter((name) => !this.#stored.has(name));
     // An acknowledgement has no stamp. A replica that is behind may not know it yet.
     const place = last && (await this.#options.stream.placeOf(last.name));
     const witness = last && place?.sequence === last.sequence ? { ...place, ...last } : last;

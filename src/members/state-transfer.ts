@@ -1,16 +1,11 @@
-import {
-  decodePulled,
-  encodePulled,
-  JOURNAL_START,
-  type JournalPosition,
-  type PulledRegister,
-} from '../contract/journal.ts';
+import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister } from '../contract/journal.ts';
 import type { Acceptor } from '../core/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
-import { followedBy, heldAt, pagesOf, type Source } from '../follow/source.ts';
+import { Follower, type FollowerOptions } from '../follow/follower.ts';
+import { followedBy, heldAt, type Source } from '../follow/source.ts';
 import type { Follows } from '../ports.ts';
 import {
   type Adopt,
@@ -91,7 +86,7 @@ export class Carryover {
       // A lone member has nobody to differ from.
       if (others.length === 0) return;
       const from = Math.min(...follows.map((one) => one?.commit ?? 0));
-      for await (const { registers } of pagesOf(source, { commit: from, skip: 0 })) {
+      for await (const { registers } of new Follower(source, { after: { commit: from, skip: 0 } }).pages()) {
         for (const { name } of registers) names.add(name);
       }
     };
@@ -139,8 +134,8 @@ export class StateTransfer {
   readonly #context: MemberContext;
   readonly #acceptor: Acceptor;
   readonly #sourceOf: (replica: Replica) => Source;
-  /** How far journals were gone through, by the store that wrote them and the one that this store takes over from. */
-  readonly #done = new Map<string, number>();
+  /** The followers, by the store that wrote the journal and the one that this store takes over from. */
+  readonly #followers = new Map<string, Follower>();
   #isStopped = false;
 
   constructor(context: MemberContext, acceptor: Acceptor, sourceOf: (replica: Replica) => Source) {
@@ -160,41 +155,29 @@ export class StateTransfer {
    */
   async takeOverFrom(replica: Replica): Promise<void> {
     await this.#acceptor.seal();
-    const { member, storeId, epoch } = this.#context.store.identity;
-    const source = this.#sourceOf(replica);
+    const { store } = this.#context;
     // A learner has accepted nothing.
-    if (epoch !== NO_EPOCH) {
-      const own = pagesOf(this.#sourceOf({ member, storeId }), this.#startOf(storeId, replica, 0));
-      for await (const { registers, next } of own) {
+    if (store.identity.epoch !== NO_EPOCH) {
+      for await (const { registers } of this.#followerOf(store.identity, replica).pages()) {
         if (this.#isStopped) return;
         const undecided = registers.flatMap(({ name, decided }) => (decided ? [] : [name]));
-        await this.#adopt(undecided, await heldAt(source, undecided));
-        this.#noteDone(storeId, replica, next.commit);
+        await this.#adopt(undecided, await heldAt(this.#sourceOf(replica), undecided));
       }
     }
     // This store holds what it followed.
-    const theirs = pagesOf(
-      source,
-      this.#startOf(replica.storeId, replica, followedBy(this.#context.store, replica)),
-      true,
-    );
-    for await (const { registers, next } of theirs) {
+    const theirs = this.#followerOf(replica, replica, { after: followedBy(store, replica), withProposals: true });
+    for await (const { registers } of theirs.pages()) {
       if (this.#isStopped) return;
-      await this.#adopt(
-        registers.map(({ name }) => name),
-        new Map(registers.map((register) => [register.name, register])),
-      );
-      this.#noteDone(replica.storeId, replica, next.commit);
+      const held = new Map(registers.map((register) => [register.name, register]));
+      await this.#adopt([...held.keys()], held);
     }
   }
 
-  /** Returns where to go on in the journal of a store, with what another one holds of its registers. */
-  #startOf(journal: string, { storeId }: Replica, first: number): JournalPosition {
-    return { commit: this.#done.get(`${journal} ${storeId}`) ?? first, skip: 0 };
-  }
-
-  #noteDone(journal: string, { storeId }: Replica, commit: number): void {
-    this.#done.set(`${journal} ${storeId}`, commit);
+  #followerOf(journal: Replica, from: Replica, options?: FollowerOptions): Follower {
+    const key = `${journal.storeId} ${from.storeId}`;
+    const follower = this.#followers.get(key) ?? new Follower(this.#sourceOf(journal), options);
+    this.#followers.set(key, follower);
+    return follower;
   }
 
   async #adopt(names: readonly string[], held: ReadonlyMap<string, Held>): Promise<void> {

@@ -3,10 +3,10 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import type { Pulled } from '../../contract/journal.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
-import { copyMarked, offerOf, type Target } from '../../follow/copy.ts';
+import type { Target } from '../../follow/copy.ts';
+import { Follower } from '../../follow/follower.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { exists, sync } from '../../store/files.ts';
 import { diskFailure } from '../disk-failure.ts';
@@ -16,7 +16,7 @@ import { isServingMember } from '../status/report.ts';
 import { giveName } from '../whole-file.ts';
 import { readLines } from './lines.ts';
 import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
-import { pullJournal } from './pull.ts';
+import { memberSource } from './pull.ts';
 
 /** The beginning of each line that an export writes. */
 const LINE_START = '{"register":';
@@ -148,7 +148,6 @@ export async function copyDecided(
   onProgress: (share: number) => void,
 ): Promise<void> {
   const found = new Set<string>();
-  const unmarked = new Set<string>();
   const lacking = (names: readonly string[]) => names.filter((name) => !found.has(name) && isWanted(name));
   const take: Target['take'] = (decides) => {
     for (const { name } of decides) found.add(name);
@@ -156,38 +155,44 @@ export async function copyDecided(
       decides.map(({ name, decision: { proposal } }) => ({ name, bytes: proposal.value, opId: proposal.opId })),
     );
   };
-  for await (const { registers } of pullMajority(cluster, onProgress)) {
-    for (const name of (await copyMarked(offerOf(registers), { lacking, take })).unmarked) unmarked.add(name);
-  }
-  for await (const read of cluster.registers.readMany(lacking([...unmarked]))) {
+  const open = await followMajority(cluster, { lacking, take }, onProgress);
+  for await (const read of cluster.registers.readMany(lacking(open))) {
     if (read.outcome === 'failed') throw read.error;
     if (read.outcome === 'decided') await write([{ name: read.name, bytes: read.bytes, opId: read.winner }]);
   }
 }
 
-/** Pulls the journals of a majority, one after the other. If a member fails, another one is used. */
-async function* pullMajority(
+/**
+ * Follows the journals of a majority, one after the other. If a member fails, another one is used.
+ * @returns the registers that were open in one of them.
+ */
+async function followMajority(
   { connection, statuses }: Cluster,
+  target: Target,
   onProgress: (share: number) => void,
-): AsyncGenerator<Pulled> {
+): Promise<readonly string[]> {
+  const open = new Set<string>();
   const members = statuses.filter(isServingMember);
   const needed = majority((members[0] ?? statuses[0])?.members.length ?? 1);
   let pulled = 0;
   let failure: unknown;
   for (const { prefix, member } of members) {
-    if (pulled === needed) return;
+    const follower = new Follower(memberSource(connection, subjectsOf(prefix), member), {
+      target,
+      withProposals: true,
+    });
     try {
-      for await (const page of pullJournal(connection, subjectsOf(prefix), member)) {
-        onProgress((pulled + Math.min(1, page.next.commit / page.sender.commits)) / needed);
-        yield page;
+      for await (const { next, sender } of follower.pages()) {
+        onProgress((pulled + Math.min(1, next.commit / sender.commits)) / needed);
       }
+      for (const name of follower.open) open.add(name);
       pulled += 1;
+      if (pulled === needed) return [...open];
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       failure = error;
     }
   }
-  if (pulled === needed) return;
   const what = `The journals of ${needed} members are needed, but only ${pulled} could be read, so registers may be missing. See \`stele status\`, and run the same command again.`;
   throw new UnavailableError(what, failure);
 }

@@ -11,7 +11,8 @@ import {
 import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../contract/way-in.ts';
-import { pagesOf, type Source } from '../../follow/source.ts';
+import { Follower } from '../../follow/follower.ts';
+import type { Source } from '../../follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { isOfEpochs, NO_EPOCH } from '../../protocol/epochs.ts';
 
@@ -22,29 +23,37 @@ type Sender = Pulled['sender'];
 
 /**
  * Pulls the journal of a member, page by page, up to its last commit at the time of the first page. To continue
- * later, start after the `next` of the last page. All pages are from one store, even if a learner of an earlier
- * release runs under the same id.
- * @throws UnavailableError if the member does not answer.
- * @throws RefusedError if NATS does not permit it.
+ * later, start after the `next` of the last page. It throws the errors of `memberSource`.
  */
-export async function* pullJournal(
+export function pullJournal(
   connection: NatsConnection,
   subjects: Subjects,
   member: MemberId,
   after: JournalPosition = JOURNAL_START,
-  timeoutMs = 2_000,
+  timeoutMs?: number,
 ): AsyncGenerator<Pulled> {
+  return new Follower(memberSource(connection, subjects, member, timeoutMs), { after, withProposals: true }).pages();
+}
+
+/**
+ * Creates a source for the journal of a member. All pages are from one store, even if a learner of an earlier release
+ * runs under the same id. It throws an UnavailableError if the member does not answer, and a RefusedError if NATS does
+ * not permit it.
+ */
+export function memberSource(
+  connection: NatsConnection,
+  subjects: Subjects,
+  member: MemberId,
+  timeoutMs = 2_000,
+): Source {
   const subject = subjects.pullOf(member);
   let isWanted = ({ epoch }: Sender) => epoch !== NO_EPOCH;
-  const source: Source = async (pull) => {
+  return async (pull) => {
     const page = await persist(subject, () => askForPage(connection, subject, pull, timeoutMs, isWanted));
     isWanted = ({ storeId }) => storeId === page.sender.storeId;
-    return page;
-  };
-  for await (const page of pagesOf(source, after, true)) {
     // The registers of the system have no meaning elsewhere.
-    yield { ...page, registers: page.registers.filter(({ name }) => !isOfEpochs(name)) };
-  }
+    return { ...page, registers: page.registers.filter(({ name }) => !isOfEpochs(name)) };
+  };
 }
 
 async function persist(subject: string, attempt: () => Promise<Pulled>): Promise<Pulled> {

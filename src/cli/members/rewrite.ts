@@ -1,6 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { BadInputError } from '../../contract/errors.ts';
-import { JournalPages, pagesOf, type Source } from '../../follow/source.ts';
+import { Follower } from '../../follow/follower.ts';
+import { JournalPages, type Source } from '../../follow/source.ts';
 import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { isOfEpochs, NO_EPOCH } from '../../protocol/epochs.ts';
@@ -76,7 +77,7 @@ async function* registersOf(
 ): AsyncGenerator<readonly SavedRegister[]> {
   for (const [at, store] of stores.entries()) {
     const { epoch } = store.identity;
-    for await (const { registers, next } of pagesOf(sourceOf(store), undefined, true)) {
+    for await (const { registers, next } of new Follower(sourceOf(store), { withProposals: true }).pages()) {
       const saved = registers.flatMap(({ name, accepted, decided }) =>
         accepted === null || isOfEpochs(name) ? [] : [{ name, epoch, accepted, decided }],
       );

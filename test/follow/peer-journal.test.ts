@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
-import { Follower } from '../../src/follow/follower.ts';
+import { PeerJournal } from '../../src/follow/peer-journal.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
 import type { Decision } from '../../src/protocol/register.ts';
@@ -61,7 +61,7 @@ function following(registers: number, { inTimeMax = Number.POSITIVE_INFINITY, is
       store.registersHeld.set(name, { promised: decision.ballot, accepted: decision, decided: true });
   };
   const target = { take, read: isLearner ? undefined : read, holds: () => false };
-  const follower = new Follower(context, { member: 'n2', storeId: 'disk' }, source, target);
+  const follower = new PeerJournal(context, { member: 'n2', storeId: 'disk' }, source, target);
   return { follower, store, decided, readNames };
 }
 
