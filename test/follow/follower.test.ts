@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import type { QuorumRead, Target } from '../../src/follow/copy.ts';
+import { Follower } from '../../src/follow/follower.ts';
+import { GoneError, type Source } from '../../src/follow/source.ts';
+import type { Decision } from '../../src/protocol/register.ts';
+import { processOf } from '../node/process.ts';
+
+const DECISION: Decision = {
+  ballot: { round: 1, member: 'n2', incarnation: 1 },
+  proposal: { opId: 'op', value: new Uint8Array(1) },
+};
+
+/** A journal with one register in each commit and page. Names that begin with `marked` are marked as decided. */
+function journalOf(names: readonly string[]): Source {
+  return async ({ after: { commit }, names: asked }) => ({
+    type: 'pulled',
+    sender: { ...processOf('n2'), commits: names.length },
+    next: { commit: commit + 1, skip: asked?.length ?? 0 },
+    registers: (asked ?? names.slice(commit, commit + 1)).map((name) => ({
+      name,
+      accepted: DECISION,
+      decided: name.startsWith('marked'),
+    })),
+  });
+}
+
+function targetOf(held: string[]): Target {
+  return {
+    lacking: (names) => names.filter((name) => !held.includes(name)),
+    take: (decides) => held.push(...decides.map(({ name }) => name)),
+  };
+}
+
+async function namesFrom(follower: Follower, onPage = () => 0): Promise<string[]> {
+  const names: string[] = [];
+  for await (const { registers } of follower.pages()) {
+    names.push(...registers.map(({ name }) => name));
+    onPage();
+  }
+  return names;
+}
+
+test('it ends where a growing journal ended at first, and continues there', async () => {
+  const names = ['a', 'b'];
+  const follower = new Follower(journalOf(names));
+  expect(await namesFrom(follower, () => names.push('later'))).toEqual(['a', 'b']);
+  expect(await namesFrom(follower)).toEqual(['later', 'later']);
+});
+
+test('a page that its caller did not finish comes again', async () => {
+  const follower = new Follower(journalOf(['a', 'b', 'c']));
+  for await (const { registers } of follower.pages()) if (registers[0]?.name === 'b') break;
+  expect(await namesFrom(follower)).toEqual(['b', 'c']);
+});
+
+test('without reads, the target gets the marked decisions that it lacks, and the others stay open', async () => {
+  const held = ['marked.1'];
+  const follower = new Follower(journalOf(['marked.1', 'voted', 'marked.2']), { target: targetOf(held) });
+  await namesFrom(follower);
+  expect(held).toEqual(['marked.1', 'marked.2']);
+  expect(follower).toMatchObject({ commit: 3, open: ['voted'], settledCommit: 1 });
+});
+
+test('it does not pass a register that could not be read', async () => {
+  const held: string[] = [];
+  let hasQuorum = false;
+  const read: QuorumRead = (_, done) =>
+    done(hasQuorum ? { outcome: 'decided', decision: DECISION } : { outcome: 'unavailable' });
+  const follower = new Follower(journalOf(['marked', 'voted']), { target: targetOf(held), read });
+  await expect(namesFrom(follower)).rejects.toThrow(GoneError);
+  expect(follower.commit).toBe(1);
+  hasQuorum = true;
+  await namesFrom(follower);
+  expect(held).toEqual(['marked', 'voted']);
+});
