@@ -235,6 +235,8 @@ export interface Ports {
   /** Only an observer has it: a learner that answers reads of decided registers, and passes on all others. */
   readonly passOn?: PassOn | undefined;
   readonly findInStream?: FindInStream | undefined;
+  /** Called when another member has begun to stand in for this one, and may run the writes that this one gets. */
+  readonly onCovered?: (() => void) | undefined;
 }
 
 /**

@@ -165,13 +165,14 @@ export class InCharge {
 
   /** Handles a message of another member about who takes the writes. */
   hear(message: Extract<PeerMessage, { readonly type: 'probe' | 'charge' }>, respond: Respond): void {
+    const isAhead = this.#ahead.some(({ member }) => member === message.sender.member);
     if (message.type === 'probe') {
-      const isAhead = this.#ahead.some(({ member }) => member === message.sender.member);
       const lookedAfter = isAhead ? !this.missesHome() : this.#isLookedAfter();
       // Do not answer while this is unknown: the sender then treats this member as down.
       if (lookedAfter !== undefined) respond(this.#chargeMessage(lookedAfter));
       return;
     }
+    if (message.lookedAfter && !isAhead && this.#isServing) this.#context.onCovered?.();
     this.#onCharge(message.sender.member, message.lookedAfter);
     if (message.lookedAfter) this.#onSuccessor();
     else if (this.#takesWrites) respond(this.#chargeMessage());

@@ -13,6 +13,7 @@ import { StreamKeeper } from '../follow/stream-keeper.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
 import { Denials } from '../nats/denials.ts';
+import { SharedWrites } from '../nats/service/intake.ts';
 import { createPassOn } from '../nats/service/request-subject.ts';
 import { KeptService } from '../nats/service/service.ts';
 import { serveChanges, serveTrace } from '../nats/tools.ts';
@@ -121,7 +122,9 @@ export async function assemble(
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = isObserver ? createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken }) : undefined;
   const findInStream: FindInStream = (...asked) => keeper.find(...asked);
-  const member = new Epochs(settings, { newTransport, store, clock, random: randomFraction, passOn, findInStream });
+  const shared = new SharedWrites(nats.connection);
+  const ports = { store, clock, random: randomFraction, passOn, findInStream, onCovered: () => shared.expect() };
+  const member = new Epochs(settings, { newTransport, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(asError(error).message, runbook);
@@ -166,6 +169,7 @@ export async function assemble(
   const service = await KeptService.start({
     ...nats,
     member: new TracedRequests(member, tracer),
+    shared,
     coversSilent: () => member.current.coversSilent,
     isObserver,
     settings,

@@ -12,7 +12,7 @@ import { payloadBytesMaxOf, receiveOn, watchPayloadLimit } from '../connection.t
 import { describeNeeds } from '../denials.ts';
 import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
-import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
+import { answering, type CarryOut, Intake, type OnAnswered, SharedWrites, UnderWay } from './intake.ts';
 import { Operations, refused, traceIn } from './operations.ts';
 import { opIdIn, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
@@ -27,6 +27,7 @@ export interface RegisterServiceOptions {
   readonly newOpId: () => string;
   /** Returns whether the member also takes the writes of a silent one, to which NATS still sends a share of them. */
   readonly coversSilent?: () => boolean;
+  readonly shared?: SharedWrites;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
   /** The version of stele: three numbers with dots, as NATS services require. */
@@ -96,7 +97,9 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   );
   let stopping = false;
-  let sharedUntilMs = 0;
+  const { shared = new SharedWrites(connection) } = options;
+  /** The number of checks in a row at which it covered a silent member. */
+  let looks = 0;
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
@@ -108,7 +111,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
     const isShared = (message: ServiceMsg) =>
-      op === 'write' && performance.now() < sharedUntilMs && hasOpIds(message, form);
+      op === 'write' && (looks > 0 || shared.mayArrive) && hasOpIds(message, form);
     const parts = { isShared, replies, underWay, intake, refuse, onFailure, onAnswered };
     const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     if (op === 'read') {
@@ -164,19 +167,18 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     );
   };
   let stopLooking: () => void = () => undefined;
+  const cover = (covers: boolean) => {
+    const hasEnded = looks > 0 && !covers;
+    looks = covers ? looks + 1 : 0;
+    strayWrites.turn(covers);
+    strayReads.turn(looks >= LOOKS_BEFORE_READS);
+    if (hasEnded) shared.expect();
+  };
   const takeWrites = (takes: boolean) => {
     writes.turn(takes);
     stopLooking();
-    strayWrites.turn(false);
-    strayReads.turn(false);
-    let looks = 0;
-    const look = () => {
-      looks = coversSilent() ? looks + 1 : 0;
-      if (looks > 0) sharedUntilMs = performance.now() + SHARED_MS;
-      strayWrites.turn(looks > 0);
-      strayReads.turn(looks >= LOOKS_BEFORE_READS);
-    };
-    if (takes) stopLooking = every(LOOK_MS, look, onFailure);
+    cover(false);
+    if (takes) stopLooking = every(LOOK_MS, () => cover(coversSilent()), onFailure);
   };
   const stopOnce = () => {
     takeWrites(false);
@@ -188,8 +190,6 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
 
 /** The interval at which a member in charge checks whether another one gets a share of the writes. */
 const LOOK_MS = 200;
-/** The time after such a check in which a second copy of a write may still arrive, or wait for its turn. */
-const SHARED_MS = 3_000;
 /**
  * The number of such checks before it also takes all reads, which is more work. A member that is only busy has time
  * to come back.
