@@ -78,6 +78,7 @@ export class Host {
     let epochs = 0;
     const ports = {
       newTransport: () => {
+        life.announcedEpoch = store.identity.epoch;
         epochs += 1;
         const epoch = epochs;
         return world.network.transportOf(life, () => epoch === epochs);
@@ -334,7 +335,7 @@ export class Host {
         return;
       case 'answered':
         this.#world.conduct.onVoted(life, this.state, event.to, event.replies);
-        if (disk.isGenuine) votes.onAnswered(disk, event.replies);
+        if (disk.isGenuine) votes.onAnswered(disk, life.announcedEpoch, event.replies);
         return;
       case 'decided':
         votes.onTold(`${life}`, event.name, seenOf(event.decision.proposal));

@@ -24,6 +24,8 @@ interface LivesOn {
  * its code still does has any effect; while it is paused, all that would reach its code waits.
  */
 export class Life {
+  /** The epoch that its messages name. Its disk enters the next one first, while the last votes are being answered. */
+  announcedEpoch = 0;
   /** Of its host: that of another cluster may run a member of the same id. */
   readonly address: string;
   readonly member: string;

@@ -94,14 +94,14 @@ export class Votes {
   }
 
   /** An acceptor answered: what it says must be on its disk already. */
-  onAnswered(disk: Disk, replies: readonly Reply[]): void {
+  onAnswered(disk: Disk, epoch: number, replies: readonly Reply[]): void {
     for (const reply of replies) {
       const state = disk.registers.get(reply.name);
       const isHeld =
         (reply.type !== 'promised' && reply.type !== 'accepted') ||
         (state !== undefined && compare(state.promised, reply.ballot) >= 0);
       if (!isHeld) this.#violated('saved before it is answered', reply.name, `${disk.member}: ${reply.type}`);
-      if (reply.type === 'accepted') this.#onAnsweredVote(disk, reply.name, reply.ballot);
+      if (reply.type === 'accepted') this.#onAnsweredVote(disk, epoch, reply.name, reply.ballot);
       if (reply.type === 'decided') this.onTold(disk.member, reply.name, seenOf(reply.decision.proposal));
     }
   }
@@ -183,13 +183,13 @@ export class Votes {
    * A vote that shared a commit with a later one of the same member was on the disk only within that one; it was given all
    * the same, once it is answered.
    */
-  #onAnsweredVote(disk: Disk, name: string, ballot: Ballot): void {
+  #onAnsweredVote(disk: Disk, epoch: number, name: string, ballot: Ballot): void {
     const state = disk.registers.get(name);
     const register = this.#of(name);
     const proposal = register.asked.get(key(ballot));
     if (state?.accepted === undefined || state.accepted === null || proposal === undefined) return;
     if (!state.decided && compare(state.accepted.ballot, ballot) < 0) return;
-    this.#count(name, register, this.#voteAt(register, disk.epoch, ballot, proposal), disk.member);
+    this.#count(name, register, this.#voteAt(register, epoch, ballot, proposal), disk.member);
   }
 
   #count(name: string, register: Register, vote: Vote, member: string): void {
