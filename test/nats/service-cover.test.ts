@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeEntries } from '../../src/contract/frame.ts';
+import { decodeResults, encodeEntries } from '../../src/contract/frame.ts';
+import { SharedWrites } from '../../src/nats/service/intake.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 const ID = { 'Register-Op-Id': ['op'] };
@@ -38,4 +39,30 @@ test('a covered write is not called refused for load, since its other copy may b
   world.member.nextWrites.push(busy, busy);
   expect(await world.request('register.write.b', 'v', ID)).toMatchObject({ outcome: 'unknown' });
   expect(await world.request('register.write.ü', 'v', ID)).toMatchObject({ outcome: 'refused', code: '400' });
+});
+
+test('the other writes of a covered frame keep their outcomes', async () => {
+  const busy = () => ({ outcome: 'refused', code: 429, error: 'Nothing was started.' }) as const;
+  world.member.nextWrites.push(busy);
+  const frame = encodeEntries(['c.1', 'c.2'].map((name) => ({ name, opId: 'op', value: Uint8Array.of(1) })));
+  const { payload } = await world.request('register.batch.write.c', frame);
+  expect(decodeResults(payload)).toMatchObject([{ outcome: 'unknown' }, { outcome: 'won' }]);
+});
+
+test('writes count as shared until the backlog is read, however long that takes or they wait', async () => {
+  let endBacklog: () => void = () => undefined;
+  const shared = new SharedWrites({
+    flush: () =>
+      new Promise((resolve) => {
+        endBacklog = resolve;
+      }),
+  });
+  const nowMs = performance.now();
+  const laterMs = nowMs + 600_000;
+  expect(shared.includes(nowMs)).toBe(false);
+  shared.expect();
+  expect(shared.includes(laterMs)).toBe(true);
+  endBacklog();
+  await expect.poll(() => shared.includes(laterMs)).toBe(false);
+  expect(shared.includes(nowMs)).toBe(true);
 });

@@ -100,14 +100,14 @@ export interface AnsweringOptions {
   /** Whether another member may have the request too. Then only outcomes that settle it are sent. */
   readonly isHelping?: boolean;
   /** Returns whether another copy of a write may run. Then a member without room must not say that nothing was started. */
-  readonly isShared: (message: ServiceMsg) => boolean;
+  readonly isShared: (message: ServiceMsg, receivedMs: number) => boolean;
 }
 
 /** Outcomes after which a client has to ask again. */
 const UNSETTLED: ReadonlySet<string> = new Set(['refused', 'unavailable']);
 
 /** Handles a request, and answers it now or later. */
-export type CarryOut = (message: ServiceMsg, answer: SendReply) => void;
+export type CarryOut = (message: ServiceMsg, answer: SendReply, isShared: boolean) => void;
 
 /**
  * Returns a handler that answers each request once, whatever happens. If something throws, the answer is
@@ -123,24 +123,21 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const refuse = (message: ServiceMsg, receivedMs: number): void => {
     const { headers } = busyReply;
     const reply = headers === undefined ? busyReply : { ...busyReply, headers: copyOf(headers) };
-    if (!isHelping) replies.send(message, isShared(message) ? brokenReply() : reply);
+    if (!isHelping) replies.send(message, isShared(message, receivedMs) ? brokenReply() : reply);
     onAnswered([BUSY], performance.now() - receivedMs);
     underWay.end();
   };
   const handle = (message: ServiceMsg, receivedMs: number): void => {
     let isAnswered = false;
-    const mayRunTwice = isShared(message);
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      const isUnknown = mayRunTwice && results.some(({ code }) => code === 429 || code === 503);
-      if (isWanted(message, results))
-        replies.send(message, isUnknown ? brokenReply() : replyOf(make, brokenReply, onFailure));
+      if (isWanted(message, results)) replies.send(message, replyOf(make, brokenReply, onFailure));
       onAnswered(results, performance.now() - receivedMs);
       underWay.end();
     };
     try {
-      carryOut(message, answer);
+      carryOut(message, answer, isShared(message, receivedMs));
     } catch (error) {
       onFailure(error);
       answer(brokenReply, [ifBroken]);
@@ -184,8 +181,9 @@ export class SharedWrites {
     this.#connection = connection;
   }
 
-  get mayArrive(): boolean {
-    return this.#flushes > 0 || performance.now() < this.#untilMs;
+  /** Returns whether a write that arrived at this time may be one of them. */
+  includes(receivedMs: number): boolean {
+    return this.#flushes > 0 || receivedMs < this.#untilMs;
   }
 
   /** Expects them among all that NATS has for this member by now. After a freeze, that can take long to read. */

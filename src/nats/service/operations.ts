@@ -73,6 +73,7 @@ export interface OperationsOptions {
   readonly scope?: string;
   /** The trace that the writes belong to, as header lines: see `traceIn`. */
   readonly trace?: string | undefined;
+  readonly isShared?: boolean;
   /** Receives errors that the member threw. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -97,6 +98,11 @@ export class Operations {
   /** Returns the same operations as part of a trace, or unchanged if there is none. */
   tracedBy(trace: string | undefined): Operations {
     return trace === undefined ? this : new Operations({ ...this.#options, trace });
+  }
+
+  /** Returns the same operations for writes that another member may run too. What this one cannot start is unknown. */
+  shared(): Operations {
+    return new Operations({ ...this.#options, isShared: true });
   }
 
   write({ name, value, opId: given }: WriteRequest, done: OnWritten): void {
@@ -150,10 +156,10 @@ export class Operations {
   }
 
   #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
-    const { member, trace, onFailure } = this.#options;
+    const { member, trace, isShared, onFailure } = this.#options;
     if (trace !== undefined) linesOfTraces.set(proposal, trace);
     try {
-      member.write(name, proposal, settle);
+      member.write(name, proposal, isShared ? (result) => settle(inDoubt(result)) : settle);
     } catch (error) {
       onFailure(error);
       // The write may have started, so it does not count as refused.
@@ -187,6 +193,10 @@ export class Operations {
     const { scope } = this.#options;
     return scope === undefined || isWithin(scope, String(name)) ? undefined : outside(scope, String(name));
   }
+}
+
+function inDoubt(result: WriteResult): WriteResult {
+  return result.outcome === 'refused' && (result.code === 429 || result.code === 503) ? { outcome: 'unknown' } : result;
 }
 
 function outside(scope: string, name: string): Refused {

@@ -27,6 +27,7 @@ export interface RegisterServiceOptions {
   readonly newOpId: () => string;
   /** Returns whether the member also takes the writes of a silent one, to which NATS still sends a share of them. */
   readonly coversSilent?: () => boolean;
+  /** Knows when another member takes the writes of this one too. */
   readonly shared?: SharedWrites;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
@@ -110,8 +111,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
-    const isShared = (message: ServiceMsg) =>
-      op === 'write' && (looks > 0 || shared.mayArrive) && hasOpIds(message, form);
+    const isShared = (message: ServiceMsg, receivedMs: number) =>
+      op === 'write' && (looks > 0 || shared.includes(receivedMs)) && hasOpIds(message, form);
     const parts = { isShared, replies, underWay, intake, refuse, onFailure, onAnswered };
     const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     if (op === 'read') {
@@ -138,15 +139,21 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   });
   const openWrites = () => {
-    const traced = (message: ServiceMsg) => operations.tracedBy(traceIn(message));
-    endpoint('write', 'subject', subjects.writes, (message, answer) =>
-      writeBySubject(traced(message), subjects.nameIn(message.subject), message, answer),
+    const operationsOf = (message: ServiceMsg, isShared: boolean) =>
+      (isShared ? operations.shared() : operations).tracedBy(traceIn(message));
+    endpoint('write', 'subject', subjects.writes, (message, answer, isShared) =>
+      writeBySubject(operationsOf(message, isShared), subjects.nameIn(message.subject), message, answer),
     );
-    endpoint('write', 'envelope', subjects.write, (message, answer) =>
-      writeByEnvelope(traced(message), message.data, room(message), answer),
+    endpoint('write', 'envelope', subjects.write, (message, answer, isShared) =>
+      writeByEnvelope(operationsOf(message, isShared), message.data, room(message), answer),
     );
-    endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
-      writeByBatch(traced(message).within(subjects.scopeIn(message.subject)), message.data, room(message), answer),
+    endpoint('write', 'batch', subjects.batchWrites, (message, answer, isShared) =>
+      writeByBatch(
+        operationsOf(message, isShared).within(subjects.scopeIn(message.subject)),
+        message.data,
+        room(message),
+        answer,
+      ),
     );
   };
   const open = () => {
@@ -209,10 +216,10 @@ function hasOpIds(message: ServiceMsg, form: Form): boolean {
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
 function atInbox(refuse: (refusal: Refused) => ServiceReply, carryOut: CarryOut): CarryOut {
-  return (message, answer) => {
+  return (message, answer, isShared) => {
     const problem = problemWithReplySubject(message.reply ?? '');
     if (problem === undefined) {
-      carryOut(message, answer);
+      carryOut(message, answer, isShared);
       return;
     }
     const refusal = refused(400, problem);
