@@ -1,4 +1,4 @@
-import { JOURNAL_START, type JournalPosition, type Pulled } from '../contract/journal.ts';
+import { JOURNAL_START, type JournalPosition, PULLED_REGISTERS_MAX, type Pulled } from '../contract/journal.ts';
 import type { Clock } from '../ports.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
@@ -15,6 +15,8 @@ export interface FollowerOptions {
   readonly read?: QuorumRead | undefined;
   /** Whether all pages include the proposals. Otherwise they do while the target lacks most of them. */
   readonly withProposals?: boolean;
+  /** The number of reads in the first step. The default is a whole page. */
+  readonly reads?: number;
   /** The time that the reads of a step should take. Their number adapts to it. */
   readonly pace?: { readonly clock: Clock; readonly stepMs: number };
   readonly rules?: Pick<Rules, 'decisionIn'>;
@@ -22,9 +24,7 @@ export interface FollowerOptions {
 
 /** The most open registers that are checked again at a time, if they are not read. */
 const OPEN_MAX = 1_024;
-/** The number of registers that are read together without a pace, and with one at first and at most. */
-const READS_UNPACED = 256;
-const READS_INITIAL = 64;
+/** The most reads in a step that a pace leads to. */
 const READS_MAX = 2_048;
 
 const NO_TARGET: Target = { lacking: () => [], take: () => undefined };
@@ -52,7 +52,7 @@ export class Follower {
     this.#options = options;
     this.#position = options.after ?? JOURNAL_START;
     this.#open = new Map(options.open?.map((name) => [name, 0]));
-    this.#readsMax = options.pace === undefined ? READS_UNPACED : READS_INITIAL;
+    this.#readsMax = options.reads ?? PULLED_REGISTERS_MAX;
   }
 
   /** The commit up to which the target has every register, except the open ones. */

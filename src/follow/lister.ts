@@ -85,17 +85,18 @@ export class Survey {
     const source = sourceOf(replica);
     // A vote is enough to put a register into the journal. The list reads it, if it matches.
     const lacking = async (names: readonly string[]) => {
+      if (clock.now() >= endMs) throw new GoneError(replica.member);
       const own = await store.load(names);
       return names.filter((name) => (own.get(name)?.accepted ?? null) === null);
     };
     const follower = new Follower(source, {
-      after: followedBy(store, replica),
+      after: { commit: followedBy(store, replica), skip: 0 },
       target: { lacking, take },
       read,
       rules,
     });
     try {
-      for await (const _ of follower.pages()) if (clock.now() >= endMs) return false;
+      for await (const _ of follower.pages());
       const names = [registerOfEpoch(epoch + 1)];
       const { sender, registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
       return rules.countsForList(epoch, sender.epoch, registers[0]);

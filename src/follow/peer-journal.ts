@@ -35,6 +35,8 @@ type End = NonNullable<Pulled['end']>;
  * was missing: the longer that waits, the more is written meanwhile, and it would never end.
  */
 const UNSURE_MS_MAX = 3_000;
+/** The number of registers that are read together at first. */
+const READS_INITIAL = 64;
 
 /** Decides which parts of a peer's journal this member has to follow, until it has everything that was decided in it. */
 export class PeerJournal {
@@ -59,7 +61,7 @@ export class PeerJournal {
   /** Continues at the last position, also after a restart. */
   constructor(context: FollowerContext, replica: Replica, source: Source, target: FollowingStore) {
     const { store, rules, clock, settings } = context;
-    const after = followedBy(store, replica);
+    const after = { commit: followedBy(store, replica), skip: 0 };
     const lacking = async (names: readonly string[]) => {
       const own = await store.load(names);
       return names.filter((name) => rules.mustTake(own.get(name)));
@@ -70,7 +72,14 @@ export class PeerJournal {
     this.replica = replica;
     this.#source = source;
     this.#target = target;
-    this.#follower = new Follower(source, { after, target: { lacking, take }, read, pace, rules });
+    this.#follower = new Follower(source, {
+      after,
+      target: { lacking, take },
+      read,
+      reads: READS_INITIAL,
+      pace,
+      rules,
+    });
     this.#noted = after.commit;
   }
 

@@ -51,10 +51,10 @@ export function offerAt(source: Source, names: readonly string[]): Offer {
   return { names, statesOf: (lacking) => heldAt(source, lacking) };
 }
 
-/** Returns the position up to which a store has every decision in the journal of another one. */
-export function followedBy({ followed }: Store, { member, storeId }: Replica): JournalPosition {
+/** Returns the commit up to which a store has every decision in the journal of another one. */
+export function followedBy({ followed }: Store, { member, storeId }: Replica): number {
   const mark = followed.get(member);
-  return mark?.storeId === storeId ? { commit: mark.commit, skip: 0 } : JOURNAL_START;
+  return mark?.storeId === storeId ? mark.commit : 0;
 }
 
 interface SourceContext {

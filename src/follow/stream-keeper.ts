@@ -7,7 +7,7 @@ import { Follower } from './follower.ts';
 import type { PageFilter, Source } from './source.ts';
 
 /**
- * The number of registers that are looked up in the stream at once, and the pause after them: at most 12,800 a
+ * The number of registers that are looked up in the stream or published at once, and the pause after them: at most 12,800 a
  * second.
  */
 const AT_ONCE = 256;
@@ -63,7 +63,14 @@ class Sweep implements Target {
    * @throws if the stream or a register gave no answer. The page can be repeated.
    */
   async run({ commit, open }: Compared, filter: PageFilter): Promise<Compared> {
-    const options = { after: { commit, skip: 0 }, open, target: this, read: this.#read, withProposals: true };
+    const options = {
+      after: { commit, skip: 0 },
+      open,
+      target: this,
+      read: this.#read,
+      reads: AT_ONCE,
+      withProposals: true,
+    };
     const follower = new Follower(this.#parts.source, options);
     do {
       if (!(await follower.step(filter))) throw new Error('Some registers of the journal could not be read.');
@@ -72,10 +79,10 @@ class Sweep implements Target {
   }
 
   async lacking(names: readonly string[]): Promise<readonly string[]> {
-    const { stream, clock } = this.#parts;
+    const { stream } = this.#parts;
     const lacking: string[] = [];
     for (let from = 0; from < names.length; from += AT_ONCE) {
-      if (from > 0) await new Promise((resolve) => clock.setTimeout(resolve, PAUSE_MS));
+      if (from > 0) await this.#pause();
       const some = names.slice(from, from + AT_ONCE);
       const places = await Promise.all(some.map((name) => stream.placeOf(name)));
       this.lastHeld = some.map((name, at) => places[at] && { name, ...places[at] }).reduce(laterOf, this.lastHeld);
@@ -84,11 +91,16 @@ class Sweep implements Target {
     return lacking;
   }
 
-  take(decides: readonly Decide[]): void {
-    for (const { name, decision } of decides) {
+  async take(decides: readonly Decide[]): Promise<void> {
+    for (const [at, { name, decision }] of decides.entries()) {
       if (!this.#repairs || this.#parts.stream.publish(name, decision)) this.missing.add(name);
       else this.isTooLarge = true;
+      if (this.#repairs && (at + 1) % AT_ONCE === 0) await this.#pause();
     }
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#parts.clock.setTimeout(resolve, PAUSE_MS));
   }
 
   /** Leaves a register open if its value is larger than NATS carries between members: they cannot settle it. */

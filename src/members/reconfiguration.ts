@@ -409,7 +409,7 @@ export class Reconfiguration implements ReconfigurationWork {
     const { self, store, rules } = this.#context;
     this.#parts.catchUp.stop();
     for (const { member, storeId, commit } of rules.heldJournals(choice, self)) {
-      if (commit > followedBy(store, { member, storeId }).commit) store.noteFollowed(member, { storeId, commit });
+      if (commit > followedBy(store, { member, storeId })) store.noteFollowed(member, { storeId, commit });
     }
   }
 

@@ -165,7 +165,10 @@ export class StateTransfer {
       }
     }
     // This store holds what it followed.
-    const theirs = this.#followerOf(replica, replica, { after: followedBy(store, replica), withProposals: true });
+    const theirs = this.#followerOf(replica, replica, {
+      after: { commit: followedBy(store, replica), skip: 0 },
+      withProposals: true,
+    });
     for await (const { registers } of theirs.pages()) {
       if (this.#isStopped) return;
       const held = new Map(registers.map((register) => [register.name, register]));
