@@ -106,7 +106,8 @@ export function subjectsOf(prefix: string = DEFAULT_PREFIX): Subjects {
   const batchWrite = `${prefix}.batch.write`;
   const batchRead = `${prefix}.batch.read`;
   const internal = `_${prefix}.`;
-  const isOwn = (subject: string) => subject.startsWith(`${prefix}.`) || subject.startsWith(internal);
+  const own = `${prefix}.`;
+  const isOwn = (subject: string) => subject.startsWith(own) || subject.startsWith(internal);
   return {
     prefix,
     write,

@@ -79,16 +79,15 @@ export class Distance {
       enumerable: true,
       get: () => (this.#isFar(this.#latelyToFarthestMs) ? Math.max(settings[name], leastMs()) : settings[name]),
     });
-    return Object.defineProperties(
-      { ...settings },
-      {
-        phaseTimeoutMs: atLeast('phaseTimeoutMs', () =>
-          Math.max(PHASE_TRIPS * this.#toMajorityMs, LATE_TRIPS * this.#latelyToFarthestMs),
-        ),
-        readGraceMs: atLeast('readGraceMs', () => this.#latelyToFarthestMs),
-        backoffMinMs: atLeast('backoffMinMs', () => this.#latelyToMajorityMs),
-        backoffMaxMs: atLeast('backoffMaxMs', () => PHASE_TRIPS * this.#toMajorityMs),
-      },
-    );
+    // A property that is redefined would slow down every other one, and each request reads some.
+    const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs, ...fixed } = settings;
+    return Object.defineProperties({ ...fixed } as Settings, {
+      phaseTimeoutMs: atLeast('phaseTimeoutMs', () =>
+        Math.max(PHASE_TRIPS * this.#toMajorityMs, LATE_TRIPS * this.#latelyToFarthestMs),
+      ),
+      readGraceMs: atLeast('readGraceMs', () => this.#latelyToFarthestMs),
+      backoffMinMs: atLeast('backoffMinMs', () => this.#latelyToMajorityMs),
+      backoffMaxMs: atLeast('backoffMaxMs', () => PHASE_TRIPS * this.#toMajorityMs),
+    });
   }
 }

@@ -54,8 +54,8 @@ export function createDecisionPublisher(options: DecisionPublisherOptions): Deci
     const headers = readyHeaders(
       `${BALLOT_HEADER}: ${formatBallot(ballot)}\r\n${OP_ID_HEADER}: ${proposal.opId}\r\n${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}`,
     );
-    const reply = isAcknowledged ? { reply: subjects.storedOf(name) } : {};
-    const failure = send(connection, subjects.decidedOf(name), proposal.value, { headers, ...reply });
+    const sent = isAcknowledged ? { headers, reply: subjects.storedOf(name) } : { headers };
+    const failure = send(connection, subjects.decidedOf(name), proposal.value, sent);
     if (failure === undefined) onPublished?.();
     else onFailure(unpublished(name, failure));
     return failure === undefined;

@@ -76,9 +76,12 @@ export class Epochs {
 
   /** Reads a register: see `Member.read`. */
   read(name: string, done: (result: ReadResult) => void): void {
-    const later = { start: () => this.read(name, done), giveUp: () => done(BETWEEN_EPOCHS) };
-    if (this.#waiting !== undefined) this.#wait(later);
-    else this.#member.read(name, (result) => (result === undefined ? this.#wait(later) : done(result)));
+    const settle = (result?: ReadResult) => {
+      if (result !== undefined) done(result);
+      else this.#wait({ start: () => this.read(name, done), giveUp: () => done(BETWEEN_EPOCHS) });
+    };
+    if (this.#waiting === undefined) this.#member.read(name, settle);
+    else settle();
   }
 
   /** Lists registers: see `Member.list`. */

@@ -91,9 +91,9 @@ export class Replies {
 export interface Heading {
   readonly outcome: string;
   /** The headers contain its ballot and the id of the winning operation. */
-  readonly decision?: Decision;
+  readonly decision?: Decision | undefined;
   readonly code?: number | undefined;
-  readonly error?: string;
+  readonly error?: string | undefined;
 }
 
 /** Builds the headers of a reply to the operation with this id. */
@@ -105,8 +105,13 @@ export function replyHeaders(result: WriteResult | ReadResult, opId: string | un
 export function resultHeaders(result: WriteResult | ReadResult, problem: Partial<Problem> | undefined): MsgHdrs {
   const { outcome } = result;
   // A sentence without a code is about a value that was left out, and belongs into the body.
-  const said = problem?.code === undefined ? {} : problem;
-  return headersOf('decision' in result ? { outcome, decision: result.decision, ...said } : { outcome, ...said });
+  const error = problem?.code === undefined ? undefined : problem.error;
+  return headersOf({
+    outcome,
+    decision: 'decision' in result ? result.decision : undefined,
+    code: problem?.code,
+    error,
+  });
 }
 
 /** Builds headers. Names and ids were checked before, so none of them can contain a line break. */
