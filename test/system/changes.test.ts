@@ -10,10 +10,17 @@ const TOGETHER = 500;
 /** Far longer than any write may take: a client that hears nothing ends here. */
 const PATIENCE_MS = 10_000;
 
+/** Configures NATS, which drops what members publish on one subject. */
+function denying(subject: string): string {
+  const member = `{ user: member, password: member, permissions: { publish: { deny: "${subject}" } } }`;
+  return `authorization { users: [{ user: admin, password: admin }, ${member}] }`;
+}
+
 let cluster: Cluster;
 
 beforeAll(async () => {
-  cluster = await startCluster();
+  // n3 cannot compare its journal with that of n4 until the test lets it, however fast the machine is.
+  cluster = await startCluster({ config: denying('_register.n4.member.pull.n3'), credentials: 'member:member' });
   await cluster.ready();
   const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
   for (let at = 0; at < OLD; at += TOGETHER) {
@@ -47,15 +54,21 @@ function countLookedUp(): { readonly inStops: number } {
 }
 
 test('a change right after another one first waits until all have compared their journals, while writes go on', async () => {
-  expect(
-    (await run(['init', '--learner', '--id', 'n4', '--data', cluster.dataDir('n4'), '--nats', cluster.url])).code,
-  ).toBe(0);
+  const url = cluster.url.replace('//', '//admin:admin@');
+  expect((await run(['init', '--learner', '--id', 'n4', '--data', cluster.dataDir('n4'), '--nats', url])).code).toBe(0);
   cluster.start('n4');
   await change('add', 'n4');
+  const heard = async () =>
+    (await cluster.ready(['n1', 'n2', 'n3', 'n4'])).map(({ peers }) => peers.filter(({ up }) => up).length);
+  await expect.poll(heard, { timeout: 20_000 }).toEqual([3, 3, 3, 3]);
   const counted = countLookedUp();
   const told: string[] = [];
-  await change('home', 'n2', told);
-  expect(told.join('\n')).toMatch(/compares? (its|their) journal/);
+  const changing = change('home', 'n2', told);
+  await expect.poll(() => told[0], { timeout: 20_000 }).toMatch(/n3.* compares? (its|their) journal/);
+  expect((await createRegisters(cluster.connection).write('meanwhile', 1)).outcome).toBe('won');
+  expect(told).not.toContain('epoch 1 ends');
+  await cluster.reloadNats(denying('nothing'));
+  await changing;
   // Without the wait it is all of them, once for each member.
   expect(counted.inStops).toBeLessThan(OLD / 4);
 }, 60_000);
