@@ -1,9 +1,10 @@
 import { BadInputError } from '../contract/errors.ts';
+import { createOpIds } from '../contract/names.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { Client } from './client.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache } from './decisions/mirror.ts';
-import { ClientOperations, createOpIds } from './operations.ts';
+import { ClientOperations } from './operations.ts';
 import { assertBytes, assertDuration, type RegistersOptions } from './options.ts';
 import type { RegisterClient } from './registers.ts';
 import { Requester } from './requests/requester.ts';

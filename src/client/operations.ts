@@ -11,17 +11,6 @@ import { Outbox } from './requests/outbox.ts';
 import type { Requester } from './requests/requester.ts';
 import { settle } from './requests/settle.ts';
 
-/** Creates a generator of operation ids that are unique everywhere: 128 random bits and a counter. */
-export function createOpIds(): () => string {
-  const random = crypto.getRandomValues(new Uint32Array(4));
-  const session = Array.from(random, (bits) => bits.toString(36)).join('');
-  let last = 0;
-  return () => {
-    last += 1;
-    return `${session}.${last.toString(36)}`;
-  };
-}
-
 const NOTHING = new Uint8Array(0);
 
 interface ClientOperationsOptions {

@@ -73,3 +73,7 @@ export interface MemberApi {
   list(request: ListRequest): Promise<ListResult>;
   status(): MemberStatus;
 }
+
+export function refused(code: number, error: string): Refused {
+  return { outcome: 'refused', code, error };
+}

@@ -4,6 +4,27 @@
  * anything, or reject.
  */
 
+/** The default `max_payload` of a NATS server. */
+export const PAYLOAD_BYTES_DEFAULT = 1_048_576;
+
+/**
+ * An upper bound for the bytes around the value in a message about one register, including the
+ * numbers of 256 chosen openings.
+ */
+export const VALUE_AROUND_BYTES = 4_096;
+
+/** Returns the `max_payload` that the server reported at the last connect. */
+export function payloadBytesMaxOf(connection: {
+  readonly info?: { readonly max_payload?: number } | undefined;
+}): number {
+  return connection.info?.max_payload ?? PAYLOAD_BYTES_DEFAULT;
+}
+
+/** Returns the largest value that fits into one payload between members. */
+export function largestValueBytes(payloadBytesMax: number): number {
+  return Math.max(0, payloadBytesMax - VALUE_AROUND_BYTES);
+}
+
 type PublishArguments<Options> = readonly [payload?: Uint8Array | string, options?: Options];
 
 /**

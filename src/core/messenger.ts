@@ -1,3 +1,4 @@
+import { VALUE_AROUND_BYTES } from '../contract/way-out.ts';
 import type { PeerMessage, Transport } from '../ports.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
@@ -8,8 +9,6 @@ import type { Hearing, MemberContext } from './context.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 
-/** An upper bound for the bytes around the writes of a message that cannot be split. */
-const MESSAGE_OVERHEAD_BYTES = 4_096;
 /**
  * An upper bound for the bytes around one write in a message, and for a refusal in the answer, without its name.
  */
@@ -17,14 +16,14 @@ export const ENTRY_OVERHEAD_BYTES = 128;
 
 /** Returns whether a value fits into a message between members at present. */
 export function fitsMessage(valueBytes: number, { payloadBytesMax }: Room): boolean {
-  return valueBytes <= payloadBytesMax - MESSAGE_OVERHEAD_BYTES;
+  return valueBytes <= payloadBytesMax - VALUE_AROUND_BYTES;
 }
 
 /**
  * Returns the most bytes that the writes of one message may take at present, if the message cannot be split.
  */
 export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): number {
-  return Math.min(settings.batchBytesMax, payloadBytesMax - MESSAGE_OVERHEAD_BYTES);
+  return Math.min(settings.batchBytesMax, payloadBytesMax - VALUE_AROUND_BYTES);
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
+import { refused } from '../contract/outcomes.ts';
 import type { Clock } from '../ports.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
@@ -243,8 +244,4 @@ export class Requests {
     if (kept === undefined && known !== undefined) this.#decisions.add(name, known);
     return known;
   }
-}
-
-function refused(code: Refused['code'], error: string): Refused {
-  return { outcome: 'refused', code, error };
 }

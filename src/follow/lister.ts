@@ -1,6 +1,7 @@
 import { JOURNAL_START, type JournalPosition, type PulledRegister } from '../contract/journal.ts';
 import { matcherOf } from '../contract/names.ts';
 import type { Listed, ListRequest, ListResult, ReadResult, Refused } from '../contract/outcomes.ts';
+import { refused } from '../contract/outcomes.ts';
 import type { FindInStream } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isOfEpochs, NO_EPOCH, type Replica, registerOfEpoch } from '../protocol/epochs.ts';
@@ -324,10 +325,6 @@ function placeIn(after: string): ListCursor | Refused {
   if (member === undefined || storeId === undefined) return NO_PLACE;
   const [commit = 0, skip = 0, passed = 0, last = 0] = numbers.map(Number);
   return { member, storeId, position: { commit, skip }, passed, last };
-}
-
-function refused(code: number, error: string): Refused {
-  return { outcome: 'refused', code, error };
 }
 
 const NO_PLACE = refused(400, 'The field "after" is ill-formed. Send the "after" of the previous page unchanged.');

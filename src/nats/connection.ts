@@ -3,7 +3,13 @@ import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { listen, type OnFailure } from '../contract/way-in.ts';
-import { asError } from '../contract/way-out.ts';
+import {
+  asError,
+  largestValueBytes,
+  PAYLOAD_BYTES_DEFAULT,
+  payloadBytesMaxOf,
+  VALUE_AROUND_BYTES,
+} from '../contract/way-out.ts';
 
 /**
  * The part of a NATS connection that a member uses. A program may have another copy of the library than stele; only
@@ -121,17 +127,8 @@ export function followConnected(connection: NatsConnection): Connected {
   return { isUp: () => connected, stop: stopAll };
 }
 
-/**
- * An upper bound for the bytes around the value in a message about one register, including the
- * numbers of 256 chosen openings.
- */
-const VALUE_AROUND_BYTES = 4_096;
-
 /** The reserve for headers, which a tracing agent may add to each message. */
 export const ADDED_BYTES_MAX = 2_048;
-
-/** The default `max_payload` of a NATS server. */
-const PAYLOAD_BYTES_DEFAULT = 1_048_576;
 
 /** The size of values that fit wherever a member starts. */
 export const VALUE_BYTES_MIN = 1_024;
@@ -141,11 +138,6 @@ export const VALUE_BYTES_MIN = 1_024;
  * small value.
  */
 export const PAYLOAD_BYTES_MIN = VALUE_BYTES_MIN + VALUE_AROUND_BYTES;
-
-/** Returns the `max_payload` that the server reported at the last connect. */
-export function payloadBytesMaxOf(connection: NatsConnection): number {
-  return connection.info?.max_payload ?? PAYLOAD_BYTES_DEFAULT;
-}
 
 /** Describes the problem with a `max_payload` that is too small; undefined if it is large enough. */
 export function problemWithPayloadLimit(bytesMax: number): string | undefined {
@@ -167,11 +159,6 @@ export function watchPayloadLimit(connection: NatsConnection, tell: (problem: st
       tell(`${problem} Until then values above ${largestValueBytes(bytesMax)} bytes are refused.`);
     }
   });
-}
-
-/** Returns the largest value that fits into one payload between members. */
-export function largestValueBytes(payloadBytesMax: number): number {
-  return Math.max(0, payloadBytesMax - VALUE_AROUND_BYTES);
 }
 
 /** Subscribes like `listen`, and ignores errors of the subscription itself. `Denials` reports a denied one. */

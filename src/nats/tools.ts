@@ -9,10 +9,10 @@ import {
   WATCH_LEASE_MS,
 } from '../contract/trace.ts';
 import { every } from '../contract/way-in.ts';
-import { send } from '../contract/way-out.ts';
+import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import { ADDED_BYTES_MAX, jsonIn, payloadBytesMaxOf, receiveOn } from './connection.ts';
+import { ADDED_BYTES_MAX, jsonIn, receiveOn } from './connection.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
 /* Serves the tools of operators: the commands that ask one member, and the page that watches all. */

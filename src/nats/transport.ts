@@ -4,10 +4,10 @@ import { problemWithMemberId } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { after, attempt, listen, type OnFailure } from '../contract/way-in.ts';
-import { asError, send } from '../contract/way-out.ts';
+import { asError, payloadBytesMaxOf, send } from '../contract/way-out.ts';
 import type { PeerMessage, Presence, Received, Respond, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { ADDED_BYTES_MAX, type Connected, followConnected, payloadBytesMaxOf } from './connection.ts';
+import { ADDED_BYTES_MAX, type Connected, followConnected } from './connection.ts';
 import { EARLIER_UNKNOWN, EarlierMembers } from './other-releases.ts';
 import {
   answerVersionTo,

@@ -2,6 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { SteleError } from '../contract/errors.ts';
+import { createOpIds } from '../contract/names.ts';
 import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
@@ -173,7 +174,7 @@ export async function assemble(
     coversSilent: () => member.current.coversSilent,
     isObserver,
     settings,
-    newOpId: createOpIds(randomBytes(16).toString('base64url')),
+    newOpId: createOpIds(),
     version: VERSION,
     counterOf: metrics.requests.counterOf,
     onFailure,
@@ -273,19 +274,6 @@ async function within(promise: Promise<unknown>, waitMs: number): Promise<void> 
   });
   await Promise.race([promise.catch(() => undefined), timeUp]);
   clearTimeout(timer);
-}
-
-/**
- * Returns a generator of operation ids for writes that come without one. It appends a counter to the session.
- * A random id for each write was about a quarter of the service's cost of a register in batches of 100.
- * @param session a random text of at least 120 bits, drawn by each process; up to 32 printable ASCII characters.
- */
-export function createOpIds(session: string): () => string {
-  let last = 0;
-  return () => {
-    last += 1;
-    return `${session}.${last.toString(36)}`;
-  };
 }
 
 /**

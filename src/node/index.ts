@@ -5,14 +5,9 @@ import { problemWithPrefix } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
+import { payloadBytesMaxOf } from '../contract/way-out.ts';
 import { problemWithMigration } from '../members/refusals.ts';
-import {
-  assertUsable,
-  connectionClosed,
-  type GivenConnection,
-  payloadBytesMaxOf,
-  problemWithPayloadLimit,
-} from '../nats/connection.ts';
+import { assertUsable, connectionClosed, type GivenConnection, problemWithPayloadLimit } from '../nats/connection.ts';
 import { lookAround } from '../nats/heartbeats.ts';
 import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';

@@ -10,6 +10,7 @@ import {
 import { deniedBy, natsFaultOf } from '../../contract/nats-errors.ts';
 import { Pulse } from '../../contract/pulse.ts';
 import { ask } from '../../contract/way-in.ts';
+import { payloadBytesMaxOf } from '../../contract/way-out.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
 import { type Answer, type Attempt, inDoubt, notStarted, type Outcome, refusedWith } from './attempt.ts';
 
@@ -137,7 +138,7 @@ export class Requester {
 
   /** The largest message that NATS carries, as reported at the last connect. */
   get payloadBytesMax(): number {
-    return this.#connection.info?.max_payload ?? PAYLOAD_BYTES_DEFAULT;
+    return payloadBytesMaxOf(this.#connection);
   }
 
   /** The number of messages sent over the connection. Undefined if it does not count them. */
@@ -207,9 +208,6 @@ export class Requester {
     return stranger;
   }
 }
-
-/** The default of `max_payload`. */
-const PAYLOAD_BYTES_DEFAULT = 1_048_576;
 
 const NO_ANSWER = 'There was no answer in time.';
 const SILENT =

@@ -2,10 +2,10 @@ import { encodeResults, type FrameResult, resultsBytes } from '../../contract/fr
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import type { ListResult, ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import { refused } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { ADDED_BYTES_MAX } from '../connection.ts';
 import { base64Of } from './batch-fields.ts';
-import { refused } from './operations.ts';
 import {
   type Heading,
   headersOf,

@@ -1,8 +1,8 @@
 import type { NatsConnection, ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import type { Answered, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
+import { refused } from '../../contract/outcomes.ts';
 import { attempt, type OnFailure } from '../../contract/way-in.ts';
-import { refused } from './operations.ts';
 import type { Replies, SendReply, ServiceReply } from './reply.ts';
 import { bareReply } from './request-subject.ts';
 

@@ -9,8 +9,9 @@ import {
   problemWithPattern,
 } from '../../contract/names.ts';
 import type { ListRequest, ListResult, MemberApi, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
+import { refused } from '../../contract/outcomes.ts';
+import { largestValueBytes } from '../../contract/way-out.ts';
 import type { Proposal } from '../../protocol/register.ts';
-import { largestValueBytes } from '../connection.ts';
 
 /*
  * Trace context (https://www.w3.org/TR/trace-context/): the headers `traceparent` and `tracestate` of a write are
@@ -218,10 +219,6 @@ function once<Result>(done: (result: Result) => void): (result: Result) => void 
     isDone = true;
     done(result);
   };
-}
-
-export function refused(code: number, error: string): Refused {
-  return { outcome: 'refused', code, error };
 }
 
 function problemWithSize(bytes: number, valueBytesMax: number, payloadBytesMax: number): string | undefined {

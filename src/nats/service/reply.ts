@@ -14,10 +14,9 @@ import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Answered, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import { respond } from '../../contract/way-out.ts';
+import { payloadBytesMaxOf, respond } from '../../contract/way-out.ts';
 import { formatBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
-import { payloadBytesMaxOf } from '../connection.ts';
 
 /** A reply that is ready to be sent. */
 export interface ServiceReply {

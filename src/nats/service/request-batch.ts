@@ -9,6 +9,7 @@ import {
 import { bytesOfBase64, decodeUtf8 } from '../../contract/json-bytes.ts';
 import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import type { ListRequest, ListResult } from '../../contract/outcomes.ts';
+import { refused } from '../../contract/outcomes.ts';
 import { assertNoMisspelt, isKnownField, memberSlices, shownField, type Verb } from './batch-fields.ts';
 import {
   BallotTexts,
@@ -23,7 +24,7 @@ import {
   pageReply,
   wholeReply,
 } from './batch-reply.ts';
-import { type OnEntry, type Operations, refused, type WriteRequest } from './operations.ts';
+import type { OnEntry, Operations, WriteRequest } from './operations.ts';
 import type { SendReply } from './reply.ts';
 import { bareReply } from './request-subject.ts';
 

@@ -9,11 +9,12 @@ import {
 } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import { refused } from '../../contract/outcomes.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { after, ask, type OnFailure } from '../../contract/way-in.ts';
 import type { PassOn } from '../../ports.ts';
 import { type MemberId, parseBallot } from '../../protocol/ballot.ts';
-import { type Operations, refused } from './operations.ts';
+import type { Operations } from './operations.ts';
 import {
   headersOf,
   opIdIn,
