@@ -1,4 +1,4 @@
-import { invariant } from '../protocol/invariant.ts';
+import { broken } from '../protocol/invariant.ts';
 import { Malformed, NUMBER_MAX } from './malformed.ts';
 
 /** The most bytes of a number: eight times seven bits. */
@@ -13,7 +13,7 @@ export function putNumber(bytes: Uint8Array, at: number, value: number): number 
     bytes[at] = value;
     return at + 1;
   }
-  invariant(Number.isInteger(value) && value >= 0 && value <= NUMBER_MAX, `${value} cannot be sent as a number`);
+  if (!Number.isInteger(value) || value < 0 || value > NUMBER_MAX) broken(`${value} cannot be sent as a number`);
   let next = at;
   let rest = value;
   // Divides, because bitwise operators have 32 bits only.

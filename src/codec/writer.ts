@@ -1,5 +1,5 @@
 import { type Ballot, sameBallot } from '../protocol/ballot.ts';
-import { invariant } from '../protocol/invariant.ts';
+import { broken } from '../protocol/invariant.ts';
 import { NUMBER_BYTES_MAX, numberBytes, putNumber } from './varint.ts';
 
 /*
@@ -100,7 +100,7 @@ export class Writer {
       record.set(value, at);
       at += value.length;
     }
-    invariant(at === record.length, `A record of ${record.length} bytes was filled with ${at}`);
+    if (at !== record.length) broken(`A record of ${record.length} bytes was filled with ${at}`);
     this.clear();
     return record;
   }

@@ -1,5 +1,5 @@
 import { type Ballot, compareBallots, higherBallot, sameBallot } from './ballot.ts';
-import { invariant, unreachable } from './invariant.ts';
+import { broken, unreachable } from './invariant.ts';
 import type { Accept, Decide, Prepare, Query, Reply, Request } from './messages.ts';
 import { type Change, type Decision, type RegisterState, sameProposal, UNTOUCHED } from './register.ts';
 
@@ -58,10 +58,9 @@ export function onAccept(state: RegisterState, { name, ballot, proposal }: Accep
       ? { state, reply: { type: 'accepted', name, ballot } }
       : reject(state, name, ballot);
   }
-  invariant(
-    state.accepted === null || compareBallots(state.accepted.ballot, ballot) < 0,
-    `Register ${name}: accepted at a ballot above the promised one`,
-  );
+  if (state.accepted !== null && compareBallots(state.accepted.ballot, ballot) >= 0) {
+    broken(`Register ${name}: accepted at a ballot above the promised one`);
+  }
   return {
     state: { promised: ballot, accepted: { ballot, proposal }, decided: false },
     reply: { type: 'accepted', name, ballot },
@@ -91,10 +90,9 @@ export function onDecide(state: RegisterState, { name, decision }: Decide): Verd
 
 /** Asserts agreement: a register is never decided with two different proposals. */
 export function assertSameDecision(name: string, one: Decision, other: Decision): void {
-  invariant(
-    sameProposal(one.proposal, other.proposal),
-    `Register ${name}: decided twice, with two different proposals`,
-  );
+  if (!sameProposal(one.proposal, other.proposal)) {
+    broken(`Register ${name}: decided twice, with two different proposals`);
+  }
 }
 
 function reject(state: RegisterState, name: string, ballot: Ballot): Verdict {
@@ -106,7 +104,7 @@ function answerDecided(state: RegisterState, name: string): Verdict {
 }
 
 function heldDecision(state: RegisterState, name: string): Decision {
-  invariant(state.accepted !== null, `Register ${name}: decided, yet holds no proposal`);
+  if (state.accepted === null) broken(`Register ${name}: decided, yet holds no proposal`);
   return state.accepted;
 }
 

@@ -8,12 +8,11 @@ export class InvariantError extends Error {
 }
 
 /**
- * Asserts an invariant. Assertions stay on in production: a member that contradicts itself must not vote.
- * @throws InvariantError when `holds` is false.
+ * Reports a broken invariant. The checks stay on in production: a member that contradicts itself must not vote.
+ * @throws InvariantError always.
  */
-export function invariant(holds: boolean, what: string): asserts holds {
-  if (!holds)
-    throw new InvariantError(`${what}. This is a bug: the member stops rather than answer on it; please report it.`);
+export function broken(what: string): never {
+  throw new InvariantError(`${what}. This is a bug: the member stops rather than answer on it; please report it.`);
 }
 
 /** Ends an exhaustive switch over a tag. The compiler rejects the call when a case is missing. */

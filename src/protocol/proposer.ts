@@ -1,5 +1,5 @@
 import { type Ballot, compareBallots, FIRST_ROUND, higherBallot, type MemberId, sameBallot } from './ballot.ts';
-import { invariant, unreachable } from './invariant.ts';
+import { broken, unreachable } from './invariant.ts';
 import type { Accept, AcceptedReply, Prepare, Promised, Rejected, Reply } from './messages.ts';
 import { tally } from './quorum.ts';
 import { type Accepted, type Decision, type Proposal, sameProposal } from './register.ts';
@@ -67,7 +67,7 @@ const NO_VOTES: Votes = { yes: [], no: [] };
 
 /** Starts phase 1 (Paxos Made Simple §2.2). */
 export function startRound(name: string, ballot: Ballot, ownProposal: Proposal | null): Preparing {
-  invariant(ballot.round >= FIRST_ROUND, `Register ${name}: round ${ballot.round} is not one for both phases`);
+  if (ballot.round < FIRST_ROUND) broken(`Register ${name}: round ${ballot.round} is not one for both phases`);
   return { phase: 'preparing', name, ballot, ownProposal, votes: NO_VOTES, highestAccepted: null, highest: ballot };
 }
 
@@ -89,7 +89,7 @@ export function isSettled(round: Round): round is Chosen | Empty | Beaten {
  * @param members the size of the cluster, not the number of answers.
  */
 export function onReply(round: Round, from: MemberId, reply: Reply, members: number): Round {
-  invariant(round.name === reply.name, `A reply about ${reply.name} was counted for ${round.name}`);
+  if (round.name !== reply.name) broken(`A reply about ${reply.name} was counted for ${round.name}`);
   if (isSettled(round)) return round;
   switch (reply.type) {
     case 'promised':
@@ -170,6 +170,6 @@ function beaten({ name, ballot, highest }: RoundBase): Beaten {
 function higherAccepted(a: Accepted | null, b: Accepted | null): Accepted | null {
   if (a === null || b === null) return a ?? b;
   const order = compareBallots(a.ballot, b.ballot);
-  invariant(order !== 0 || sameProposal(a.proposal, b.proposal), 'Two proposals were accepted at one ballot');
+  if (order === 0 && !sameProposal(a.proposal, b.proposal)) broken('Two proposals were accepted at one ballot');
   return order < 0 ? b : a;
 }

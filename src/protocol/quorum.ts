@@ -1,5 +1,5 @@
 import { type Ballot, FIRST_ROUND, type MemberId } from './ballot.ts';
-import { invariant } from './invariant.ts';
+import { broken } from './invariant.ts';
 
 /**
  * The state of a vote: open, won with a majority of yes, or lost because a majority answered and not all said yes.
@@ -27,7 +27,7 @@ export function isQuorum(ballot: Ballot, voters: readonly MemberId[], members: n
  * majority of yes. Waiting for the rest might still win it, but the member that is missing may be dead.
  */
 export function tally(yes: number, no: number, members: number): Tally {
-  invariant(yes + no <= members, `${yes} + ${no} votes counted of ${members} members`);
+  if (yes + no > members) broken(`${yes} + ${no} votes counted of ${members} members`);
   if (yes >= majority(members)) return 'won';
   return yes + no >= majority(members) ? 'lost' : 'pending';
 }

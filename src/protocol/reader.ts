@@ -1,6 +1,6 @@
 import { assertSameDecision } from './acceptor.ts';
 import type { MemberId } from './ballot.ts';
-import { invariant } from './invariant.ts';
+import { broken } from './invariant.ts';
 import type { Reply } from './messages.ts';
 import { isQuorum, majority } from './quorum.ts';
 import { type Accepted, type Decision, sameAccepted } from './register.ts';
@@ -56,7 +56,7 @@ export function mayJoin(hasLeft: boolean): boolean {
  * that does not answer a query.
  */
 export function onAnswer(inquiry: Inquiry, from: MemberId, reply: Reply): Inquiry {
-  invariant(inquiry.name === reply.name, `A reply about ${reply.name} was counted for ${inquiry.name}`);
+  if (inquiry.name !== reply.name) broken(`A reply about ${reply.name} was counted for ${inquiry.name}`);
   if (reply.type === 'decided') {
     if (inquiry.decision === null) return { ...inquiry, decision: reply.decision };
     assertSameDecision(inquiry.name, inquiry.decision, reply.decision);

@@ -1,5 +1,5 @@
 import { type Ballot, FIRST_ROUND, higherBallot, type MemberId } from './ballot.ts';
-import { invariant } from './invariant.ts';
+import { broken } from './invariant.ts';
 import type { Accept, AcceptedReply, DecidedReply, Opened, Opening, Rejected, Reply } from './messages.ts';
 import type { Beaten, Chosen } from './proposer.ts';
 import { isQuorum, majority } from './quorum.ts';
@@ -156,12 +156,12 @@ export function openedOf({ number, writes }: Opening, replies: readonly Reply[])
 }
 
 function isRefusal(reply: Reply): reply is Rejected | DecidedReply {
-  invariant(reply.type !== 'promised' && reply.type !== 'held', `An accept was answered with ${reply.type}`);
+  if (reply.type === 'promised' || reply.type === 'held') broken(`An accept was answered with ${reply.type}`);
   return (reply satisfies AcceptedReply | Rejected | DecidedReply).type !== 'accepted';
 }
 
 export function startOpening(opening: Opening): OpeningVote {
-  invariant(opening.ballot.round < FIRST_ROUND, `An opening at round ${opening.ballot.round}, which has a phase 1`);
+  if (opening.ballot.round >= FIRST_ROUND) broken(`An opening at round ${opening.ballot.round}, which has a phase 1`);
   return { opening, answered: [], refusals: new Map() };
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NotAdmittedError } from '../../src/contract/errors.ts';
 import { asSteleError } from '../../src/node/member.ts';
-import { invariant } from '../../src/protocol/invariant.ts';
+import { broken } from '../../src/protocol/invariant.ts';
 
 function thrown(broken: () => void): unknown {
   try {
@@ -13,7 +13,7 @@ function thrown(broken: () => void): unknown {
 }
 
 test('a broken rule of the protocol is reported as one, and not as a failure of the disk', () => {
-  const cause = thrown(() => invariant(false, 'Register orders.17: decided twice'));
+  const cause = thrown(() => broken('Register orders.17: decided twice'));
   const error = asSteleError(cause);
   expect(error).toMatchObject({ code: 'STELE_INVARIANT', name: 'ProtocolBrokenError', cause });
   expect(error.message).toMatch(/orders\.17: decided twice.*Report it/);

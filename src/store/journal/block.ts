@@ -5,7 +5,7 @@ import { list, struct, whole } from '../../codec/schema.ts';
 import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { isOfEpochs } from '../../protocol/epochs.ts';
-import { invariant } from '../../protocol/invariant.ts';
+import { broken } from '../../protocol/invariant.ts';
 import type { Change, Proposal } from '../../protocol/register.ts';
 import { damaged } from '../environment.ts';
 
@@ -184,13 +184,13 @@ export class Block implements BlockHead {
 
   /** Copies a proposal out of this block. A view of it would keep the whole block in memory. */
   proposal(index: number): Proposal {
-    invariant((this.#kind(index) & HAS_PROPOSAL) !== 0, `Block ${this.commit} has no proposal ${index}`);
+    if ((this.#kind(index) & HAS_PROPOSAL) === 0) broken(`Block ${this.commit} has no proposal ${index}`);
     return this.#registers.proposal(index);
   }
 
   #kind(index: number): number {
     const kind = this.#registers.kinds[index];
-    invariant(kind !== undefined, `Block ${this.commit} has no register ${index}`);
+    if (kind === undefined) broken(`Block ${this.commit} has no register ${index}`);
     return kind;
   }
 

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { type Ballot, parseBallot } from '../../protocol/ballot.ts';
-import { invariant } from '../../protocol/invariant.ts';
+import { broken } from '../../protocol/invariant.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../protocol/register.ts';
 import { setBack } from '../environment.ts';
 import { exists, indexFileOf } from '../files.ts';
@@ -133,12 +133,12 @@ function wholeAt(bytes: Buffer, at: number): number {
 
 function ballotOf(text: string): Ballot {
   const ballot = parseBallot(text);
-  invariant(ballot !== undefined, `${text} is a ballot`);
+  if (ballot === undefined) broken(`${text} is not a ballot`);
   return ballot;
 }
 
 function writtenAt(reference: Head['references'][number] | undefined): Written {
-  invariant(reference !== undefined, 'Each reference has its place');
+  if (reference === undefined) broken('A reference has no place');
   return { commit: reference[0], index: reference[1] };
 }
 
