@@ -55,7 +55,7 @@ export function newContext(
   const session = newSession(random);
   const credentials = () => ({ cluster, member, storeId, epoch, incarnation, session, commits: store.commits });
   const isObserver = ports.passOn !== undefined;
-  const distance = new Distance(members.length, rules.isFar);
+  const distance = new Distance(members.length, rules.isFar, settings);
   return {
     ...ports,
     isObserver,
@@ -63,7 +63,7 @@ export function newContext(
     members: members.length,
     rules,
     distance,
-    settings: distance.adapt(settings),
+    settings: distance.settings,
     credentials,
     life,
     emit,

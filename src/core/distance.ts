@@ -21,6 +21,8 @@ const LATE_TRIPS = 3;
 
 /** How far the other members are, by how soon they answer a hello. */
 export class Distance {
+  /** The settings for members this far apart. What waits for answers, or for a competitor, waits longer if they are far. */
+  readonly settings: Settings;
   readonly #members: number;
   readonly #isFar: (roundTripMs: number) => boolean;
   /** The least time in which each member answered: it may be busy for long, and is no farther away then. */
@@ -28,11 +30,12 @@ export class Distance {
   #toMajorityMs = 0;
   /** Timeouts cannot wait minutes for a way that has become longer, so they follow the latest answers, of members that are up. */
   readonly #latest: { readonly member: MemberId; readonly tookMs: number }[] = [];
-  #latelyToMajorityMs = 0;
-  #latelyToFarthestMs = 0;
+  readonly #given: Settings;
 
   /** @param members the size of the cluster. */
-  constructor(members: number, isFar: (roundTripMs: number) => boolean) {
+  constructor(members: number, isFar: (roundTripMs: number) => boolean, settings: Settings) {
+    this.settings = { ...settings };
+    this.#given = settings;
     this.#members = members;
     this.#isFar = isFar;
   }
@@ -45,8 +48,19 @@ export class Distance {
     if (this.#latest.push({ member, tookMs }) > LATEST_ANSWERS * Math.max(1, this.#members - 1)) this.#latest.shift();
     const slowestFirst = this.#latest.toSorted((a, b) => b.tookMs - a.tookMs);
     const latelyMs = [...new Map(slowestFirst.map((one) => [one.member, one.tookMs])).values()];
-    this.#latelyToMajorityMs = this.#ofMajority(latelyMs);
-    this.#latelyToFarthestMs = Math.max(...latelyMs);
+    this.#adapt(this.#ofMajority(latelyMs), Math.max(...latelyMs));
+  }
+
+  #adapt(latelyToMajorityMs: number, latelyToFarthestMs: number): void {
+    const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs } = this.#given;
+    const tripsMs = PHASE_TRIPS * this.#toMajorityMs;
+    const far = {
+      phaseTimeoutMs: Math.max(phaseTimeoutMs, tripsMs, LATE_TRIPS * latelyToFarthestMs),
+      readGraceMs: Math.max(readGraceMs, latelyToFarthestMs),
+      backoffMinMs: Math.max(backoffMinMs, latelyToMajorityMs),
+      backoffMaxMs: Math.max(backoffMaxMs, tripsMs),
+    };
+    Object.assign(this.settings, this.#isFar(latelyToFarthestMs) ? far : this.#given);
   }
 
   /** Returns the time of the slowest member in the nearest majority, of which this member is a part. */
@@ -68,26 +82,5 @@ export class Distance {
   nextBatchAfterMs(tookMs: number): number | undefined {
     if (!this.#isFar(this.#toMajorityMs) || tookMs > BUSY_MS + 2 * this.#toMajorityMs) return undefined;
     return Math.max(PAUSE_MS_MIN, this.#toMajorityMs / BATCHES_ON_WAY);
-  }
-
-  /** Returns the settings for members this far apart: what waits for answers, or for a competitor, waits longer if they are far. */
-  adapt(settings: Settings): Settings {
-    const atLeast = (
-      name: 'phaseTimeoutMs' | 'readGraceMs' | 'backoffMinMs' | 'backoffMaxMs',
-      leastMs: () => number,
-    ) => ({
-      enumerable: true,
-      get: () => (this.#isFar(this.#latelyToFarthestMs) ? Math.max(settings[name], leastMs()) : settings[name]),
-    });
-    // A property that is redefined would slow down every other one, and each request reads some.
-    const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs, ...fixed } = settings;
-    return Object.defineProperties({ ...fixed } as Settings, {
-      phaseTimeoutMs: atLeast('phaseTimeoutMs', () =>
-        Math.max(PHASE_TRIPS * this.#toMajorityMs, LATE_TRIPS * this.#latelyToFarthestMs),
-      ),
-      readGraceMs: atLeast('readGraceMs', () => this.#latelyToFarthestMs),
-      backoffMinMs: atLeast('backoffMinMs', () => this.#latelyToMajorityMs),
-      backoffMaxMs: atLeast('backoffMaxMs', () => PHASE_TRIPS * this.#toMajorityMs),
-    });
   }
 }

@@ -5,7 +5,7 @@ import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 
 /** The distance of members that answer in these times. */
 function distanceOf(members: number, ...answersMs: number[]): Distance {
-  const distance = new Distance(members, RULES.isFar);
+  const distance = new Distance(members, RULES.isFar, DEFAULT_SETTINGS);
   for (const [index, answerMs] of answersMs.entries()) distance.note(`n${index + 2}`, answerMs);
   return distance;
 }
@@ -45,13 +45,13 @@ describe('the next batch', () => {
 
 test('what waits for answers keeps its setting, and waits longer where the members are far', () => {
   const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs } = DEFAULT_SETTINGS;
-  expect(distanceOf(3, 30, 40).adapt(DEFAULT_SETTINGS)).toEqual({
+  expect(distanceOf(3, 30, 40).settings).toEqual({
     ...DEFAULT_SETTINGS,
     readGraceMs: 40,
     backoffMinMs: 30,
   });
   const distance = distanceOf(3);
-  const settings = distance.adapt(DEFAULT_SETTINGS);
+  const { settings } = distance;
   expect(settings).toEqual(DEFAULT_SETTINGS);
   for (const member of ['n2', 'n3']) distance.note(member, 150);
   expect(settings.phaseTimeoutMs).toBe(Math.max(phaseTimeoutMs, 1_200));
@@ -64,7 +64,7 @@ test('what waits for answers keeps its setting, and waits longer where the membe
 
 test('timeouts follow a longer way after three answers, and forget a member that no longer answers', () => {
   const distance = distanceOf(3, 2, 2);
-  const settings = distance.adapt(DEFAULT_SETTINGS);
+  const { settings } = distance;
   const after = (...answers: (readonly [string, number])[]) =>
     Array.from({ length: 3 }, () => {
       for (const [member, tookMs] of answers) distance.note(member, tookMs);
@@ -80,5 +80,5 @@ test('the time on the way to a far member is no work', () => {
 });
 
 test('an answer that a suspended process heard a minute later changes no timeout', () => {
-  expect(distanceOf(3, 60_000, 60_000).adapt(DEFAULT_SETTINGS)).toEqual(DEFAULT_SETTINGS);
+  expect(distanceOf(3, 60_000, 60_000).settings).toEqual(DEFAULT_SETTINGS);
 });

@@ -37,7 +37,7 @@ const { batchRegistersMax, batchBytesMax, openingsInFlightMax, fullBatchesInFlig
   DEFAULT_SETTINGS;
 const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: openingsInFlightMax, fullBatchesInFlightMax };
 const bytesOf = ({ name, value }: Entry) => name.length + value.length;
-const distance = new Distance(members, isFar);
+const distance = new Distance(members, isFar, DEFAULT_SETTINGS);
 const openings = new BatchQueue<Entry>(
   limits,
   bytesOf,
