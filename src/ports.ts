@@ -1,10 +1,10 @@
 import type { Pull, Pulled } from './contract/journal.ts';
-import type { ReadResult } from './contract/outcomes.ts';
+import type { ReadResult, WriteResult } from './contract/outcomes.ts';
 import type { MemberId } from './protocol/ballot.ts';
 import type { Epoch } from './protocol/epochs.ts';
 import type { Credentials, Hello, PeerRecord, Refusal } from './protocol/membership.ts';
 import type { Opened, Opening, Reply, Request } from './protocol/messages.ts';
-import type { Change, Decision, RegisterState } from './protocol/register.ts';
+import type { Change, Decision, Proposal, RegisterState } from './protocol/register.ts';
 
 /*
  * The ports of a member: a transport, a store, a clock and randomness. Production and
@@ -237,6 +237,20 @@ export interface Ports {
   readonly findInStream?: FindInStream | undefined;
   /** Called when another member has begun to stand in for this one, and may run the writes that this one gets. */
   readonly onCovered?: (() => void) | undefined;
+}
+
+/** Records requests and messages for the live page. Call it only while it is on. */
+export interface Tracing {
+  /** Whether somebody watches. */
+  readonly isOn: boolean;
+  /** Records a write, or a read if there is no proposal. @returns a `done` that records the result too. */
+  onRequest<Result extends ReadResult | WriteResult>(
+    name: string,
+    done: (result: Result) => void,
+    proposal?: Proposal,
+  ): (result: Result) => void;
+  onSent(to: readonly MemberId[], message: PeerMessage): void;
+  onReceived(from: MemberId, message: PeerMessage): void;
 }
 
 /**

@@ -5,7 +5,7 @@ import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { after, attempt, listen, type OnFailure } from '../contract/way-in.ts';
 import { asError, payloadBytesMaxOf, send } from '../contract/way-out.ts';
-import type { PeerMessage, Presence, Received, Respond, Transport } from '../ports.ts';
+import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected } from './connection.ts';
 import { EARLIER_UNKNOWN, EarlierMembers } from './other-releases.ts';
@@ -48,6 +48,7 @@ export interface NatsTransportOptions {
   readonly onBroken?: OnFailure;
   /** Returns whether NATS is known to deny messages between members. */
   readonly isDenied?: () => boolean;
+  readonly tracer?: Tracing;
 }
 
 /** The callbacks for the answers to one message. */
@@ -146,10 +147,12 @@ export class NatsTransport implements Transport {
       if (message === undefined) return;
       // Read the subject now: the callback must not keep the whole payload alive.
       const { reply = '' } = raw;
+      const from = senderIn(raw.subject);
       // Answer the sender only. Otherwise it could make this member publish anywhere.
-      const isWanted = isTo(senderIn(raw.subject), reply);
+      const isWanted = isTo(from, reply);
       const version = answerVersionTo(raw.data);
       const respond: Respond = (answer) => {
+        this.#traceSent(answer, from);
         if (isWanted) this.#publish(answerBy(reply, this.#member), answer, { version });
       };
       attempt(() => handler(message, respond), this.#onBroken);
@@ -162,16 +165,19 @@ export class NatsTransport implements Transport {
   }
 
   tell(message: PeerMessage): void {
+    this.#traceSent(message);
     if (this.#others.length > 0) this.#publish(this.#subjects.toCluster(kindOf(message.type), this.#member), message);
   }
 
   ask(message: PeerMessage, onAnswer: (answer: PeerMessage) => void): () => void {
+    this.#traceSent(message);
     if (this.#others.length === 0) return () => undefined;
     const subject = this.#subjects.toCluster(kindOf(message.type), this.#member);
     return this.#ask(subject, message, { onAnswer, onNobody: undefined });
   }
 
   askOne(to: MemberId, message: Received, onAnswer: (answer: PeerMessage) => void, onNobody: () => void): () => void {
+    this.#traceSent(message, to);
     return this.#ask(this.#subjects.toMember(to, kindOf(message.type), this.#member), message, { onAnswer, onNobody });
   }
 
@@ -198,6 +204,12 @@ export class NatsTransport implements Transport {
     const message = this.#decode(raw);
     if (message?.type !== 'pull' || !this.#subjects.mayAnswerOn(reply)) return;
     attempt(() => handler(message, (answer) => this.#publish(reply, answer)), this.#onBroken);
+  }
+
+  /** @param to the recipient. All other members by default. */
+  #traceSent(message: Received, to?: MemberId): void {
+    const { tracer } = this.#options;
+    if (tracer?.isOn && message.type !== 'pull') tracer.onSent(to === undefined ? this.#others : [to], message);
   }
 
   #ask(subject: string, message: Received, asked: PendingAsk): () => void {
@@ -311,7 +323,9 @@ export class NatsTransport implements Transport {
     const from = this.#subjects.senderIn(subject);
     try {
       const message = this.#codec.decode(data);
-      if (message.type !== 'pull') assertSpeaksFor(from, message);
+      if (message.type === 'pull') return message;
+      assertSpeaksFor(from, message);
+      if (this.#options.tracer?.isOn) this.#options.tracer.onReceived(from, message);
       if (message.type === 'hello') {
         this.#otherVersions.delete(from);
         this.#versions.hear(from, this.#subjects.kindIn(subject));

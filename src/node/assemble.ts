@@ -21,7 +21,7 @@ import { serveChanges, serveTrace } from '../nats/tools.ts';
 import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
-import { TracedRequests, TracedTransport, Tracer } from '../observe/tracer.ts';
+import { Tracer } from '../observe/tracer.ts';
 import type { Clock, FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/round-zero.ts';
@@ -105,9 +105,8 @@ export async function assemble(
     // A learner may run under the name of a member that it is to replace, and that one answers.
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
-    transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, ...listening });
-    const others = members.filter((other) => other !== id);
-    return new TracedTransport(transport, others, tracer);
+    transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, tracer, ...listening });
+    return transport;
   };
   const onGarbage = ({ subject, reason }: Garbage) => {
     metrics.nats.dropped += 1;
@@ -169,7 +168,8 @@ export async function assemble(
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
-    member: new TracedRequests(member, tracer),
+    member,
+    tracer,
     shared,
     coversSilent: () => member.current.coversSilent,
     isObserver,

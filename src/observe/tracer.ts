@@ -1,11 +1,10 @@
 import { RecentNames } from '../contract/names.ts';
-import type { ListRequest, ListResult, MemberApi, ReadResult, WriteResult } from '../contract/outcomes.ts';
+import type { ReadResult, WriteResult } from '../contract/outcomes.ts';
 import type { RecordedMessage } from '../contract/recording.ts';
-import type { MemberStatus } from '../contract/status.ts';
 import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../contract/trace.ts';
 import { attempt } from '../contract/way-in.ts';
 import type { Listener } from '../events.ts';
-import type { PeerMessage, Presence, Received, Respond, Store, Transport } from '../ports.ts';
+import type { PeerMessage, Store, Tracing } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Proposal } from '../protocol/register.ts';
 import { ballotText, Describer, recordedRegisters, valueText } from './trace-words.ts';
@@ -14,6 +13,8 @@ import { ballotText, Describer, recordedRegisters, valueText } from './trace-wor
 const SAMPLES_MAX = 2_000;
 /** The number of sampled registers that it remembers. */
 const REGISTERS_MAX = 1_024;
+/** The sender of all requests: NATS does not identify it. */
+const CLIENT = 'a client';
 
 export interface TracerOptions {
   readonly store: Store;
@@ -27,12 +28,14 @@ export interface TracerOptions {
  * Samples the events of some registers, while somebody watches. Otherwise it costs one check of `isOn` for each
  * message, and nothing in the store.
  */
-export class Tracer {
+export class Tracer implements Tracing {
+  isOn = false;
   readonly #options: TracerOptions;
   readonly #registers = new RecentNames(REGISTERS_MAX);
-  #describer = new Describer((name) => this.wants(name));
+  #describer = new Describer((name) => this.#wants(name));
   #samples: Sample[] = [];
   #watch: TraceRequest | undefined;
+  #calls = 0;
   #secondMs = 0;
   #begunInSecond = 0;
   #end: () => void = () => undefined;
@@ -41,22 +44,19 @@ export class Tracer {
     this.#options = options;
   }
 
-  /** Whether somebody watches. */
-  isOn = false;
-
   /** Starts to sample, or continues with other registers. */
   begin(watch: TraceRequest): void {
     this.#watch = watch;
     if (this.isOn) return;
     this.isOn = true;
-    this.#describer = new Describer((name) => this.wants(name));
+    this.#describer = new Describer((name) => this.#wants(name));
     const { store, subscribe } = this.#options;
     const unsubscribe = subscribe((event) => {
-      if (event.type !== 'decided' || !this.wants(event.name)) return;
+      if (event.type !== 'decided' || !this.#wants(event.name)) return;
       const { name: register, decision } = event;
       const ballot = ballotText(decision.ballot);
-      this.record({
-        atMs: this.nowMs,
+      this.#record({
+        atMs: this.#nowMs,
         type: 'chosen',
         register,
         ballot,
@@ -85,7 +85,7 @@ export class Tracer {
   }
 
   /** Returns whether a register is reported. Once it was, it is until the end. */
-  wants(register: string): boolean {
+  #wants(register: string): boolean {
     if (!isSampled(register, this.#watch?.oneIn ?? 1)) return false;
     if (this.#registers.has(register)) return true;
     const nowMs = this.#options.nowMs();
@@ -99,8 +99,27 @@ export class Tracer {
     return true;
   }
 
-  record(sample: Sample): void {
+  #record(sample: Sample): void {
     if (this.#samples.length < SAMPLES_MAX) this.#samples.push(sample);
+  }
+
+  onRequest<Result extends ReadResult | WriteResult>(
+    register: string,
+    done: (result: Result) => void,
+    proposal?: Proposal,
+  ): (result: Result) => void {
+    if (!this.#wants(register)) return done;
+    const { member, incarnation } = this.#options.store.identity;
+    this.#calls += 1;
+    const id = `${member}/${incarnation}/${this.#calls}`;
+    const operation = proposal === undefined ? 'read' : 'write';
+    const written = proposal === undefined ? {} : { value: valueText(proposal) };
+    this.#record({ atMs: this.#nowMs, type: 'called', id, client: CLIENT, member, operation, register, ...written });
+    return (result) => {
+      const answer = 'decision' in result ? { value: valueText(result.decision.proposal) } : {};
+      this.#record({ atMs: this.#nowMs, type: 'returned', id, outcome: result.outcome, ...answer });
+      done(result);
+    };
   }
 
   onSent(to: readonly MemberId[], message: PeerMessage): void {
@@ -111,13 +130,13 @@ export class Tracer {
     this.#describe(message, (atMs, about) => ({ atMs, type: 'in', from, message: about }));
   }
 
-  get nowMs(): number {
+  get #nowMs(): number {
     return this.#options.nowMs();
   }
 
   #describe(message: PeerMessage, sampleOf: (atMs: number, about: RecordedMessage) => Sample): void {
     quietly(() => {
-      for (const about of this.#describer.describe(message)) this.record(sampleOf(this.nowMs, about));
+      for (const about of this.#describer.describe(message)) this.#record(sampleOf(this.#nowMs, about));
     });
   }
 
@@ -131,14 +150,14 @@ export class Tracer {
     store.save = async (changes) => {
       await save.call(store, changes);
       quietly(() => {
-        const registers = recordedRegisters(changes, (name) => this.wants(name));
-        if (registers.length > 0) this.record({ atMs: this.nowMs, type: 'saved', member, registers });
+        const registers = recordedRegisters(changes, (name) => this.#wants(name));
+        if (registers.length > 0) this.#record({ atMs: this.#nowMs, type: 'saved', member, registers });
       });
     };
     store.markDecided = (names) => {
       markDecided.call(store, names);
-      const known = names.filter((name) => this.wants(name));
-      for (const register of known) this.record({ atMs: this.nowMs, type: 'learned', member, register });
+      const known = names.filter((name) => this.#wants(name));
+      for (const register of known) this.#record({ atMs: this.#nowMs, type: 'learned', member, register });
     };
     return () => Object.assign(store, { save, markDecided });
   }
@@ -150,122 +169,4 @@ export class Tracer {
  */
 function quietly(tell: () => void): void {
   attempt(tell, () => undefined);
-}
-
-/** The sender of all requests: NATS does not identify it. */
-const CLIENT = 'a client';
-
-/** Records the requests of clients, while somebody watches. */
-export class TracedRequests implements MemberApi {
-  readonly #member: MemberApi;
-  readonly #tracer: Tracer;
-  #calls = 0;
-
-  constructor(member: MemberApi, tracer: Tracer) {
-    this.#member = member;
-    this.#tracer = tracer;
-  }
-
-  write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void {
-    const isTraced = this.#tracer.isOn && this.#tracer.wants(name);
-    this.#member.write(name, proposal, isTraced ? this.#traced('write', name, valueText(proposal), done) : done);
-  }
-
-  read(name: string, done: (result: ReadResult) => void): void {
-    const isTraced = this.#tracer.isOn && this.#tracer.wants(name);
-    this.#member.read(name, isTraced ? this.#traced('read', name, undefined, done) : done);
-  }
-
-  list(request: ListRequest): Promise<ListResult> {
-    return this.#member.list(request);
-  }
-
-  status(): MemberStatus {
-    return this.#member.status();
-  }
-
-  #traced<Result extends ReadResult | WriteResult>(
-    operation: 'write' | 'read',
-    register: string,
-    value: string | undefined,
-    done: (result: Result) => void,
-  ): (result: Result) => void {
-    const { member, incarnation } = this.#member.status();
-    this.#calls += 1;
-    const id = `${member}/${incarnation}/${this.#calls}`;
-    const written = value === undefined ? {} : { value };
-    const atMs = this.#tracer.nowMs;
-    this.#tracer.record({ atMs, type: 'called', id, client: CLIENT, member, operation, register, ...written });
-    return (result) => {
-      const answer = 'decision' in result ? { value: valueText(result.decision.proposal) } : {};
-      this.#tracer.record({ atMs: this.#tracer.nowMs, type: 'returned', id, outcome: result.outcome, ...answer });
-      done(result);
-    };
-  }
-}
-
-type OnAnswer = (answer: PeerMessage) => void;
-
-/** Records the messages of a transport, while somebody watches. */
-export class TracedTransport implements Transport {
-  readonly #transport: Transport;
-  readonly #others: readonly MemberId[];
-  readonly #tracer: Tracer;
-
-  /**
-   * Creates the wrapper.
-   * @param others the other members of the epoch, which receive a message to all.
-   */
-  constructor(transport: Transport, others: readonly MemberId[], tracer: Tracer) {
-    this.#transport = transport;
-    this.#others = others;
-    this.#tracer = tracer;
-  }
-
-  get payloadBytesMax(): number {
-    return this.#transport.payloadBytesMax;
-  }
-
-  get isDenied(): boolean {
-    return this.#transport.isDenied === true;
-  }
-
-  serve(handler: (message: Received, respond: Respond) => void): void {
-    this.#transport.serve((message, respond) => {
-      if (!this.#tracer.isOn || message.type === 'pull') return handler(message, respond);
-      const { member } = message.sender;
-      this.#tracer.onReceived(member, message);
-      handler(message, (answer) => {
-        this.#tracer.onSent([member], answer);
-        respond(answer);
-      });
-    });
-  }
-
-  tell(message: PeerMessage): void {
-    if (this.#tracer.isOn) this.#tracer.onSent(this.#others, message);
-    this.#transport.tell(message);
-  }
-
-  ask(message: PeerMessage, onAnswer: OnAnswer): () => void {
-    if (this.#tracer.isOn) this.#tracer.onSent(this.#others, message);
-    return this.#transport.ask(message, this.#traced(onAnswer));
-  }
-
-  askOne(to: MemberId, message: Received, onAnswer: OnAnswer, onNobody: () => void): () => void {
-    if (this.#tracer.isOn && message.type !== 'pull') this.#tracer.onSent([to], message);
-    return this.#transport.askOne(to, message, this.#traced(onAnswer), onNobody);
-  }
-
-  announce(message: Presence, onAnswer: OnAnswer): () => void {
-    return this.#transport.announce(message, onAnswer);
-  }
-
-  #traced(onAnswer: OnAnswer): OnAnswer {
-    if (!this.#tracer.isOn) return onAnswer;
-    return (answer) => {
-      this.#tracer.onReceived(answer.sender.member, answer);
-      onAnswer(answer);
-    };
-  }
 }

@@ -11,6 +11,7 @@ import {
 import type { ListRequest, ListResult, MemberApi, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import { refused } from '../../contract/outcomes.ts';
 import { largestValueBytes } from '../../contract/way-out.ts';
+import type { Tracing } from '../../ports.ts';
 import type { Proposal } from '../../protocol/register.ts';
 
 /*
@@ -75,6 +76,7 @@ export interface OperationsOptions {
   /** The trace that the writes belong to, as header lines: see `traceIn`. */
   readonly trace?: string | undefined;
   readonly isShared?: boolean;
+  readonly tracer?: Tracing | undefined;
   /** Receives errors that the member threw. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -157,10 +159,11 @@ export class Operations {
   }
 
   #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
-    const { member, trace, isShared, onFailure } = this.#options;
+    const { member, trace, isShared, tracer, onFailure } = this.#options;
     if (trace !== undefined) linesOfTraces.set(proposal, trace);
     try {
-      member.write(name, proposal, isShared ? (result) => settle(inDoubt(result)) : settle);
+      const done = isShared ? (result: WriteResult) => settle(inDoubt(result)) : settle;
+      member.write(name, proposal, tracer?.isOn ? tracer.onRequest(name, done, proposal) : done);
     } catch (error) {
       onFailure(error);
       // The write may have started, so it does not count as refused.
@@ -169,9 +172,9 @@ export class Operations {
   }
 
   #read(name: string, settle: OnRead): void {
-    const { member, onFailure } = this.#options;
+    const { member, tracer, onFailure } = this.#options;
     try {
-      member.read(name, settle);
+      member.read(name, tracer?.isOn ? tracer.onRequest(name, settle) : settle);
     } catch (error) {
       onFailure(error);
       settle({ outcome: 'unavailable' });

@@ -9,6 +9,7 @@ import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { after, every } from '../../contract/way-in.ts';
 import { asError, payloadBytesMaxOf } from '../../contract/way-out.ts';
+import type { Tracing } from '../../ports.ts';
 import { receiveOn, watchPayloadLimit } from '../connection.ts';
 import { describeNeeds } from '../denials.ts';
 import { wholeReply } from './batch-reply.ts';
@@ -30,6 +31,7 @@ export interface RegisterServiceOptions {
   readonly coversSilent?: () => boolean;
   /** Knows when another member takes the writes of this one too. */
   readonly shared?: SharedWrites;
+  readonly tracer?: Tracing;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
   /** The version of stele: three numbers with dots, as NATS services require. */
@@ -74,13 +76,13 @@ export interface RegisterService {
  * @throws BadInputError for an invalid prefix.
  */
 export async function startRegisterService(options: RegisterServiceOptions): Promise<RegisterService> {
-  const { connection, prefix, member, settings, newOpId, version, onFailure = () => undefined } = options;
+  const { connection, prefix, member, settings, newOpId, tracer, version, onFailure = () => undefined } = options;
   const { counterOf = () => () => undefined, isObserver = false, coversSilent = () => false } = options;
   const subjects = subjectsOf(prefix);
   const payloadBytesMax = () => payloadBytesMaxOf(connection);
   const replies = new Replies({ connection, subjects, onFailure });
   const { valueBytesMax } = settings;
-  const operations = new Operations({ member, valueBytesMax, payloadBytesMax, newOpId, onFailure });
+  const operations = new Operations({ member, valueBytesMax, payloadBytesMax, newOpId, tracer, onFailure });
   const status = (): ServiceStatus => ({ ...member.status(), prefix: subjects.prefix });
   const { member: id, incarnation } = status();
   const writes = new Switch();
