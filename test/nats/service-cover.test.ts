@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { decodeResults, encodeEntries } from '../../src/contract/frame.ts';
-import { SharedWrites } from '../../src/nats/service/intake.ts';
+import { SharedWrites } from '../../src/nats/service/service.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 const ID = { 'Register-Op-Id': ['op'] };

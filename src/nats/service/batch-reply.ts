@@ -14,8 +14,8 @@ import {
   problemWithoutValue,
   resultHeaders,
   type ServiceReply,
+  terseReply,
 } from './reply.ts';
-import { terseReply } from './request-subject.ts';
 
 /** The result of one entry of an envelope. */
 export interface EntryResult {

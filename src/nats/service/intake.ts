@@ -1,10 +1,10 @@
-import type { NatsConnection, ServiceMsg } from 'nats';
+import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import type { Answered, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
 import { refused } from '../../contract/outcomes.ts';
 import { attempt, type OnFailure } from '../../contract/way-in.ts';
 import type { Replies, SendReply, ServiceReply } from './reply.ts';
-import { bareReply } from './request-subject.ts';
+import { bareReply } from './reply.ts';
 
 /** The time for requests in one turn of the event loop. */
 const PORTION_MS = 10;
@@ -165,35 +165,6 @@ function replyOf(
   } catch (error) {
     onFailure(error);
     return brokenReply();
-  }
-}
-
-/** The time in which a stand-in steps back, and the last writes that it shared have had their turn. */
-const SHARED_MS = 3_000;
-
-/** Knows whether writes may arrive that another member runs too. */
-export class SharedWrites {
-  readonly #connection: Pick<NatsConnection, 'flush'>;
-  #flushes = 0;
-  #untilMs = 0;
-
-  constructor(connection: Pick<NatsConnection, 'flush'>) {
-    this.#connection = connection;
-  }
-
-  /** Returns whether a write that arrived at this time may be one of them. */
-  includes(receivedMs: number): boolean {
-    return this.#flushes > 0 || receivedMs < this.#untilMs;
-  }
-
-  /** Expects them among all that NATS has for this member by now. After a freeze, that can take long to read. */
-  expect(): void {
-    const onRead = () => {
-      this.#flushes -= 1;
-      this.#untilMs = performance.now() + SHARED_MS;
-    };
-    this.#flushes += 1;
-    this.#connection.flush().then(onRead, onRead);
   }
 }
 

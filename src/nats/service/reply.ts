@@ -11,7 +11,7 @@ import {
   readyHeaders,
 } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
-import type { Answered, ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import type { Answered, Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf, respond } from '../../contract/way-out.ts';
@@ -84,6 +84,41 @@ export class Replies {
       ? new Error(`${tooLarge}, so a shorter one was sent, which says so.`, { cause })
       : new Error(`${tooLarge}, and so is a shorter one, so none was sent.`, { cause });
   }
+}
+
+const NOTHING = new Uint8Array(0);
+
+/** Builds a reply without a value. */
+export function bareReply(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
+  return { payload: NOTHING, headers: replyHeaders(result, opId), ifTooLarge: () => terseReply(result, opId) };
+}
+
+/** Builds a reply with the outcome and its code, and no sentence. It is the smallest one. */
+export function terseReply(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
+  const code = problemOf(result, opId)?.code;
+  return { payload: NOTHING, headers: headersOf({ outcome: result.outcome, code }) };
+}
+
+/** Builds the reply of the subject form, whose payload is the value. */
+export function valueReply(result: WriteResult | ReadResult, opId: string | undefined): ServiceReply {
+  if (!('decision' in result)) return bareReply(result, opId);
+  const headers = replyHeaders(result, opId);
+  const { value } = result.decision.proposal;
+  return { payload: value, headers, ifTooLarge: (bytesMax) => replyWithoutValue(result, bytesMax) };
+}
+
+/**
+ * Builds the reply without the value. A write still reports its outcome. A read must not report `decided` without the
+ * value, because an empty payload is a value too, so it fails.
+ */
+function replyWithoutValue({ outcome, decision }: Known, bytesMax: number): ServiceReply {
+  const problem = problemWithoutValue(outcome, decision.proposal.value.length, bytesMax);
+  const said = outcome === 'decided' ? 'unavailable' : outcome;
+  return {
+    payload: NOTHING,
+    headers: headersOf({ outcome: said, decision, ...problem }),
+    ifTooLarge: () => ({ payload: NOTHING, headers: headersOf({ outcome: said, code: problem.code }) }),
+  };
 }
 
 /** The parts of a result that the headers of a reply contain. */
@@ -182,7 +217,7 @@ function unavailable(bytesMax: number): ServiceReply {
   return {
     payload: Buffer.from(JSON.stringify({ code, error })),
     headers: headersOf({ outcome: 'unavailable', code, error }),
-    ifTooLarge: () => ({ payload: new Uint8Array(0), headers: headersOf({ outcome: 'unavailable', code }) }),
+    ifTooLarge: () => ({ payload: NOTHING, headers: headersOf({ outcome: 'unavailable', code }) }),
   };
 }
 

@@ -26,7 +26,7 @@ import {
 } from './batch-reply.ts';
 import type { OnEntry, Operations, WriteRequest } from './operations.ts';
 import type { SendReply } from './reply.ts';
-import { bareReply } from './request-subject.ts';
+import { bareReply } from './reply.ts';
 
 /** Handles `register.batch.write.<scope>`, whose body is a frame or an envelope. */
 export function writeByBatch(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {

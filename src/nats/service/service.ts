@@ -1,24 +1,20 @@
 import type { Msg, NatsConnection, Service, ServiceMsg } from 'nats';
-import { followStatus } from '../../contract/connection-status.ts';
-import { NatsUnfitError, ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
+import { BadInputError, NatsUnfitError } from '../../contract/errors.ts';
 import { decodeEntries, isFrame } from '../../contract/frame.ts';
-import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
 import type { MemberApi, Refused } from '../../contract/outcomes.ts';
 import { refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
-import { after, every } from '../../contract/way-in.ts';
-import { asError, payloadBytesMaxOf } from '../../contract/way-out.ts';
+import { every } from '../../contract/way-in.ts';
+import { payloadBytesMaxOf } from '../../contract/way-out.ts';
 import type { Tracing } from '../../ports.ts';
 import { receiveOn, watchPayloadLimit } from '../connection.ts';
-import { describeNeeds } from '../denials.ts';
 import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
-import { answering, type CarryOut, Intake, type OnAnswered, SharedWrites, UnderWay } from './intake.ts';
+import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
 import { Operations, traceIn } from './operations.ts';
-import { opIdIn, Replies, type ServiceReply, statusReply } from './reply.ts';
+import { bareReply, opIdIn, Replies, type SendReply, type ServiceReply, statusReply, valueReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
-import { bareReply, problemWithReplySubject, readBySubject, writeBySubject } from './request-subject.ts';
 
 export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
@@ -206,6 +202,35 @@ const LOOK_MS = 200;
  */
 const LOOKS_BEFORE_READS = 5;
 
+/** The time in which a stand-in steps back, and the last writes that it shared have had their turn. */
+const SHARED_MS = 3_000;
+
+/** Knows whether writes may arrive that another member runs too. */
+export class SharedWrites {
+  readonly #connection: Pick<NatsConnection, 'flush'>;
+  #flushes = 0;
+  #untilMs = 0;
+
+  constructor(connection: Pick<NatsConnection, 'flush'>) {
+    this.#connection = connection;
+  }
+
+  /** Returns whether a write that arrived at this time may be one of them. */
+  includes(receivedMs: number): boolean {
+    return this.#flushes > 0 || receivedMs < this.#untilMs;
+  }
+
+  /** Expects them among all that NATS has for this member by now. After a freeze, that can take long to read. */
+  expect(): void {
+    const onRead = () => {
+      this.#flushes -= 1;
+      this.#untilMs = performance.now() + SHARED_MS;
+    };
+    this.#flushes += 1;
+    this.#connection.flush().then(onRead, onRead);
+  }
+}
+
 /** Returns whether two members may run the same writes. Without an operation id, one would lose to the other. */
 function hasOpIds(message: ServiceMsg, form: Form): boolean {
   try {
@@ -215,6 +240,27 @@ function hasOpIds(message: ServiceMsg, form: Form): boolean {
     // The member that gets it in the queue group refuses it.
     return false;
   }
+}
+
+/** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
+function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: SendReply): void {
+  let opId: string | undefined;
+  try {
+    opId = opIdIn(message);
+  } catch (error) {
+    if (!(error instanceof BadInputError)) throw error;
+    const refusal = refused(400, error.message);
+    answer(() => bareReply(refusal, undefined), [refusal]);
+    return;
+  }
+  // The payload is a view of everything that arrived with it. A copy frees that.
+  const value = new Uint8Array(message.data);
+  operations.write({ name, value, opId }, (result, idOfWrite) => answer(() => valueReply(result, idOfWrite), [result]));
+}
+
+/** Handles `register.read.<name>`. The payload of the reply is the value. */
+function readBySubject(operations: Operations, name: string, answer: SendReply): void {
+  operations.read(name, (result) => answer(() => valueReply(result, undefined), [result]));
 }
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
@@ -230,6 +276,16 @@ function atInbox(refuse: (refusal: Refused) => ServiceReply, carryOut: CarryOut)
   };
 }
 
+/**
+ * Describes the problem with the reply subject of a write; undefined if there is none. In the text protocol
+ * of NATS, everything after a blank is the reply subject. So `PUB register.write.user.john smith 1` would
+ * write `user.john` forever. A real inbox has at least two tokens.
+ */
+export function problemWithReplySubject(reply: string): string | undefined {
+  if (reply === '' || reply.includes('.')) return undefined;
+  return `The reply subject ${JSON.stringify(reply)} has only one token, so it is not an inbox. Nothing was written. It is probably the end of a name with a space, which NATS takes for a reply subject. Encode such names (base64url, hex). To write without an answer, leave out the reply subject.`;
+}
+
 /** The outcome to report if something threw. */
 const IF_BROKEN = { write: { outcome: 'unknown' }, read: { outcome: 'unavailable' } } as const;
 
@@ -237,148 +293,4 @@ async function stop(service: Service, connection: NatsConnection, underWay: Unde
   await service.stop();
   await underWay.none();
   if (!connection.isClosed()) await connection.flush().catch(() => undefined);
-}
-
-export interface KeptServiceOptions extends RegisterServiceOptions {
-  /** Called if NATS ended the service right after its start, so that the member cannot be reached. */
-  readonly onRefused: (error: SteleError) => void;
-}
-
-/** A service that ends within this time never had the permission. NATS reports that within a round trip. */
-const BEGINNING_MS = 5_000;
-const START_AGAIN_MS = 2_000;
-
-/**
- * Keeps the service of a member running: it restarts the service whenever NATS ends it. The library ends a
- * service as soon as one of its subscriptions is denied, and a mistake in the permissions of a running
- * cluster must not end all of its members.
- */
-export class KeptService {
-  readonly #options: KeptServiceOptions;
-  #service: RegisterService | undefined;
-  #beganMs = 0;
-  #hasLasted = false;
-  #isOpen = false;
-  #takesWrites = false;
-  #isStopped = false;
-  #stopRetry: () => void = () => undefined;
-  #unfollow: () => void = () => undefined;
-
-  private constructor(options: KeptServiceOptions) {
-    this.#options = options;
-  }
-
-  static async start(options: KeptServiceOptions): Promise<KeptService> {
-    const kept = new KeptService(options);
-    await kept.#start();
-    kept.#follow();
-    return kept;
-  }
-
-  /** Starts to take requests. See `RegisterService`. */
-  open(): void {
-    this.#isOpen = true;
-    this.#openNow();
-  }
-
-  /** Starts or stops taking writes. See `RegisterService`. */
-  takeWrites(takes: boolean): void {
-    this.#takesWrites = takes;
-    if (this.#isOpen) this.#begin((service) => service.takeWrites(takes));
-  }
-
-  /** Stops taking requests. Resolves once all earlier ones are answered. */
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#stopRetry();
-    this.#unfollow();
-    await this.#service?.stop();
-  }
-
-  async #start(): Promise<void> {
-    const service = await startRegisterService(this.#options);
-    this.#service = service;
-    this.#beganMs = performance.now();
-    void service.stopped.then((cause) => {
-      if (this.#service === service) this.#onStopped(cause);
-    });
-    if (this.#isStopped) await service.stop();
-    else if (this.#isOpen) this.#openNow();
-  }
-
-  #openNow(): void {
-    this.#begin((service) => {
-      service.takeWrites(this.#takesWrites);
-      service.open();
-    });
-  }
-
-  #begin(take: (service: RegisterService) => void): void {
-    // A service that has run for a while is kept, even if a later subscription is denied.
-    if (!this.#lasts()) this.#beganMs = performance.now();
-    try {
-      if (this.#service !== undefined) take(this.#service);
-    } catch (error) {
-      // A connection that is closing ends the member anyway.
-      if (natsFaultOf(error) !== 'closed') throw error;
-    }
-  }
-
-  /**
-   * Restarts the service if a changed permission removed one of its subscriptions. The server reports that on the
-   * connection, but the library does not relate the report to the subscription of a queue group, so the service would
-   * stay without it.
-   */
-  #follow(): void {
-    const { connection, prefix, member } = this.#options;
-    const { isOwn, isInternal, statusOf } = subjectsOf(prefix);
-    const isOfService = (subject: string) =>
-      (isOwn(subject) && !isInternal(subject)) || subject === statusOf(member.status().member);
-    this.#unfollow = followStatus(connection, (status) => {
-      const denied = status.type === 'error' ? deniedIn(status) : undefined;
-      if (denied?.operation === 'subscribe' && isOfService(denied.subject)) this.#onDenied();
-    });
-  }
-
-  /** A young service has only just asked for the subscription, and the library ends it by itself. */
-  #onDenied(): void {
-    const lost = this.#service;
-    if (lost === undefined || this.#isStopped || !this.#lasts()) return;
-    this.#service = undefined;
-    void lost.stop();
-    this.#startAgain();
-  }
-
-  #lasts(): boolean {
-    this.#hasLasted ||= performance.now() - this.#beganMs > BEGINNING_MS;
-    return this.#hasLasted;
-  }
-
-  #onStopped(cause: Error | null): void {
-    const { connection, prefix, member, isObserver, onRefused, onFailure } = this.#options;
-    if (cause === null || this.#isStopped || connection.isClosed() || connection.isDraining()) return;
-    this.#service = undefined;
-    if (!this.#lasts()) {
-      const needed = describeNeeds(member.status().member, prefix, isObserver);
-      onRefused(
-        new ServiceStoppedError(
-          `NATS ended the service of this member (${cause.message}), so it stops; nothing that was decided is lost. A member must be able to ${needed}.`,
-          cause,
-        ),
-      );
-      return;
-    }
-    // Denied operations are reported elsewhere, with their consequences.
-    if (natsFaultOf(cause) !== 'permissions') onFailure?.(cause);
-    this.#startAgain();
-  }
-
-  #startAgain(): void {
-    this.#stopRetry();
-    this.#stopRetry = after(
-      START_AGAIN_MS,
-      () => this.#start(),
-      (error) => this.#onStopped(asError(error)),
-    );
-  }
 }

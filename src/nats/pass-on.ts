@@ -1,0 +1,61 @@
+import { type Msg, type NatsConnection, nuid } from 'nats';
+import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
+import { natsFaultOf } from '../contract/nats-errors.ts';
+import type { ReadResult } from '../contract/outcomes.ts';
+import { subjectsOf } from '../contract/subjects.ts';
+import { after, ask, type OnFailure } from '../contract/way-in.ts';
+import type { PassOn } from '../ports.ts';
+import { type MemberId, parseBallot } from '../protocol/ballot.ts';
+
+/** The pause before the members are asked again, if none serves at present. */
+const ASK_AGAIN_MS = 100;
+
+export interface PassOnOptions {
+  readonly connection: NatsConnection;
+  readonly prefix?: string;
+  /** The observer. */
+  readonly member: MemberId;
+  readonly timeoutMs: number;
+  /** Receives errors that `done` threw. */
+  readonly onFailure: OnFailure;
+}
+
+/**
+ * Passes the reads of an observer on to members. NATS chooses the member: over a leaf node or a gateway, one on its
+ * own side first.
+ */
+export function createPassOn({ connection, prefix, member, timeoutMs, onFailure }: PassOnOptions): PassOn {
+  const { passedReadOf, inboxOf } = subjectsOf(prefix);
+  const subject = passedReadOf(member);
+  const read = async (name: string): Promise<ReadResult> => {
+    for (const endMs = performance.now() + timeoutMs; ; await pause()) {
+      const timeout = endMs - performance.now();
+      if (timeout < ASK_AGAIN_MS || connection.isClosed()) return { outcome: 'unavailable' };
+      const options = { timeout, noMux: true, reply: inboxOf(member, nuid.next()) };
+      try {
+        return resultOf(await ask(connection, () => connection.request(subject, name, options), onFailure));
+      } catch (error) {
+        if (natsFaultOf(error) !== 'no-responders') return { outcome: 'unavailable' };
+      }
+    }
+  };
+  return (name, done) => void read(name).then(done).catch(onFailure);
+}
+
+function pause(): Promise<void> {
+  return new Promise((wake, fail) => void after(ASK_AGAIN_MS, wake, fail));
+}
+
+/** Reads the reply to a request for one register. */
+function resultOf({ headers, data }: Msg): ReadResult {
+  const outcome = headers?.get(OUTCOME_HEADER);
+  if (outcome === 'empty') return { outcome };
+  if (outcome === 'refused') {
+    return { outcome, code: Number(headers?.get(ERROR_CODE_HEADER)), error: headers?.get(ERROR_HEADER) ?? '' };
+  }
+  const ballot = parseBallot(headers?.get(BALLOT_HEADER) ?? '');
+  if (outcome !== 'decided' || ballot === undefined) return { outcome: 'unavailable' };
+  // The payload is a view of everything that arrived with it.
+  const proposal = { opId: headers?.get(OP_ID_HEADER) ?? '', value: new Uint8Array(data) };
+  return { outcome, decision: { ballot, proposal } };
+}

@@ -1,0 +1,152 @@
+import { followStatus } from '../../contract/connection-status.ts';
+import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
+import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
+import { subjectsOf } from '../../contract/subjects.ts';
+import { after } from '../../contract/way-in.ts';
+import { asError } from '../../contract/way-out.ts';
+import { describeNeeds } from '../denials.ts';
+import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
+
+export interface KeptServiceOptions extends RegisterServiceOptions {
+  /** Called if NATS ended the service right after its start, so that the member cannot be reached. */
+  readonly onRefused: (error: SteleError) => void;
+}
+
+/** A service that ends within this time never had the permission. NATS reports that within a round trip. */
+const BEGINNING_MS = 5_000;
+const START_AGAIN_MS = 2_000;
+
+/**
+ * Keeps the service of a member running: it restarts the service whenever NATS ends it. The library ends a
+ * service as soon as one of its subscriptions is denied, and a mistake in the permissions of a running
+ * cluster must not end all of its members.
+ */
+export class KeptService {
+  readonly #options: KeptServiceOptions;
+  #service: RegisterService | undefined;
+  #beganMs = 0;
+  #hasLasted = false;
+  #isOpen = false;
+  #takesWrites = false;
+  #isStopped = false;
+  #stopRetry: () => void = () => undefined;
+  #unfollow: () => void = () => undefined;
+
+  private constructor(options: KeptServiceOptions) {
+    this.#options = options;
+  }
+
+  static async start(options: KeptServiceOptions): Promise<KeptService> {
+    const kept = new KeptService(options);
+    await kept.#start();
+    kept.#follow();
+    return kept;
+  }
+
+  /** Starts to take requests. See `RegisterService`. */
+  open(): void {
+    this.#isOpen = true;
+    this.#openNow();
+  }
+
+  /** Starts or stops taking writes. See `RegisterService`. */
+  takeWrites(takes: boolean): void {
+    this.#takesWrites = takes;
+    if (this.#isOpen) this.#begin((service) => service.takeWrites(takes));
+  }
+
+  /** Stops taking requests. Resolves once all earlier ones are answered. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#stopRetry();
+    this.#unfollow();
+    await this.#service?.stop();
+  }
+
+  async #start(): Promise<void> {
+    const service = await startRegisterService(this.#options);
+    this.#service = service;
+    this.#beganMs = performance.now();
+    void service.stopped.then((cause) => {
+      if (this.#service === service) this.#onStopped(cause);
+    });
+    if (this.#isStopped) await service.stop();
+    else if (this.#isOpen) this.#openNow();
+  }
+
+  #openNow(): void {
+    this.#begin((service) => {
+      service.takeWrites(this.#takesWrites);
+      service.open();
+    });
+  }
+
+  #begin(take: (service: RegisterService) => void): void {
+    // A service that has run for a while is kept, even if a later subscription is denied.
+    if (!this.#lasts()) this.#beganMs = performance.now();
+    try {
+      if (this.#service !== undefined) take(this.#service);
+    } catch (error) {
+      // A connection that is closing ends the member anyway.
+      if (natsFaultOf(error) !== 'closed') throw error;
+    }
+  }
+
+  /**
+   * Restarts the service if a changed permission removed one of its subscriptions. The server reports that on the
+   * connection, but the library does not relate the report to the subscription of a queue group, so the service would
+   * stay without it.
+   */
+  #follow(): void {
+    const { connection, prefix, member } = this.#options;
+    const { isOwn, isInternal, statusOf } = subjectsOf(prefix);
+    const isOfService = (subject: string) =>
+      (isOwn(subject) && !isInternal(subject)) || subject === statusOf(member.status().member);
+    this.#unfollow = followStatus(connection, (status) => {
+      const denied = status.type === 'error' ? deniedIn(status) : undefined;
+      if (denied?.operation === 'subscribe' && isOfService(denied.subject)) this.#onDenied();
+    });
+  }
+
+  /** A young service has only just asked for the subscription, and the library ends it by itself. */
+  #onDenied(): void {
+    const lost = this.#service;
+    if (lost === undefined || this.#isStopped || !this.#lasts()) return;
+    this.#service = undefined;
+    void lost.stop();
+    this.#startAgain();
+  }
+
+  #lasts(): boolean {
+    this.#hasLasted ||= performance.now() - this.#beganMs > BEGINNING_MS;
+    return this.#hasLasted;
+  }
+
+  #onStopped(cause: Error | null): void {
+    const { connection, prefix, member, isObserver, onRefused, onFailure } = this.#options;
+    if (cause === null || this.#isStopped || connection.isClosed() || connection.isDraining()) return;
+    this.#service = undefined;
+    if (!this.#lasts()) {
+      const needed = describeNeeds(member.status().member, prefix, isObserver);
+      onRefused(
+        new ServiceStoppedError(
+          `NATS ended the service of this member (${cause.message}), so it stops; nothing that was decided is lost. A member must be able to ${needed}.`,
+          cause,
+        ),
+      );
+      return;
+    }
+    // Denied operations are reported elsewhere, with their consequences.
+    if (natsFaultOf(cause) !== 'permissions') onFailure?.(cause);
+    this.#startAgain();
+  }
+
+  #startAgain(): void {
+    this.#stopRetry();
+    this.#stopRetry = after(
+      START_AGAIN_MS,
+      () => this.#start(),
+      (error) => this.#onStopped(asError(error)),
+    );
+  }
+}
