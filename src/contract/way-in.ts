@@ -4,6 +4,8 @@
  * any more. An exception in a timer ends the process.
  */
 
+import type { Clock } from '../ports.ts';
+
 /** Receives errors that a callback threw. It must not throw. */
 export type OnFailure = (error: unknown) => void;
 
@@ -113,6 +115,18 @@ export function every(delayMs: number, callback: () => unknown, onFailure: OnFai
   const timer = setInterval(attempt, delayMs, callback, onFailure);
   timer.unref?.();
   return () => clearInterval(timer);
+}
+
+/**
+ * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
+ * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
+ */
+export function clockOf(onBroken: OnFailure): Clock {
+  return {
+    now: () => performance.now(),
+    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle) => clearTimeout(handle),
+  };
 }
 
 /** Calls back now, for callers with their own timers. */

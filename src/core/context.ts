@@ -1,20 +1,11 @@
 import type { Emit } from '../events.ts';
-import type { Ports, Random } from '../ports.ts';
+import type { Ports } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
 import { Distance } from './distance.ts';
 import type { Life } from './life.ts';
-
-/** Draws the token that identifies a process: 64 random bits in hex. */
-export function newSession(random: Random): string {
-  const word = () =>
-    Math.floor(random() * 2 ** 32)
-      .toString(16)
-      .padStart(8, '0');
-  return word() + word();
-}
 
 /** Which other members this one listens to. */
 export interface Hearing {
@@ -48,12 +39,9 @@ export function newContext(
   settings: Settings,
   ports: Ports,
   rules: Rules,
-  { life, emit, fail }: Pick<MemberContext, 'life' | 'emit' | 'fail'>,
+  { life, emit, fail }: Pick<MemberContext, 'emit' | 'fail'> & { readonly life: Life },
 ): MemberContext {
-  const { store, random } = ports;
-  const { cluster, member, members, storeId, incarnation, epoch } = store.identity;
-  const session = newSession(random);
-  const credentials = () => ({ cluster, member, storeId, epoch, incarnation, session, commits: store.commits });
+  const { member, members } = ports.store.identity;
   const isObserver = ports.passOn !== undefined;
   const distance = new Distance(members.length, rules.isFar, settings);
   return {
@@ -64,7 +52,7 @@ export function newContext(
     rules,
     distance,
     settings: distance.settings,
-    credentials,
+    credentials: life.credentials,
     life,
     emit,
     fail,

@@ -1,5 +1,6 @@
 import { assertSameDecision } from '../protocol/acceptor.ts';
 import type { Ballot } from '../protocol/ballot.ts';
+import { isOfEpochs } from '../protocol/epochs.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opening, Reply } from '../protocol/messages.ts';
 import type { Decision } from '../protocol/register.ts';
@@ -65,6 +66,8 @@ export class Learner {
   readonly #learner: OpeningLearner;
   /** Called for each decision that it learns. */
   onDecided: (name: string, decision: Decision) => void = () => undefined;
+  /** Called after that, if the register is about epochs. */
+  onEpochDecided = this.onDecided;
 
   constructor({ store, rules }: MemberContext, decisions: DecisionCache) {
     this.#store = store;
@@ -80,6 +83,7 @@ export class Learner {
     for (const { name, decision } of decides) {
       this.#decisions.assertConsistent(name, decision);
       this.onDecided(name, decision);
+      if (isOfEpochs(name)) this.onEpochDecided(name, decision);
     }
   }
 

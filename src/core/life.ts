@@ -8,7 +8,8 @@ import {
   setup,
 } from 'xstate';
 import type { Emit, MemberState } from '../events.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock, Ports, Random } from '../ports.ts';
+import type { Credentials } from '../protocol/membership.ts';
 import type { Settings } from '../settings.ts';
 
 /** A machine that lives as long as its member. */
@@ -113,6 +114,8 @@ export const memberMachine = setup({
 export class Life {
   /** Resolves once the member has stopped or failed. */
   readonly ended: Promise<void>;
+  /** Identifies this life of the member to others. */
+  readonly credentials: () => Credentials;
   readonly #complete: () => void;
   readonly #clock: Clock;
   readonly #input: Omit<MemberInput, 'children'>;
@@ -121,7 +124,10 @@ export class Life {
   #state: MemberState = 'joining';
   #hasMoved = false;
 
-  constructor(clock: Clock, { drainTimeoutMs }: Settings, emit: Emit) {
+  constructor({ store, clock, random }: Ports, { drainTimeoutMs }: Settings, emit: Emit) {
+    const { cluster, member, storeId, incarnation, epoch } = store.identity;
+    const session = newSession(random);
+    this.credentials = () => ({ cluster, member, storeId, epoch, incarnation, session, commits: store.commits });
     this.#clock = clock;
     const hear: Emit = (event) => {
       if (event.type === 'state') this.#state = event.state;
@@ -179,4 +185,13 @@ export class Life {
     this.#hasMoved = event.type === 'MOVED';
     this.#actor?.send(event);
   }
+}
+
+/** Draws the token that identifies a process: 64 random bits in hex. */
+function newSession(random: Random): string {
+  const word = () =>
+    Math.floor(random() * 2 ** 32)
+      .toString(16)
+      .padStart(8, '0');
+  return word() + word();
 }

@@ -117,7 +117,10 @@ export class Requests {
     this.#reads = new Backlog(context.clock, operationTimeoutMs / 2);
   }
 
-  /** Writes a register: see `Member.write`. */
+  /**
+   * Writes a register. The name and the proposal must be valid. See `WriteResult` for the outcomes.
+   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
+   */
   write(name: string, proposal: Proposal, done: (result: WriteResult | undefined) => void): void {
     if (this.#context.life.hasMoved) {
       done(undefined);
@@ -143,7 +146,10 @@ export class Requests {
     });
   }
 
-  /** Reads a register: see `Member.read`. */
+  /**
+   * Reads a register. The name must be valid. See `ReadResult` for the outcomes.
+   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
+   */
   read(name: string, done: (result: ReadResult | undefined) => void): void {
     if (this.#context.life.hasMoved) {
       done(undefined);

@@ -27,8 +27,8 @@ export interface DecisionPublisherOptions {
   readonly prefix?: string;
   /** Receives an error with a sentence as its message when a decision could not be published. */
   readonly onFailure?: (error: Error) => void;
-  /** Called for each decision that was published. */
-  readonly onPublished?: () => void;
+  /** The counts of the decisions that were published, and of those that were not. */
+  readonly counts?: { published: number; unpublished: number };
   /** Returns whether there is a stream of decisions, which then acknowledges each one to all members. */
   readonly hasStream?: () => boolean;
 }
@@ -42,7 +42,8 @@ export type DecisionPublisher = (event: MemberEvent) => boolean;
  * @throws BadInputError for an invalid prefix.
  */
 export function createDecisionPublisher(options: DecisionPublisherOptions): DecisionPublisher {
-  const { connection, prefix, onFailure = () => undefined, onPublished, hasStream = () => false } = options;
+  const { connection, prefix, onFailure = () => undefined, hasStream = () => false } = options;
+  const { counts = { published: 0, unpublished: 0 } } = options;
   const subjects = subjectsOf(prefix);
   return (event) => {
     if (event.type !== 'decided') return false;
@@ -56,8 +57,8 @@ export function createDecisionPublisher(options: DecisionPublisherOptions): Deci
     );
     const sent = isAcknowledged ? { headers, reply: subjects.storedOf(name) } : { headers };
     const failure = send(connection, subjects.decidedOf(name), proposal.value, sent);
-    if (failure === undefined) onPublished?.();
-    else onFailure(unpublished(name, failure));
+    counts[failure === undefined ? 'published' : 'unpublished'] += 1;
+    if (failure !== undefined) onFailure(unpublished(name, failure));
     return failure === undefined;
   };
 }
@@ -86,11 +87,10 @@ export interface NatsDecisionsStreamOptions extends Omit<DecisionPublisherOption
   readonly isDenied: () => boolean;
   /** Receives messages that were dropped because they could not be read or answered. */
   readonly onGarbage: (garbage: Garbage) => void;
-  /**
-   * Called for each decision, of any member, that the stream rejects.
-   * @param why a sentence. Undefined if it was reported recently.
-   */
-  readonly onRefused: (why: string | undefined) => void;
+  /** Also counts the decisions, of any member, that the stream rejects. */
+  readonly counts: { published: number; unpublished: number; refusedByStream: number };
+  /** Receives the reason for such a rejection, as a sentence, unless it was reported recently. */
+  readonly onRefused: (why: string) => void;
 }
 
 /** Handles messages of the stream and of the command line. */
@@ -261,8 +261,10 @@ export class NatsDecisionsStream implements DecisionsStream {
     const nowMs = performance.now();
     const isNews = this.#refusal !== why || nowMs - this.#refusalToldMs > REFUSAL_TOLD_MS;
     this.#refusal = why;
-    if (isNews) this.#refusalToldMs = nowMs;
-    this.#options.onRefused(isNews ? refusedSentence(this.#stream, why) : undefined);
+    this.#options.counts.refusedByStream += 1;
+    if (!isNews) return;
+    this.#refusalToldMs = nowMs;
+    this.#options.onRefused(refusedSentence(this.#stream, why));
   }
 
   async #check(data: Uint8Array, listener: StreamListener): Promise<object> {

@@ -7,7 +7,7 @@ import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { subjectsOf } from '../contract/subjects.ts';
-import { attempt, type OnFailure } from '../contract/way-in.ts';
+import { clockOf } from '../contract/way-in.ts';
 import { asError } from '../contract/way-out.ts';
 import type { Listener } from '../events.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
@@ -22,7 +22,7 @@ import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
-import type { Clock, FindInStream, Store } from '../ports.ts';
+import type { FindInStream, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/round-zero.ts';
 import type { Settings } from '../settings.ts';
@@ -130,22 +130,13 @@ export async function assemble(
     member.report(asError(error).message, runbook);
   };
   const metrics = observe(member, { settings, dataDir, connection: nats.connection }, endings);
-  const onUnpublished = (error: Error) => {
-    metrics.nats.unpublished += 1;
-    onFailure(error);
-  };
   const stream = new NatsDecisionsStream({
     ...nats,
     member: id,
-    onPublished: () => {
-      metrics.nats.published += 1;
-    },
-    onFailure: onUnpublished,
+    counts: metrics.nats,
+    onFailure,
     onGarbage,
-    onRefused: (why) => {
-      metrics.nats.refusedByStream += 1;
-      if (why !== undefined) member.report(why, runbookOf('stream-refuses'));
-    },
+    onRefused: (why) => member.report(why, runbookOf('stream-refuses')),
     isDenied: () => denials.isOfStream,
   });
   member.subscribe(stream.publisher);
@@ -182,19 +173,18 @@ export async function assemble(
   });
   endings.push(() => service.stop());
   let isOpen = false;
-  member.subscribe((event) => {
-    if (event.type === 'state' && event.state === 'serving') {
-      // It comes again in each epoch.
-      if (isOpen) return;
-      isOpen = true;
-      service.open();
-      endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
-      if (isObserver) return;
-      endings.push(stream.serve(keeper));
-      void keeper.run();
-    } else if (event.type === 'state' && event.state !== 'joining') keeper.stop();
-    if (event.type === 'charge') service.takeWrites(event.takesWrites);
+  member.listeners.on('state', ({ state }) => {
+    if (state !== 'joining' && state !== 'serving') keeper.stop();
+    // The member serves again in each epoch.
+    if (state !== 'serving' || isOpen) return;
+    isOpen = true;
+    service.open();
+    endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
+    if (isObserver) return;
+    endings.push(stream.serve(keeper));
+    void keeper.run();
   });
+  member.listeners.on('charge', ({ takesWrites }) => service.takeWrites(takesWrites));
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   let isLeaving = false;
@@ -252,18 +242,6 @@ function observe(
     followClosed(connection, () => metrics.onConnection('disconnect')),
   );
   return metrics;
-}
-
-/**
- * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
- * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
- */
-export function clockOf(onBroken: OnFailure): Clock {
-  return {
-    now: () => performance.now(),
-    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
-    clearTimeout: (handle) => clearTimeout(handle),
-  };
 }
 
 /** Waits until a promise settles, or `waitMs` have passed. Never rejects. */

@@ -36,10 +36,10 @@ interface WaitingRequest {
 export class Epochs {
   /** Resolves once the member has drained. Rejects with the error that stopped it otherwise. */
   readonly done: Promise<void>;
+  readonly listeners = new Listeners();
   readonly #settings: Settings;
   readonly #ports: LastingPorts;
   readonly #rules: Rules;
-  readonly #listeners = new Listeners();
   #member: Member;
   /** The requests that wait until the member serves in its new epoch; undefined unless it is between two. */
   #waiting: WaitingRequest[] | undefined;
@@ -51,8 +51,8 @@ export class Epochs {
     this.#member = this.#newMember();
     this.done = this.#run();
     this.done.catch(() => undefined);
-    this.#listeners.subscribe((event) => {
-      if (event.type === 'state' && event.state !== 'joining') this.#release(({ start }) => start());
+    this.listeners.on('state', ({ state }) => {
+      if (state !== 'joining') this.#release(({ start }) => start());
     });
   }
 
@@ -60,13 +60,13 @@ export class Epochs {
     this.#member.start();
   }
 
-  /** Writes a register: see `Member.write`. */
+  /** Writes a register: see `Requests.write`. */
   write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void {
     if (this.#waiting !== undefined) {
       this.#wait({ start: () => this.write(name, proposal, done), giveUp: () => done(BETWEEN_EPOCHS) });
       return;
     }
-    this.#member.write(name, proposal, (result) => {
+    this.#member.requests.write(name, proposal, (result) => {
       if (result !== undefined) return done(result);
       // It may have been proposed in the epoch before, so it cannot be refused any more.
       const settle = (later: WriteResult) => done(later.outcome === 'refused' ? { outcome: 'unknown' } : later);
@@ -74,13 +74,13 @@ export class Epochs {
     });
   }
 
-  /** Reads a register: see `Member.read`. */
+  /** Reads a register: see `Requests.read`. */
   read(name: string, done: (result: ReadResult) => void): void {
     const settle = (result?: ReadResult) => {
       if (result !== undefined) done(result);
       else this.#wait({ start: () => this.read(name, done), giveUp: () => done(BETWEEN_EPOCHS) });
     };
-    if (this.#waiting === undefined) this.#member.read(name, settle);
+    if (this.#waiting === undefined) this.#member.requests.read(name, settle);
     else settle();
   }
 
@@ -116,7 +116,7 @@ export class Epochs {
    * @returns a function that unsubscribes.
    */
   subscribe(listener: Listener): () => void {
-    return this.#listeners.subscribe(listener);
+    return this.listeners.subscribe(listener);
   }
 
   drain(): Promise<void> {
@@ -129,12 +129,12 @@ export class Epochs {
    * @param runbook where operators find what to do.
    */
   report(what: string, runbook?: string): void {
-    this.#listeners.emit({ type: 'trouble', what, runbook });
+    this.listeners.emit({ type: 'trouble', what, runbook });
   }
 
   /** Reports trouble that lasts, so that later listeners receive it too. */
   reportLasting(what: string, topic: Topic): void {
-    this.#listeners.emitLasting({ type: 'trouble', what, runbook: runbookOf(topic) });
+    this.listeners.emitLasting({ type: 'trouble', what, runbook: runbookOf(topic) });
   }
 
   /** Runs one member after the other. */
@@ -151,7 +151,7 @@ export class Epochs {
   #newMember(before?: Member): Member {
     const { newTransport, ...lasting } = this.#ports;
     const ports = { ...lasting, transport: newTransport() };
-    return new Member(this.#settings, ports, this.#rules, this.#listeners, before);
+    return new Member(this.#settings, ports, this.#rules, this.listeners, before);
   }
 
   #wait(request: WaitingRequest): void {

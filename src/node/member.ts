@@ -1,5 +1,5 @@
 import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
-import type { ListRequest, ListResult, ReadResult, WriteResult } from '../contract/outcomes.ts';
+import type { ListRequest, ListResult } from '../contract/outcomes.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { Acceptor } from '../core/acceptor.ts';
 import { type MemberContext, newContext } from '../core/context.ts';
@@ -19,9 +19,8 @@ import { Reconfiguration } from '../members/reconfiguration.ts';
 import { type Load, statusOf } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
 import type { Ports } from '../ports.ts';
-import { isOfEpochs, type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
+import { type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
 import { InvariantError } from '../protocol/invariant.ts';
-import type { Proposal } from '../protocol/register.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { changedSettings, type Settings } from '../settings.ts';
 import { Journals } from './journals.ts';
@@ -37,6 +36,7 @@ export class Member {
    * the error that stopped it otherwise.
    */
   readonly done: Promise<boolean>;
+  readonly requests: Requests;
 
   readonly #context: MemberContext;
   readonly #listeners: Listeners;
@@ -47,7 +47,6 @@ export class Member {
   readonly #proposer: Proposer;
   readonly #tasks: Tasks;
   readonly #reader: QuorumReader;
-  readonly #requests: Requests;
   readonly #inCharge: InCharge;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
@@ -65,16 +64,16 @@ export class Member {
     this.#listeners = listeners;
     this.#isKnownInCharge = before === undefined ? false : before.#isKnownInCharge;
     this.#changedSettings = changedSettings(settings);
-    const emit = (event: MemberEvent) => this.#emit(event);
-    this.#life = new Life(ports.clock, settings, emit);
+    const onChange = (event: MemberEvent) => this.#onChange(event);
+    this.#life = new Life(ports, settings, onChange);
     const fail = (cause: unknown) => this.#fail(asSteleError(cause));
-    const context = newContext(settings, ports, rules, { life: this.#life, emit, fail });
+    const context = newContext(settings, ports, rules, { life: this.#life, emit: listeners.emit, fail });
     this.#context = context;
 
     const inOrder = ports.store.identity.members;
     const peers = new Peers(context);
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
-    const inCharge = new InCharge(context, inOrder, peers);
+    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers);
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
     const learner = new Learner(context, decisions);
@@ -83,7 +82,7 @@ export class Member {
     const proposer = new Proposer(context, messenger, learner);
     const tasks = new Tasks(context, proposer, rules.isHome(context.self, inOrder));
     const reader = new QuorumReader(context, messenger, learner, tasks);
-    this.#requests = new Requests(context, presence, tasks, reader, decisions);
+    this.requests = new Requests(context, presence, tasks, reader, decisions);
 
     const journals = new Journals(context, { peers, presence, acceptor, learner, reader });
     const { catchUp, sourceOf, own: journal } = journals;
@@ -92,10 +91,8 @@ export class Member {
       { peers, presence, inCharge, acceptor, proposer, tasks, reader, catchUp, sourceOf },
       before === undefined ? undefined : before.#reconfiguration,
     );
-    learner.onDecided = (name, decision) => {
-      tasks.onDecided(name, decision);
-      if (isOfEpochs(name)) reconfiguration.onDecided(name, decision);
-    };
+    learner.onDecided = tasks.onDecided.bind(tasks);
+    learner.onEpochDecided = reconfiguration.onDecided.bind(reconfiguration);
     const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
     this.#router = new Router(context, parts, inOrder[0]);
 
@@ -129,25 +126,9 @@ export class Member {
     if (this.#context.store.identity.epoch === NO_EPOCH) this.#journals.catchUp.start();
   }
 
-  /**
-   * Writes a register. The name and the proposal must be valid. See `WriteResult` for the outcomes.
-   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
-   */
-  write(name: string, proposal: Proposal, done: (result: WriteResult | undefined) => void): void {
-    this.#requests.write(name, proposal, done);
-  }
-
-  /**
-   * Reads a register. The name must be valid. See `ReadResult` for the outcomes.
-   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
-   */
-  read(name: string, done: (result: ReadResult | undefined) => void): void {
-    this.#requests.read(name, done);
-  }
-
   /** Lists decided registers, one page at a time: see `Lister`. */
   async list(request: ListRequest): Promise<ListResult> {
-    const refusal = this.#requests.refusalOfRead();
+    const refusal = this.requests.refusalOfRead();
     if (refusal !== undefined) return refusal;
     try {
       return await this.#journals.lister.list(request);
@@ -175,7 +156,7 @@ export class Member {
     return statusOf(this.#context.store, {
       state: this.state,
       takesWrites: this.#inCharge.takesWrites,
-      pending: this.#requests.pending.count,
+      pending: this.requests.pending.count,
       settings: this.#changedSettings,
       clash: this.#presence.clash,
       behindMs: this.#journals.catchUp.behindMs,
@@ -188,7 +169,7 @@ export class Member {
   /** Returns the work that waits in this member. */
   load(): Load {
     const { waiting, savingMs } = this.#acceptor;
-    const { pending, recalls } = this.#requests;
+    const { pending, recalls } = this.requests;
     const { behind } = this.#journals.catchUp;
     return { pendingBytes: pending.bytes, acceptorWaiting: waiting, savingMs, recalls, behind };
   }
@@ -209,7 +190,7 @@ export class Member {
   /** Stops taking requests, finishes those under way within `drainTimeoutMs`, and closes the store. See `done`. */
   drain(): Promise<boolean> {
     this.#inCharge.stop();
-    this.#requests.drain();
+    this.requests.drain();
     return this.done;
   }
 
@@ -252,7 +233,8 @@ export class Member {
     return false;
   }
 
-  #emit(event: MemberEvent): void {
+  /** Reports that the state has changed, or who is in charge, and starts the parts that wait until the member serves. */
+  #onChange(event: MemberEvent): void {
     const isServing = event.type === 'state' && event.state === 'serving';
     // Announce the member before it takes its first request: another cluster may serve on this prefix.
     if (isServing) this.#presence.serve();
@@ -260,7 +242,7 @@ export class Member {
     this.#listeners.emit(event);
     if (!isServing || this.#context.isObserver) return;
     this.#inCharge.start();
-    if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#emit({ type: 'charge', takesWrites: false });
+    if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
     this.#journals.catchUp.start();
   }
 }

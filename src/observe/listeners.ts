@@ -1,4 +1,4 @@
-import type { Listener, MemberEvent } from '../events.ts';
+import type { Emit, Listener, MemberEvent } from '../events.ts';
 
 /**
  * Calls back in the next turn of the event loop: after all earlier calls, and when all promises are settled.
@@ -20,6 +20,8 @@ function byMessage(): (callback: () => void) => void {
 
 interface Subscriber {
   readonly listener: Listener;
+  /** The only type of event that it receives, if there is one. */
+  readonly only: MemberEvent['type'] | undefined;
   /** Whether it has received no event yet. */
   hasHeardNothing: boolean;
   isCancelled: boolean;
@@ -45,8 +47,8 @@ export class Listeners {
    * loop or before the next event.
    * @returns a function that unsubscribes.
    */
-  subscribe(listener: Listener): () => void {
-    const subscriber: Subscriber = { listener, hasHeardNothing: true, isCancelled: false, hasFailed: false };
+  subscribe(listener: Listener, only?: MemberEvent['type']): () => void {
+    const subscriber: Subscriber = { listener, only, hasHeardNothing: true, isCancelled: false, hasFailed: false };
     this.#subscribers = [...this.#subscribers, subscriber];
     // Not a microtask: a listener that subscribes again at each event would block the event loop.
     inNextTurn(() => this.#inOrder(() => this.#deliverFirst(subscriber)));
@@ -56,9 +58,15 @@ export class Listeners {
     };
   }
 
-  emit(event: MemberEvent): void {
-    this.#inOrder(() => this.#deliverToAll(event));
+  /** Subscribes to one type of event, for as long as the member lives. */
+  on<Type extends MemberEvent['type']>(
+    type: Type,
+    listener: (event: Extract<MemberEvent, { type: Type }>) => void,
+  ): void {
+    this.subscribe(listener as Listener, type);
   }
+
+  readonly emit: Emit = (event) => this.#inOrder(() => this.#deliverToAll(event));
 
   /** Delivers an event to all listeners, and later to each new one. */
   emitLasting(event: MemberEvent): void {
@@ -69,9 +77,12 @@ export class Listeners {
   }
 
   #inOrder(tell: () => void): void {
-    this.#waiting.push(tell);
-    if (this.#isDelivering) return;
+    if (this.#isDelivering) {
+      this.#waiting.push(tell);
+      return;
+    }
     this.#isDelivering = true;
+    tell();
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) next();
     this.#isDelivering = false;
   }
@@ -94,7 +105,7 @@ export class Listeners {
   }
 
   #deliver(subscriber: Subscriber, event: MemberEvent): void {
-    if (subscriber.isCancelled) return;
+    if (subscriber.isCancelled || (subscriber.only ?? event.type) !== event.type) return;
     try {
       const outcome: unknown = subscriber.listener(event);
       if (!isThenable(outcome)) return;

@@ -76,21 +76,12 @@ test('nothing but decisions is published', async () => {
 
 test('what was published is counted as it happens, so that the count never falls', async () => {
   const { connection } = await start();
-  let published = 0;
-  let failed = 0;
-  const publish = createDecisionPublisher({
-    connection,
-    onPublished: () => {
-      published += 1;
-    },
-    onFailure: () => {
-      failed += 1;
-    },
-  });
+  const counts = { published: 0, unpublished: 0 };
+  const publish = createDecisionPublisher({ connection, counts });
   publish(decided('a', new Uint8Array(1)));
   publish(decided('huge', new Uint8Array(2_000_000)));
   publish(decided('huge', new Uint8Array(2_000_000)));
-  expect([published, failed]).toEqual([1, 2]);
+  expect(counts).toEqual({ published: 1, unpublished: 2 });
 });
 
 test('a decision that cannot be published is reported and does no harm', async () => {

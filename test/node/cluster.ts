@@ -79,7 +79,7 @@ export class Cluster {
   write(at: string, name: string, value: string): { result?: WriteResult | undefined; tookMs?: number } {
     const begunMs = this.clock.now();
     const answer: { result?: WriteResult | undefined; tookMs?: number } = {};
-    this.#members.get(at)?.write(name, proposal(value), (result) => {
+    this.#members.get(at)?.requests.write(name, proposal(value), (result) => {
       answer.result = result;
       answer.tookMs = this.clock.now() - begunMs;
     });
@@ -88,7 +88,7 @@ export class Cluster {
 
   read(at: string, name: string): { result?: ReadResult | undefined } {
     const answer: { result?: ReadResult | undefined } = {};
-    this.#members.get(at)?.read(name, (result) => {
+    this.#members.get(at)?.requests.read(name, (result) => {
       answer.result = result;
     });
     return answer;

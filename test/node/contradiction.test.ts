@@ -12,12 +12,12 @@ const BROKEN = { code: 'STELE_INVARIANT' };
 async function waiting(operation: 'read' | 'write') {
   const made = world();
   await made.serve();
-  if (operation === 'read') made.member.read('r', () => undefined);
-  else made.member.write('r', proposal('mine'), () => undefined);
+  if (operation === 'read') made.member.requests.read('r', () => undefined);
+  else made.member.requests.write('r', proposal('mine'), () => undefined);
   await settled();
   const { registersHeld } = made.store;
   registersHeld.set('r', { promised: KNOWN.ballot, accepted: KNOWN, decided: true });
-  made.member.read('r', () => undefined);
+  made.member.requests.read('r', () => undefined);
   return made;
 }
 

@@ -52,7 +52,7 @@ describe('decisions that a member finds', () => {
   test('are noted in its own store alone: whoever made them tells the others', async () => {
     const { member, serve, store, clock, told, askedOf } = world();
     await serve();
-    member.read('r', () => undefined);
+    member.requests.read('r', () => undefined);
     await settled();
     const decision = { ballot: ballotOf(1, 'n3'), proposal: proposal('x') };
     const replies = [{ type: 'decided', name: 'r', decision }] as const;
@@ -68,7 +68,7 @@ describe('decisions that a member makes in rounds', () => {
     const { member, serve, told, askedOf, events } = world();
     await serve();
     const results: unknown[] = [];
-    member.write('r', proposal('v'), (result) => results.push(result));
+    member.requests.write('r', proposal('v'), (result) => results.push(result));
     await settled();
     const last = () => askedOf('requests').at(-1);
     const [at, sender] = [ballotOf(1, 'n2'), processOf('n3')];
@@ -103,7 +103,7 @@ describe('a member that drains', () => {
     const { member, start, welcome, receive, store, clock, told, asked, askedOf, ends } = world({ self: 'n1' });
     await start();
     await welcome('n2');
-    member.write('r', proposal('v'), () => undefined);
+    member.requests.write('r', proposal('v'), () => undefined);
     await settled();
     askedOf('open')[0]?.answer({ type: 'opened', sender: processOf('n2'), opened: { number: 1, refusals: [] } });
     await settled();
@@ -123,7 +123,7 @@ describe('a member that drains', () => {
     const { member, serve, ends, askedOf } = world();
     await serve();
     const results: unknown[] = [];
-    member.read('r', (result) => results.push(result));
+    member.requests.read('r', (result) => results.push(result));
     await settled();
     void member.drain();
     await settled();
@@ -138,7 +138,7 @@ describe('a member that drains', () => {
   test('at once where what it stands on is gone meanwhile, which is no failure of one that leaves', async () => {
     const { member, serve, ends } = world();
     await serve();
-    member.read('r', () => undefined);
+    member.requests.read('r', () => undefined);
     void member.drain();
     await settled();
     expect(ends).toEqual([]);
@@ -166,7 +166,7 @@ describe('a member that drains', () => {
   test('no longer than it may, whatever is under way; and votes until then', async () => {
     const { member, serve, clock, ends, receive, answers } = world({ settings: { operationTimeoutMs: 60_000 } });
     await serve();
-    member.read('r', () => undefined);
+    member.requests.read('r', () => undefined);
     void member.drain();
     await receive(OPEN);
     expect(answers.map(({ type }) => type)).toEqual(['opened']);

@@ -16,12 +16,12 @@ async function home(settings: Partial<Settings> = {}) {
   await made.welcome('n2');
   const write = (name: string, text: string) => {
     const results: (WriteResult | undefined)[] = [];
-    made.member.write(name, proposal(text), (result) => results.push(result));
+    made.member.requests.write(name, proposal(text), (result) => results.push(result));
     return results;
   };
   const read = (name: string) => {
     const results: (ReadResult | undefined)[] = [];
-    made.member.read(name, (result) => results.push(result));
+    made.member.requests.read(name, (result) => results.push(result));
     return results;
   };
   /** n2 accepts all that was opened. */
@@ -124,8 +124,8 @@ describe('a member that does not serve', () => {
       store.registersHeld.set('known', { promised: decision.ballot, accepted: decision, decided: true });
       const results: unknown[] = [];
       for (const name of ['known', 'new']) {
-        member.write(name, proposal('a'), (result) => results.push(result));
-        member.read(name, (result) => results.push(result));
+        member.requests.write(name, proposal('a'), (result) => results.push(result));
+        member.requests.read(name, (result) => results.push(result));
       }
       await settled();
       expect(member.status().state).toBe(state);

@@ -68,8 +68,8 @@ describe('a member beside another cluster that serves on its prefix', () => {
     const { length } = asked;
     const results: unknown[] = [];
     for (const name of ['known', 'r']) {
-      member.write(name, proposal('a'), (result) => results.push(result));
-      member.read(name, (result) => results.push(result));
+      member.requests.write(name, proposal('a'), (result) => results.push(result));
+      member.requests.read(name, (result) => results.push(result));
     }
     await settled();
     expect(results).toEqual(
@@ -82,7 +82,7 @@ describe('a member beside another cluster that serves on its prefix', () => {
     expect([asked.length, member.status().pending]).toEqual([length, 0]);
     await receive(stranger('left'));
     expect(member.status().clash).toBeNull();
-    member.read('known', (result) => results.push(result));
+    member.requests.read('known', (result) => results.push(result));
     expect(results.at(-1)).toEqual({ outcome: 'decided', decision });
   });
 
