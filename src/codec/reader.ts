@@ -1,6 +1,6 @@
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX, problemWithMemberId } from '../contract/names.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
-import { isOfEpochs } from '../protocol/epochs.ts';
+import { isOfEpochs } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
 import { NumberReader } from './varint.ts';
 import { SEPARATOR } from './writer.ts';

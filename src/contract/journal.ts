@@ -1,9 +1,10 @@
 import * as z from 'zod';
 import { formatBallot, parseBallot } from '../protocol/ballot.ts';
-import type { JournalEnd } from '../protocol/catch-up.ts';
-import { isOfEpochs, NO_EPOCH } from '../protocol/epochs.ts';
+import { NO_EPOCH } from '../protocol/epochs.ts';
+import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Accepted } from '../protocol/register.ts';
+import { isOfEpochs } from '../protocol/register.ts';
 import { BadInputError } from './errors.ts';
 import { assertFrameVersion, FRAME, FrameReader } from './frame.ts';
 import { NAME_BYTES_MAX, problemWithMemberId, problemWithName, problemWithOpId, putAscii } from './names.ts';

@@ -1,8 +1,8 @@
 import { setup } from 'xstate';
 import { onBatch, type Ready } from '../protocol/acceptor.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { extended, type JournalEnd } from '../protocol/catch-up.ts';
 import type { Adopt } from '../protocol/epochs.ts';
+import { extended, type JournalEnd } from '../protocol/learner.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
 import type { RegisterState } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';

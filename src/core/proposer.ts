@@ -1,9 +1,9 @@
 import { setup } from 'xstate';
 import type { Ballot, BallotSource, MemberId } from '../protocol/ballot.ts';
-import { isOfEpochs } from '../protocol/epochs.ts';
 import type { Decide, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import { type Beaten, type Chosen, isSettled, type Preparing, type Round } from '../protocol/proposer.ts';
 import type { RegisterState } from '../protocol/register.ts';
+import { isOfEpochs } from '../protocol/register.ts';
 import { OpenedNames, type OpeningVote, startOpening } from '../protocol/round-zero.ts';
 import { BatchQueue, Pace, type Worker, WorkerBatch, workerPool } from './batches.ts';
 import type { MemberContext } from './context.ts';

@@ -5,8 +5,9 @@
 import type { PulledRegister } from '../contract/journal.ts';
 import type { ReadResult } from '../contract/outcomes.ts';
 import { decisionIn } from '../protocol/catch-up.ts';
-import { type Held, isOfEpochs } from '../protocol/epochs.ts';
+import type { Held } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
+import { isOfEpochs } from '../protocol/register.ts';
 
 /** Receives a copy: this member's acceptor, the stream of decisions, a list, or a file. */
 export interface Target {

@@ -4,8 +4,10 @@ import type { Listed, ListRequest, ListResult, ReadResult, Refused } from '../co
 import { refused } from '../contract/outcomes.ts';
 import type { FindInStream } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { isOfEpochs, NO_EPOCH, type Replica, registerOfEpoch } from '../protocol/epochs.ts';
+import { isMarked } from '../protocol/catch-up.ts';
+import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
+import { isOfEpochs, registerOfEpoch } from '../protocol/register.ts';
 import type { CatchUpParts } from './catch-up.ts';
 import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
 import { Follower } from './follower.ts';
@@ -287,9 +289,9 @@ export class Lister {
   }
 
   /** Reads a register that the journal does not know to be decided. */
-  #result({ name, accepted, decided }: PulledRegister): ListedRead | Promise<ListedRead> {
-    if (decided) return { outcome: 'decided', decision: accepted ?? undefined };
-    return new Promise((done) => this.#parts.read(name, done));
+  #result(register: PulledRegister): ListedRead | Promise<ListedRead> {
+    if (isMarked(register)) return { outcome: 'decided', decision: register.accepted ?? undefined };
+    return new Promise((done) => this.#parts.read(register.name, done));
   }
 }
 

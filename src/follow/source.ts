@@ -9,8 +9,8 @@ import {
   pulledBytes,
 } from '../contract/journal.ts';
 import type { Clock, Respond, Store, Transport } from '../ports.ts';
-import type { JournalEnd } from '../protocol/catch-up.ts';
 import type { Held, Replica } from '../protocol/epochs.ts';
+import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Offer } from './copy.ts';
 

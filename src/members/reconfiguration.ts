@@ -21,12 +21,12 @@ import {
   type MembershipChange,
   NO_EPOCH,
   type Replica,
-  registerOfEpoch,
   replicasAfter,
   UNKNOWN_STORE,
 } from '../protocol/epochs.ts';
 import { type Credentials, MEMBERS_MAX } from '../protocol/membership.ts';
 import type { Decision } from '../protocol/register.ts';
+import { registerOfEpoch } from '../protocol/register.ts';
 import { MissingHome } from './missing-home.ts';
 import type { Peers } from './peers.ts';
 import type { PrefixWatch } from './presence.ts';

@@ -2,9 +2,9 @@ import { decodeChoice } from '../contract/epoch.ts';
 import type { BallotText, RecordedMessage, RecordedRegister } from '../contract/recording.ts';
 import type { PeerMessage } from '../ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
-import { choosesMembers } from '../protocol/epochs.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Change, Proposal } from '../protocol/register.ts';
+import { choosesMembers } from '../protocol/register.ts';
 
 /** The most characters of a value that a recording keeps. */
 const VALUE_CHARACTERS_MAX = 64;

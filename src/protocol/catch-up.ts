@@ -1,8 +1,6 @@
-import { FIRST_ROUND } from './ballot.ts';
 import type { Held } from './epochs.ts';
-import type { Opening } from './messages.ts';
 import { majority } from './quorum.ts';
-import type { Change, Decision, RegisterState } from './register.ts';
+import type { Decision, RegisterState } from './register.ts';
 
 /**
  * Returns whether a member that follows a journal must take the decision of a register that it lists. Only a decision that it has
@@ -14,12 +12,17 @@ export function mustTake(own: RegisterState | undefined): boolean {
 }
 
 /**
- * Returns the decision that a page of a journal gives of a register; null if the register must be read. The mark counts as the reply
- * `decided` does for a read: whoever set it knew that the proposal was chosen. A vote without the mark is the peer's own. To copy it
- * could break a promise, and to take it for a decision could contradict one.
+ * Returns whether a page of a journal shows that a register is decided. The mark counts as the reply `decided` does for a read:
+ * whoever set it knew that the proposal was chosen. A vote without the mark is the peer's own. To copy it could break a promise,
+ * and to take it for a decision could contradict one.
  */
+export function isMarked({ decided }: NonNullable<Held>): boolean {
+  return decided;
+}
+
+/** Returns the decision that a page gives of a register; null if the register must be read. */
 export function decisionIn(held: Held): Decision | null {
-  return held?.decided === true ? held.accepted : null;
+  return held !== undefined && isMarked(held) ? held.accepted : null;
 }
 
 /**
@@ -46,49 +49,4 @@ export function journalsToList(members: number): number {
  */
 export function countsForList(epoch: number, votesIn: number, choice: Held): boolean {
   return votesIn === epoch && (choice?.accepted ?? null) === null;
-}
-
-/** The end of a member's journal, and the last part of it that has nothing but openings. */
-export interface JournalEnd {
-  readonly commit: number;
-  /** The commit after which the journal has openings only: of one incarnation of the home, and in ascending order. */
-  readonly openingsAfter: number;
-  readonly incarnation: number;
-  /** The number of the last opening. */
-  readonly opening: number;
-}
-
-/**
- * Returns the end of a journal after one more save.
- * @param openings the openings among the messages that the save answers.
- */
-export function extended(
-  end: JournalEnd,
-  commit: number,
-  changes: readonly Change[],
-  openings: readonly Pick<Opening, 'ballot' | 'number'>[],
-): JournalEnd {
-  let { incarnation, opening } = end;
-  let isInOrder = changes.every(({ after }) => after.promised.round < FIRST_ROUND && !after.decided);
-  for (const { ballot, number } of openings) {
-    isInOrder &&= ballot.incarnation === incarnation && number > opening;
-    incarnation = ballot.incarnation;
-    opening = number;
-  }
-  return { commit, openingsAfter: isInOrder ? end.openingsAfter : commit, incarnation, opening };
-}
-
-/**
- * Returns whether a member holds every decision in a part of a peer's journal, so that it need not look through it. The part
- * must have openings only, and the member must hold all of them.
- * @param from the end of the part that the member has looked through.
- * @param to the end of the journal now.
- * @param holds tells whether the member has accepted all writes of some openings, and knows that they were chosen.
- */
-export function mayPassOver(
-  from: JournalEnd,
-  to: JournalEnd,
-  holds: (incarnation: number, first: number, last: number) => boolean,
-): boolean {
-  return to.openingsAfter <= from.commit && holds(to.incarnation, from.opening + 1, to.opening);
 }

@@ -3,7 +3,7 @@ import { compareBallots, higherBallot, type MemberId, NO_BALLOT } from './ballot
 import type { PeerRecord } from './membership.ts';
 import type { Request } from './messages.ts';
 import { majority } from './quorum.ts';
-import { type Accepted, type Proposal, type RegisterState, sameAccepted } from './register.ts';
+import { type Accepted, isOfEpochs, type Proposal, type RegisterState, sameAccepted } from './register.ts';
 
 /*
  * Members change from one epoch to the next. A majority seals the old epoch, which ends its votes. The register of the next
@@ -72,26 +72,10 @@ export interface JournalBefore extends Replica {
 /** What one sealed store holds of a register; undefined for nothing. */
 export type Held = Pick<RegisterState, 'accepted' | 'decided'> | undefined;
 
-const PREFIX = '_epoch.';
 const PATIENCE_MS = 2_000;
 /** An upper bound for the bytes around a register in a carryover: its ballot and some lengths. */
 const AROUND_BYTES = 128;
 const NO_PROPOSAL: Proposal = { opId: '', value: new Uint8Array() };
-
-/** Returns the name of the register that chooses the members of an epoch. */
-export function registerOfEpoch(number: number): string {
-  return `${PREFIX}${number}`;
-}
-
-/** Returns whether a register chooses the members of an epoch, and does not hold a part of a carryover. */
-export function choosesMembers(name: string): boolean {
-  return isOfEpochs(name) && !name.includes('.', PREFIX.length);
-}
-
-/** Returns whether a register is about epochs. Only the system writes those. */
-export function isOfEpochs(name: string): boolean {
-  return name.startsWith(PREFIX);
-}
 
 /** Has a sealed acceptor take over what a member of the next epoch holds. Members never send it. */
 export interface Adopt {

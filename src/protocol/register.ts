@@ -70,3 +70,20 @@ export function outcomeOf(proposal: Proposal, decision: Decision): 'won' | 'lost
 export function outcomeInVain(isProposed: boolean): 'unknown' | 'refused' {
   return isProposed ? 'unknown' : 'refused';
 }
+
+const PREFIX = '_epoch.';
+
+/** Returns the name of the register that chooses the members of an epoch. */
+export function registerOfEpoch(number: number): string {
+  return `${PREFIX}${number}`;
+}
+
+/** Returns whether a register chooses the members of an epoch, and does not hold a part of a carryover. */
+export function choosesMembers(name: string): boolean {
+  return isOfEpochs(name) && !name.includes('.', PREFIX.length);
+}
+
+/** Returns whether a register is about epochs. Only the system writes those. */
+export function isOfEpochs(name: string): boolean {
+  return name.startsWith(PREFIX);
+}

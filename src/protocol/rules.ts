@@ -1,6 +1,6 @@
 import { mayLeave, onRequest } from './acceptor.ts';
 import { BallotSource, type MemberId } from './ballot.ts';
-import { countsForList, decisionIn, journalsToList, mayFollow, mayPassOver, mustTake } from './catch-up.ts';
+import { countsForList, decisionIn, journalsToList, mayFollow, mustTake } from './catch-up.ts';
 import {
   adopted,
   carriedOver,
@@ -14,7 +14,7 @@ import {
   onSealedRequest,
   patienceMs,
 } from './epochs.ts';
-import { OpeningLearner } from './learner.ts';
+import { mayPassOver, OpeningLearner } from './learner.ts';
 import {
   admit,
   believesRefusal,

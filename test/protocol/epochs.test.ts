@@ -10,10 +10,9 @@ import {
   mustCarryOver,
   onSealedRequest,
   peersIn,
-  registerOfEpoch,
   replicasAfter,
 } from '../../src/protocol/epochs.ts';
-import { UNTOUCHED } from '../../src/protocol/register.ts';
+import { registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accept, accepted, ballot, decide, prepare, QUERY, state } from '../support/paxos.ts';
 
 const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: `of-${member}` }));

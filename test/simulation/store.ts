@@ -1,8 +1,9 @@
 import type { Followed, Identity, JournalPage, Store } from '../../src/ports.ts';
 import type { MemberId } from '../../src/protocol/ballot.ts';
-import { type Epoch, isOfEpochs, NO_EPOCH, peersIn } from '../../src/protocol/epochs.ts';
+import { type Epoch, NO_EPOCH, peersIn } from '../../src/protocol/epochs.ts';
 import type { PeerRecord } from '../../src/protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../../src/protocol/register.ts';
+import { isOfEpochs } from '../../src/protocol/register.ts';
 import type { Dice } from './dice.ts';
 import type { Disk } from './disk.ts';
 import type { Life } from './life.ts';

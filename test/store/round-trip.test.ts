@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import type { Store } from '../../src/ports.ts';
-import { registerOfEpoch } from '../../src/protocol/epochs.ts';
-import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
+import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accepted, change, DISK_TIMEOUT_MS, freshStore, names, peek, plain, states, withStore } from './world.ts';
 
 vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });

@@ -14,7 +14,8 @@ import { ask } from '../../contract/way-in.ts';
 import { Follower } from '../../follow/follower.ts';
 import type { Source } from '../../follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { isOfEpochs, NO_EPOCH } from '../../protocol/epochs.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { isOfEpochs } from '../../protocol/register.ts';
 
 /** The number of attempts for a page. A busy member drops a pull, and a page can be lost or damaged. */
 const ATTEMPTS = 5;

@@ -4,9 +4,9 @@ import { Reader } from '../../codec/reader.ts';
 import { list, struct, whole } from '../../codec/schema.ts';
 import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
-import { isOfEpochs } from '../../protocol/epochs.ts';
 import { broken } from '../../protocol/invariant.ts';
 import type { Change, Proposal } from '../../protocol/register.ts';
+import { isOfEpochs } from '../../protocol/register.ts';
 import { damaged } from '../environment.ts';
 
 /*

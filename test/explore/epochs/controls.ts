@@ -1,5 +1,5 @@
 import { compareBallots, NO_BALLOT } from '../../../src/protocol/ballot.ts';
-import { isOfEpochs } from '../../../src/protocol/epochs.ts';
+import { isOfEpochs } from '../../../src/protocol/register.ts';
 import { type Rules, SHIPPED } from './rules.ts';
 import type { WorldSpec } from './world.ts';
 import { CHANGES, epoch, world } from './worlds.ts';

@@ -1,6 +1,6 @@
 import { type Ballot, type MemberId, NO_BALLOT } from '../../../src/protocol/ballot.ts';
-import { registerOfEpoch } from '../../../src/protocol/epochs.ts';
 import type { Proposal } from '../../../src/protocol/register.ts';
+import { registerOfEpoch } from '../../../src/protocol/register.ts';
 import { NAME, proposalOf } from '../world.ts';
 import type { Rules } from './rules.ts';
 import { firstIncarnation, memberOf, type WorldSpec } from './world.ts';

@@ -1,7 +1,7 @@
 import { nextIncarnation } from '../../../src/protocol/ballot.ts';
-import { type Adopt, registerOfEpoch } from '../../../src/protocol/epochs.ts';
+import type { Adopt } from '../../../src/protocol/epochs.ts';
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
-import { type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
+import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../../src/protocol/register.ts';
 import { Interner } from '../interner.ts';
 import { keyOfRequest } from '../keys.ts';
 import { Memo } from '../memo.ts';
