@@ -62,6 +62,8 @@ const STRANGERS_MAX = 64;
  * belongs to one cluster. A member joins after it has listened for a while.
  */
 export class PrefixWatch {
+  /** The reason why this member must refuse all requests, as a sentence; null if there is none. */
+  clash: string | null = null;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   /** The strangers by session. */
@@ -80,7 +82,6 @@ export class PrefixWatch {
   readonly #foreign = new RecentNames();
   /** The clash with a stranger that answered this process, and so was there after this process had started. */
   #answer: string | undefined;
-  #clash: string | null = null;
   /** The time when another process was last heard that runs under this member's id on another store. */
   #rivalMs = Number.NEGATIVE_INFINITY;
   #timer: unknown;
@@ -99,11 +100,6 @@ export class PrefixWatch {
 
   get hasServed(): boolean {
     return this.#hasServed;
-  }
-
-  /** The reason why this member must refuse all requests, as a sentence; null if there is none. */
-  get clash(): string | null {
-    return this.#clash;
   }
 
   /** See `MemberStatus`. */
@@ -203,9 +199,9 @@ export class PrefixWatch {
       if (isSilent(heardMs) || this.#strangers.size > STRANGERS_MAX) this.#strangers.delete(session);
     }
     const [stranger] = this.#strangers.values();
-    const had = this.#clash;
-    this.#clash = stranger?.clash ?? null;
-    if ((had === null) !== (this.#clash === null)) emit({ type: 'clash', clash: this.#clash });
+    const had = this.clash;
+    this.clash = stranger?.clash ?? null;
+    if ((had === null) !== (this.clash === null)) emit({ type: 'clash', clash: this.clash });
     if (this.#hasListened && this.#stage === 'joining') this.#joinOrLeave(isSilent(this.#rivalMs));
   }
 

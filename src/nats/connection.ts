@@ -107,24 +107,23 @@ function whyClosed(reason: unknown): string {
 
 /** Tracks whether a connection is up, until it is closed or `stop` is called. It must be up at first. */
 export interface Connected {
-  readonly isUp: () => boolean;
+  readonly isUp: boolean;
   readonly stop: () => void;
 }
 
 export function followConnected(connection: NatsConnection): Connected {
-  let connected = !connection.isClosed();
-  const stop = followStatus(connection, ({ type }) => {
-    if (type === 'disconnect') connected = false;
-    if (type === 'reconnect') connected = true;
+  const stopStatus = followStatus(connection, ({ type }) => {
+    if (type === 'disconnect' || type === 'reconnect') connected.isUp = type === 'reconnect';
   });
   const stopClosed = followClosed(connection, () => {
-    connected = false;
+    connected.isUp = false;
   });
-  const stopAll = () => {
-    stop();
+  const stop = () => {
+    stopStatus();
     stopClosed();
   };
-  return { isUp: () => connected, stop: stopAll };
+  const connected = { isUp: !connection.isClosed(), stop };
+  return connected;
 }
 
 /** The reserve for headers, which a tracing agent may add to each message. */

@@ -125,13 +125,14 @@ export class PeerCodec {
    * @throws BadInputError for anything else that `encode` does not produce.
    */
   decode(payload: Uint8Array): Received {
-    if (payload[0] === BRACE) return decodePull(payload);
-    if (frameVersionOf(payload) !== undefined) return decodePulled(payload);
-    const version = versionOf(payload[0]);
+    const first = payload[0] ?? 0;
+    if ((first & 0xf0) !== VERSION_FAMILY) return decodeOfJournal(payload);
+    const version = first - VERSION_FAMILY;
+    const schema = version === PRESENCE_VERSION ? message4 : encodingOf(version).message;
     const { buffer, byteOffset, byteLength } = payload;
     try {
       const reader = new Reader(Buffer.isBuffer(payload) ? payload : Buffer.from(buffer, byteOffset, byteLength), 1);
-      const one = (version === PRESENCE_VERSION ? message4 : encodingOf(version).message).read(reader);
+      const one = schema.read(reader);
       if (version <= WIRE_VERSION) reader.end();
       return one;
     } catch (error) {
@@ -207,15 +208,11 @@ function encodingOf(version: number): Encoding {
   return encoding;
 }
 
-/**
- * Returns the version in the first byte of a message.
- * @throws OtherVersionError for a version that cannot be read.
- */
-function versionOf(byte: number | undefined): number {
-  if (byte === undefined || (byte & 0xf0) !== VERSION_FAMILY) throw malformed('its first byte is wrong');
-  const version = byte - VERSION_FAMILY;
-  if (version !== PRESENCE_VERSION) encodingOf(version);
-  return version;
+/** Decodes a pull or its page. Both have the form that tools use. */
+function decodeOfJournal(payload: Uint8Array): Received {
+  if (payload[0] === BRACE) return decodePull(payload);
+  if (frameVersionOf(payload) !== undefined) return decodePulled(payload);
+  throw malformed('its first byte is wrong');
 }
 
 function badInput(error: unknown): unknown {

@@ -193,7 +193,7 @@ export class NatsTransport implements Transport {
     this.#pendingAsks.clear();
     for (const stopRetry of this.#retries) stopRetry();
     for (const subscription of this.#subscriptions.values()) subscription.unsubscribe();
-    const isUp = this.#connected.isUp();
+    const { isUp } = this.#connected;
     this.#connected.stop();
     if (isUp) await this.#connection.flush().catch(() => undefined);
   }
@@ -221,7 +221,7 @@ export class NatsTransport implements Transport {
   }
 
   #publish(subject: string, message: Received, { reply, version }: Manner = {}): void {
-    if (this.#closed || !this.#connected.isUp()) return;
+    if (this.#closed || !this.#connected.isUp) return;
     const bytesMax = this.payloadBytesMax;
     // These go to members of unknown versions.
     const isFirst = message.type === 'hello' || message.type === 'presence';
@@ -261,7 +261,7 @@ export class NatsTransport implements Transport {
 
   #findEarlierMembers(isHeard: boolean): void {
     const { inbox } = this.#earlierMembers;
-    if (this.#closed || !this.#connected.isUp() || this.#connection.isDraining()) return;
+    if (this.#closed || !this.#connected.isUp || this.#connection.isDraining()) return;
     if (!this.#subscriptions.has(inbox)) this.#subscribe(inbox, ({ data }) => this.#onStatistics(data));
     this.#earlierMembers.ask(isHeard);
   }
