@@ -8,6 +8,7 @@ import {
   UnknownOutcomeError,
 } from '../contract/errors.ts';
 import { deniedBy, natsFaultOf } from '../contract/nats-errors.ts';
+import { asError } from '../contract/thrown.ts';
 import { printLine, say } from './output.ts';
 
 /** The exit codes. The help of each command says which of them it uses, and for what. */
@@ -87,7 +88,7 @@ export function exitCodeOf(failure: unknown, ifOther: number): number {
 export function sentenceOf(failure: unknown): string {
   const error = explained(failure);
   if (error instanceof SteleError) return error.message;
-  const text = error instanceof Error ? error.message : String(error);
+  const text = asError(error).message;
   return `Unexpected error: ${text} (Set STELE_DEBUG=1 for the stack trace.)`;
 }
 

@@ -119,7 +119,7 @@ export async function serveHttp({ host, port }: Address, running: Running): Prom
   });
   const pages = pagesOf(running);
   server.on('request', async ({ method, url = '' }, response) => {
-    const { status, type, body } = await pageAt(pages, method, url).catch(broken);
+    const { status, type, body } = await pageAt(pages, method, url).catch(serverError);
     response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' }).end(body);
   });
   return origin;
@@ -167,6 +167,6 @@ function json(status: number, body: unknown): HttpPage {
   return { status, type: 'application/json', body: `${JSON.stringify(body)}\n` };
 }
 
-function broken(error: unknown): HttpPage {
+function serverError(error: unknown): HttpPage {
   return text(500, `This page failed: ${String(error)}. The member keeps running.`);
 }

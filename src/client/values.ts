@@ -1,4 +1,5 @@
 import { BadInputError, ValueError, type ValueIssue } from '../contract/errors.ts';
+import { asError } from '../contract/thrown.ts';
 import { parseExactly } from './exact-json.ts';
 import type { Codec } from './options.ts';
 import type { Decided } from './outcomes.ts';
@@ -151,7 +152,7 @@ export function encoded(codec: Codec, value: unknown): Encoded {
     if (bytes !== undefined) return { bytes, json: undefined };
   } catch (error) {
     if (error instanceof BadInputError) throw error;
-    const why = error instanceof Error ? error.message : String(error);
+    const why = asError(error).message;
     throw new BadInputError(`The value cannot be encoded, so nothing was sent: ${why}`, error);
   }
   throw new BadInputError('The codec did not return bytes for the value, so nothing was sent.');

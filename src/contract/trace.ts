@@ -68,3 +68,8 @@ export function isSampled(register: string, oneIn: number): boolean {
   for (let at = 0; at < register.length; at += 1) hash = Math.imul(hash ^ register.charCodeAt(at), 0x01000193);
   return ((hash ^ (hash >>> 15)) >>> 0) % oneIn === 0;
 }
+
+/** Returns the time of day in milliseconds with fractions, which processes of one machine share. */
+export function sharedNow(): number {
+  return performance.timeOrigin + performance.now();
+}

@@ -1,8 +1,10 @@
 /*
  * Everything that stele publishes or answers is sent here, except requests, whose promises reject. The NATS library
  * throws for a message that is larger than the server accepts, and for a closed connection. A tracing agent may throw
- * anything, or reject.
+ * anything, or reject. The limits of a message are here too.
  */
+
+import { asError } from './thrown.ts';
 
 /** The default `max_payload` of a NATS server. */
 export const PAYLOAD_BYTES_DEFAULT = 1_048_576;
@@ -55,9 +57,4 @@ function failureOf(leave: () => unknown): Error | undefined {
   } catch (error) {
     return asError(error);
   }
-}
-
-/** Returns a thrown value as an error. */
-export function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

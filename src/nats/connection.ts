@@ -2,9 +2,9 @@ import type { Msg, NatsConnection, Subscription } from 'nats';
 import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
+import { asError } from '../contract/thrown.ts';
 import { listen, type OnFailure } from '../contract/way-in.ts';
 import {
-  asError,
   largestValueBytes,
   PAYLOAD_BYTES_DEFAULT,
   payloadBytesMaxOf,

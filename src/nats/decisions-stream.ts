@@ -11,8 +11,9 @@ import {
 import { problemWithName } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
+import { asError } from '../contract/thrown.ts';
 import { ask } from '../contract/way-in.ts';
-import { asError, payloadBytesMaxOf, send } from '../contract/way-out.ts';
+import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
 import type { MemberEvent } from '../events.ts';
 import type { DecisionsStream, StreamExtent } from '../ports.ts';
 import { formatBallot, type MemberId } from '../protocol/ballot.ts';

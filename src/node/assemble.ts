@@ -7,8 +7,9 @@ import { Pulse } from '../contract/pulse.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { subjectsOf } from '../contract/subjects.ts';
+import { asError } from '../contract/thrown.ts';
+import { sharedNow } from '../contract/trace.ts';
 import { clockOf } from '../contract/way-in.ts';
-import { asError } from '../contract/way-out.ts';
 import type { Listener } from '../events.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
@@ -259,9 +260,4 @@ async function within(promise: Promise<unknown>, waitMs: number): Promise<void> 
  */
 function randomFraction(): number {
   return randomBytes(4).readUInt32BE() / 2 ** 32;
-}
-
-/** Returns the time of day in milliseconds with fractions, which processes of one machine share. */
-function sharedNow(): number {
-  return performance.timeOrigin + performance.now();
 }

@@ -1,6 +1,7 @@
 import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { ListRequest, ListResult } from '../contract/outcomes.ts';
 import type { MemberStatus } from '../contract/status.ts';
+import { asError } from '../contract/thrown.ts';
 import { Acceptor } from '../core/acceptor.ts';
 import { type MemberContext, newContext } from '../core/context.ts';
 import { InCharge } from '../core/in-charge.ts';
@@ -253,7 +254,7 @@ export class Member {
  */
 export function asSteleError(error: unknown): SteleError {
   if (error instanceof SteleError) return error;
-  const what = error instanceof Error ? error.message : String(error);
+  const what = asError(error).message;
   if (error instanceof InvariantError) {
     return new ProtocolBrokenError(
       `The member stops, because a rule of the protocol was found broken: ${what} What was decided stays on the disks. Report it with this message and the member's log; the other members go on.`,

@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { SteleError, StoreCorruptError, StoreFailedError } from '../contract/errors.ts';
+import { asError } from '../contract/thrown.ts';
 import { filesOf } from './files.ts';
 import { holderOf } from './lock/lock-holder.ts';
 import { locked } from './lock/locked-file.ts';
@@ -49,7 +50,7 @@ const SQLITE_CAUSES: Readonly<Record<number, readonly [cause: string, next: stri
 
 /** Returns the cause of a failure and the next step, as far as its code shows. */
 export function causeOf(error: unknown): { readonly cause: string; readonly next: string } {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = asError(error).message;
   const [cause, next] = CAUSES[systemCode(error) ?? ''] ?? SQLITE_CAUSES[resultCode(error) ?? 0] ?? [];
   if (cause === undefined || next === undefined)
     return { cause: text, next: 'Check the space and the health of the disk' };

@@ -6,6 +6,7 @@ import {
   REPORT_DELAY_MS,
   type Report,
   type Sample,
+  sharedNow,
   TRACE_LIMITS,
   type TraceRequest,
   WATCH_LEASE_MS,
@@ -122,11 +123,6 @@ export class Observer {
 function oneInFor(operationsPerSecond: number): number {
   const times = operationsPerSecond / (TRACE_LIMITS.traceRegistersPerSecondMax / 2);
   return times <= 1 ? 1 : 2 ** Math.ceil(Math.log2(times));
-}
-
-/** Returns the time of day, like the reports of members. */
-function sharedNow(): number {
-  return performance.timeOrigin + performance.now();
 }
 
 function parseReport(data: Uint8Array): Report | undefined {

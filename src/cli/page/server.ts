@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { z } from 'zod';
 import { BadInputError } from '../../contract/errors.ts';
 import type { Action } from '../../contract/recording.ts';
+import { asError } from '../../contract/thrown.ts';
 import { TRACE_LIMITS } from '../../contract/trace.ts';
 import { systemReason } from '../failure.ts';
 import { type Address, listenAt } from '../http.ts';
@@ -201,7 +202,7 @@ async function act(
     await stage.act(ACTION.parse(JSON.parse(await bodyOf(request))));
     response.writeHead(204, SAFE).end();
   } catch (error) {
-    refuse(response, 400, error instanceof Error ? error.message : String(error));
+    refuse(response, 400, asError(error).message);
   }
 }
 

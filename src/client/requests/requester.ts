@@ -9,6 +9,7 @@ import {
 } from '../../contract/headers.ts';
 import { deniedBy, natsFaultOf } from '../../contract/nats-errors.ts';
 import { Pulse } from '../../contract/pulse.ts';
+import { asError } from '../../contract/thrown.ts';
 import { ask } from '../../contract/way-in.ts';
 import { payloadBytesMaxOf } from '../../contract/way-out.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
@@ -245,7 +246,7 @@ function attemptOfError(cause: unknown, mayHaveLeft: boolean): Attempt {
     case 'closed':
       return notStarted(503, 'The connection to NATS is closed. Connect again.', false, cause);
     default: {
-      const why = cause instanceof Error ? cause.message : String(cause);
+      const why = asError(cause).message;
       if (mayHaveLeft) return inDoubt(`The request failed: ${why}.`, false, cause);
       return notStarted(
         503,

@@ -2,8 +2,8 @@ import { followStatus } from '../../contract/connection-status.ts';
 import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
 import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
+import { asError } from '../../contract/thrown.ts';
 import { after } from '../../contract/way-in.ts';
-import { asError } from '../../contract/way-out.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import type sqlite3 from 'sqlite3';
 import { DriverMissingError } from '../../contract/errors.ts';
+import { asError } from '../../contract/thrown.ts';
 
 /** Locks that belong to an open file, until it is closed or its process ends (`F_OFD_SETLK`, `flock`, `LockFileEx`). */
 interface FileLocks {
@@ -55,7 +56,7 @@ function isMissing(error: unknown, name: string): boolean {
 
 /** Returns the first line of an error. The others are paths that were tried. */
 function reasonOf(error: unknown): string {
-  const [line = ''] = (error instanceof Error ? error.message : String(error)).split('\n');
+  const [line = ''] = asError(error).message.split('\n');
   if (line.startsWith('Could not locate the bindings file')) return 'its binary was not built';
   return line.replace(/[.\s]+$/, '');
 }
