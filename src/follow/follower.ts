@@ -18,7 +18,7 @@ export interface FollowerOptions {
   /** The number of reads in the first step. The default is a whole page. */
   readonly reads?: number;
   /** The time that the reads of a step should take. Their number adapts to it. */
-  readonly pace?: { readonly clock: Clock; readonly stepMs: number };
+  readonly pace?: { readonly clock: Clock; readonly stepMs: () => number };
   readonly rules?: Pick<Rules, 'decisionIn'>;
 }
 
@@ -174,7 +174,7 @@ export class Follower {
       else if (!failed.has(name)) this.#open.delete(name);
     }
     if (failed.size > 0) this.#readsMax = Math.max(1, this.#readsMax >> 1);
-    else if (pace !== undefined && pace.clock.now() - startedMs < pace.stepMs) {
+    else if (pace !== undefined && pace.clock.now() - startedMs < pace.stepMs()) {
       this.#readsMax = Math.min(READS_MAX, this.#readsMax + (this.#readsMax >> 3) + 1);
     }
     return failed.size === 0;

@@ -67,7 +67,7 @@ export class PeerJournal {
       return names.filter((name) => rules.mustTake(own.get(name)));
     };
     const { take, read } = target;
-    const pace = { clock, stepMs: settings.phaseTimeoutMs / 4 };
+    const pace = { clock, stepMs: () => settings.phaseTimeoutMs / 4 };
     this.#context = context;
     this.replica = replica;
     this.#source = source;

@@ -15,6 +15,8 @@ const DECISION: Decision = {
 interface World {
   /** The most registers that can be read together in time. */
   readonly inTimeMax?: number;
+  /** The time that they take. */
+  readonly readMs?: number;
   /** Whether the journal of the peer marks its registers as decided. */
   readonly isMarked?: boolean;
   /** Whether the member that follows has no vote. */
@@ -22,10 +24,13 @@ interface World {
 }
 
 /** A member that follows the journal of n2, in which each register is a commit. */
-function following(registers: number, { inTimeMax = Number.POSITIVE_INFINITY, isMarked, isLearner }: World = {}) {
+function following(
+  registers: number,
+  { inTimeMax = Number.POSITIVE_INFINITY, readMs = 0, isMarked, isLearner }: World = {},
+) {
   const names = Array.from({ length: registers }, (_, index) => `r${index}`);
   const decided = new Set(names);
-  const { context, store } = contextOf();
+  const { context, store, clock } = contextOf();
   const source: Source = async ({ after, names: asked, withProposals }) => {
     const isEnd = after.commit > registers;
     const end = { commit: registers, openingsAfter: registers, incarnation: 0, opening: 0, registers };
@@ -44,6 +49,7 @@ function following(registers: number, { inTimeMax = Number.POSITIVE_INFINITY, is
   const endReads = () => {
     const begun = waiting;
     waiting = [];
+    clock.step(readMs);
     for (const end of begun) end();
   };
   const readNames: string[] = [];
@@ -62,7 +68,7 @@ function following(registers: number, { inTimeMax = Number.POSITIVE_INFINITY, is
   };
   const target = { take, read: isLearner ? undefined : read, holds: () => false };
   const follower = new PeerJournal(context, { member: 'n2', storeId: 'disk' }, source, target);
-  return { follower, store, decided, readNames };
+  return { context, follower, store, decided, readNames };
 }
 
 test('a page is gone through however few registers can be read in time', async () => {
@@ -111,4 +117,12 @@ test('what a peer holds and nobody decided is no lag once its journal was gone t
   expect(follower.behind.registers).toBe(200);
   while (follower.heldMs === undefined) await follower.follow(200);
   expect(follower.behind).toEqual({ commits: 0, registers: 0 });
+});
+
+test('steps grow among far members, also if the distance was measured after the journal was first followed', async () => {
+  const { context, follower, readNames } = following(1_000, { readMs: 150 });
+  const step = () => follower.follow(1_000).then(() => readNames.splice(0).length);
+  expect([await step(), await step()]).toEqual([64, 64]);
+  Object.assign(context.settings, { phaseTimeoutMs: 1_200 });
+  expect([await step(), await step()]).toEqual([64, 73]);
 });
