@@ -43,6 +43,7 @@ export default defineConfig({
     // Real servers and processes take a while to come up where the machine is small or busy.
     testTimeout: 120_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 30_000 } },
     pool: 'forks',
     // Files share the modules that a worker has loaded: loading them anew took half of the time.
     isolate: false,

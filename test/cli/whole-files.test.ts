@@ -14,6 +14,16 @@ import { run, start, temporaryDirectory, until } from './support.ts';
 
 const isRoot = process.getuid?.() === 0;
 
+/** Keeps a command from its last step, in which it moves a draft to the directory HELD, for two minutes. */
+const NO_RENAME = `
+  import files from 'node:fs/promises';
+  import { syncBuiltinESMExports } from 'node:module';
+  import { dirname } from 'node:path';
+  const { rename } = files;
+  const hold = () => new Promise(() => setTimeout(process.exit, 120_000, 1));
+  files.rename = (from, to) => (dirname(to) === process.env.HELD ? hold() : rename(from, to));
+  syncBuiltinESMExports();`;
+
 let world: ServiceWorld;
 let directory: string;
 beforeAll(async () => {
@@ -89,7 +99,10 @@ describe('a signal leaves nothing behind', () => {
     const [file, store] = [await largeBackup(), join(directory, 'old', 'n1')];
     const restore = ['restore', file, '--id', 'n1', '--members', 'n1', '--data', store];
     const interrupted = async (args: readonly string[], place: string) => {
-      const running = start(args);
+      const running = start(args, {
+        HELD: place,
+        NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(NO_RENAME)}`,
+      });
       await until(async () => (await readdir(place).catch(() => [])).length > 0);
       running.process.kill('SIGINT');
       expect(await running.ended).toMatchObject({ code: 130, stderr: expect.stringMatching(/Nothing was created/) });

@@ -66,8 +66,8 @@ test('members, a writer, a reader, a watcher and an operator do all that is thei
   const read = await reader.request('register.batch.read.orders', batch.replace(',"value":"bob"', ''));
   expect(read.json()).toMatchObject([{ outcome: 'decided', value: 'bob' }]);
   await expect.poll(() => seen.toSorted()).toEqual(['register.decided.orders.1', 'register.decided.orders.2']);
-  const statuses = await gatherStatus(operator, 10_000, { inboxPrefix: '_INBOX.operator' });
-  expect(statuses.map(({ member, state }) => [member, state])).toEqual(MEMBERS.map((id) => [id, 'serving']));
+  const statuses = () => gatherStatus(operator, 10_000, { inboxPrefix: '_INBOX.operator' });
+  await expect.poll(statuses).toMatchObject(MEMBERS.map((member) => ({ member, state: 'serving' })));
   expect((await operator.request('_register.n2.status.get')).json()).toMatchObject({ member: 'n2' });
   expect(members.flatMap(({ events }) => troublesIn(events))).toEqual([]);
 });

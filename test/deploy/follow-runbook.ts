@@ -54,6 +54,10 @@ export function followRunbook(deployment: Deployment): void {
   test('most members are lost: a new cluster has what the last one held', async () => {
     await write('orders.2', 'bob');
     await untilAllServe();
+    const operator = await nats.connect('operator');
+    await expect
+      .poll(async () => (await operator.request('_register.n3.status.get')).json())
+      .toMatchObject({ registers: 2 });
     for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
     const said = await deployed.follow(RUNBOOK, 'Most members are lost', MEMBERS);
     expect(said).toMatch(/Made the store of n3/);

@@ -25,7 +25,7 @@ export interface NatsServer {
   readonly pid: number;
   /** Where browsers connect, if the configuration has a `websocket` block. */
   readonly websocketUrl: string | undefined;
-  /** Gives a server that was started with a configuration another one; it takes effect soon. */
+  /** Gives a server that was started with a configuration another one, and waits until it has read that. */
   reload(config: string): Promise<void>;
   /** Asks it to end, and waits until it has. */
   stop(): Promise<void>;
@@ -79,6 +79,7 @@ export async function startNatsServer({
         await writeFile(draft, next);
         await rename(draft, configFile);
         child.kill('SIGHUP');
+        await reloaded(child);
       },
       stop: () => end('SIGTERM'),
       kill: () => end('SIGKILL'),
@@ -107,6 +108,17 @@ async function portsFile(child: ChildProcess, dir: string): Promise<string> {
     await sleep(10);
   }
   throw new Error(`nats-server did not listen within ten seconds:\n${said}`);
+}
+
+/** Waits until the server logs the end of a reload, or has ended. */
+async function reloaded(child: ChildProcess): Promise<void> {
+  let said = '';
+  const hear = (text: string) => {
+    said += text;
+  };
+  child.stderr?.on('data', hear);
+  while (isRunning(child) && !/reload(ed)? server configuration/i.test(said)) await sleep(10);
+  child.stderr?.off('data', hear);
 }
 
 function isRunning(child: ChildProcess): boolean {

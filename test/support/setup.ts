@@ -9,3 +9,6 @@ beforeAll(({}, file) => begin(file));
 afterEach(() => undo.all());
 afterAll(() => undoAfterFile.all());
 if (IS_ALL_TRACED) traceConnections();
+
+// Each of the many processes would parse these at its start. Tests bring their own certificates.
+delete process.env.NODE_EXTRA_CA_CERTS;

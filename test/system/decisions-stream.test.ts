@@ -78,14 +78,6 @@ test('decisions of a home that was killed before it published them are in the st
   timeout: TIMEOUT_MS,
 }, async () => {
   await cluster.reloadNats(configOf(SILENCED));
-  // The server has read it once a decision does not come through.
-  let probes = 0;
-  const isSilenced = async () => {
-    probes += 1;
-    await write(`probe${probes}`, 1);
-    return Object.keys(await countsOf(`probe${probes}.>`)).length === 0;
-  };
-  await expect.poll(isSilenced, patience).toBe(true);
   await write('killed', 100);
   expect(await countsOf('killed.>')).toEqual({});
   await cluster.kill('n1');
