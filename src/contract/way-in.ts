@@ -23,8 +23,14 @@ export function listen<Failure, Message, Subscription>(
   { callback, ...options }: { readonly queue?: string; readonly callback: Callback<Failure, Message> },
   onFailure: OnFailure,
 ): Subscription {
+  // Like `attempt`, without a closure for each message.
   const guarded: Callback<Failure, Message> = (error, message) => {
-    attempt(() => callback(error, message), onFailure);
+    try {
+      const outcome = callback(error, message);
+      if (outcome instanceof Promise) outcome.catch(onFailure);
+    } catch (thrown) {
+      onFailure(thrown);
+    }
   };
   return connection.subscribe(subject, { ...options, callback: guarded });
 }

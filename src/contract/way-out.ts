@@ -38,7 +38,11 @@ export function send<Options>(
   subject: string,
   ...sent: PublishArguments<Options>
 ): Error | undefined {
-  return failureOf(() => connection.publish(subject, ...sent));
+  try {
+    return ignoreRejection(connection.publish(subject, ...sent));
+  } catch (error) {
+    return asError(error);
+  }
 }
 
 /** Answers a message, otherwise like `send`. */
@@ -46,15 +50,13 @@ export function respond<Options>(
   message: { respond(...sent: PublishArguments<Options>): unknown },
   ...sent: PublishArguments<Options>
 ): Error | undefined {
-  return failureOf(() => message.respond(...sent));
-}
-
-function failureOf(leave: () => unknown): Error | undefined {
   try {
-    const outcome = leave();
-    if (outcome instanceof Promise) outcome.catch(() => undefined);
-    return undefined;
+    return ignoreRejection(message.respond(...sent));
   } catch (error) {
     return asError(error);
   }
+}
+
+function ignoreRejection(outcome: unknown): undefined {
+  if (outcome instanceof Promise) outcome.catch(() => undefined);
 }

@@ -1,13 +1,7 @@
 import { type Msg, type NatsConnection, nuid } from 'nats';
 import { z } from 'zod';
 import { decisionsStreamOf, type StreamCheck, type StreamCheckRequest } from '../contract/decisions-stream.ts';
-import {
-  BALLOT_HEADER,
-  EXPECTED_SEQUENCE_HEADER,
-  MESSAGE_ID_HEADER,
-  OP_ID_HEADER,
-  readyHeaders,
-} from '../contract/headers.ts';
+import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../contract/headers.ts';
 import { problemWithName } from '../contract/names.ts';
 import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
@@ -16,10 +10,11 @@ import { ask } from '../contract/way-in.ts';
 import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
 import type { MemberEvent } from '../events.ts';
 import type { DecisionsStream, StreamExtent } from '../ports.ts';
-import { formatBallot, type MemberId } from '../protocol/ballot.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
 import { jsonIn, receiveOn } from './connection.ts';
 import { traceOf } from './service/operations.ts';
+import { decisionLines } from './service/reply.ts';
 import { serveCommand } from './tools.ts';
 import type { Garbage } from './transport.ts';
 
@@ -49,12 +44,12 @@ export function createDecisionPublisher(options: DecisionPublisherOptions): Deci
   return (event) => {
     if (event.type !== 'decided') return false;
     const { name, decision } = event;
-    const { ballot, proposal } = decision;
+    const { proposal } = decision;
     const isAcknowledged = hasStream();
     const expected = isAcknowledged ? `${EXPECTED_SEQUENCE_HEADER}: 0\r\n` : '';
     // Names and operation ids were checked at the edge, so neither can contain a line break.
     const headers = readyHeaders(
-      `${BALLOT_HEADER}: ${formatBallot(ballot)}\r\n${OP_ID_HEADER}: ${proposal.opId}\r\n${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}`,
+      `${decisionLines(decision)}${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}`,
     );
     const sent = isAcknowledged ? { headers, reply: subjects.storedOf(name) } : { headers };
     const failure = send(connection, subjects.decidedOf(name), proposal.value, sent);

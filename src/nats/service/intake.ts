@@ -61,7 +61,11 @@ export class Intake {
 
   #spend({ handle, refuse, onFailure }: Handler, message: ServiceMsg, receivedMs: number, beganMs: number): void {
     const work = beganMs - receivedMs > WAIT_MAX_MS ? refuse : handle;
-    attempt(() => work(message, receivedMs), onFailure);
+    try {
+      work(message, receivedMs);
+    } catch (error) {
+      onFailure(error);
+    }
     this.#spentMs += this.#now() - beganMs;
     if (this.#spentMs < PORTION_MS) return;
     this.#isPaused = true;
@@ -179,7 +183,7 @@ export class UnderWay {
 
   end(): void {
     this.#count -= 1;
-    if (this.#count > 0) return;
+    if (this.#count > 0 || this.#onNone.length === 0) return;
     for (const resolve of this.#onNone.splice(0)) resolve();
   }
 

@@ -15,7 +15,7 @@ import type { Answered, Known, ReadResult, WriteResult } from '../../contract/ou
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf, respond } from '../../contract/way-out.ts';
-import { formatBallot } from '../../protocol/ballot.ts';
+import { type Ballot, formatBallot, sameBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
 
 /** A reply that is ready to be sent. */
@@ -150,14 +150,24 @@ export function resultHeaders(result: WriteResult | ReadResult, problem: Partial
 
 /** Builds headers. Names and ids were checked before, so none of them can contain a line break. */
 export function headersOf({ outcome, decision, code, error }: Heading): MsgHdrs {
-  let lines = `${OUTCOME_HEADER}: ${outcome}\r\n`;
-  if (decision !== undefined) {
-    const { ballot, proposal } = decision;
-    lines += `${BALLOT_HEADER}: ${formatBallot(ballot)}\r\n${OP_ID_HEADER}: ${proposal.opId}\r\n`;
-  }
+  let lines = decision === undefined ? `${OUTCOME_HEADER}: ${outcome}\r\n` : decisionLines(decision, outcome);
   if (code !== undefined) lines += `${ERROR_CODE_HEADER}: ${code}\r\n`;
   if (error !== undefined) lines += `${ERROR_HEADER}: ${oneLine(error)}\r\n`;
   return readyHeaders(lines);
+}
+
+/** The start of the last `decisionLines`. Most decisions have the same ballot, that of the home's openings. */
+let last: { readonly outcome: string | undefined; readonly ballot: Ballot; readonly start: string } | undefined;
+
+/** Returns the header lines of a decision: the outcome if there is one, the ballot, and the id of the operation. */
+export function decisionLines({ ballot, proposal }: Decision, outcome?: string): string {
+  if (last === undefined || outcome !== last.outcome || !sameBallot(ballot, last.ballot)) {
+    const lines = [`${BALLOT_HEADER}: ${formatBallot(ballot)}`, `${OP_ID_HEADER}: `];
+    if (outcome !== undefined) lines.unshift(`${OUTCOME_HEADER}: ${outcome}`);
+    // Unlike a template, `join` makes one flat string, which is cheaper to encode.
+    last = { outcome, ballot, start: lines.join('\r\n') };
+  }
+  return `${last.start}${proposal.opId}\r\n`;
 }
 
 /**
