@@ -4,8 +4,6 @@
  * any more. An exception in a timer ends the process.
  */
 
-import type { Clock } from '../ports.ts';
-
 /** Receives errors that a callback threw. It must not throw. */
 export type OnFailure = (error: unknown) => void;
 
@@ -127,11 +125,11 @@ export function every(delayMs: number, callback: () => unknown, onFailure: OnFai
  * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
  * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
  */
-export function clockOf(onBroken: OnFailure): Clock {
+export function clockOf(onBroken: OnFailure) {
   return {
     now: () => performance.now(),
-    setTimeout: (callback, delayMs) => setTimeout(attempt, delayMs, callback, onBroken),
-    clearTimeout: (handle) => clearTimeout(handle),
+    setTimeout: (callback: () => void, delayMs: number) => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle: ReturnType<typeof setTimeout>) => clearTimeout(handle),
   };
 }
 
