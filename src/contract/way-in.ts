@@ -128,8 +128,9 @@ export function every(delayMs: number, callback: () => unknown, onFailure: OnFai
 export function clockOf(onBroken: OnFailure) {
   return {
     now: () => performance.now(),
-    setTimeout: (callback: () => void, delayMs: number) => setTimeout(attempt, delayMs, callback, onBroken),
-    clearTimeout: (handle: ReturnType<typeof setTimeout>) => clearTimeout(handle),
+    // Handles are opaque: the library's declarations must compile without the types of Node.
+    setTimeout: (callback: () => void, delayMs: number): unknown => setTimeout(attempt, delayMs, callback, onBroken),
+    clearTimeout: (handle: unknown) => clearTimeout(handle as ReturnType<typeof setTimeout>),
   };
 }
 
