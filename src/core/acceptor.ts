@@ -127,12 +127,6 @@ export class Acceptor implements AcceptorWork {
   readonly #learner: Learner;
   readonly #inbox: Inbox<Job>;
   #batch = NO_BATCH;
-  /**
-   * Whether the machine has a batch, or waits for more messages before the next. It is told only of messages that it must act on,
-   * since a step of it costs as much as many registers do. Its own state changes after its actions, and these let messages in.
-   */
-  #isBusy = false;
-  #isLingering = false;
   #journalEnd: JournalEnd;
   #isSealed: boolean;
   #sealing: Promise<void> | undefined;
@@ -155,11 +149,14 @@ export class Acceptor implements AcceptorWork {
 
   /** @returns false if the message was dropped, because too many wait. */
   ask(job: Job): boolean {
+    const { hasJobs: hadJobs, hasUrgentJobs: hadUrgentJobs } = this;
     if (!this.#inbox.push(job)) {
       this.#context.emit({ type: 'overloaded', requests: job.requests.length });
       return false;
     }
-    if (!this.#isBusy) this.#wake(isUrgent(job));
+    // A step of the machine is costly, so it hears only of the first message of each kind in the inbox.
+    if (this.hasUrgentJobs && !hadUrgentJobs) this.child.send({ type: 'URGENT' });
+    else if (!hadJobs) this.child.send({ type: 'DEFERRABLE' });
     return true;
   }
 
@@ -247,8 +244,6 @@ export class Acceptor implements AcceptorWork {
 
   load(): void {
     const { store, settings, clock } = this.#context;
-    this.#isBusy = true;
-    this.#isLingering = false;
     const jobs = this.#inbox.takeBatch(settings.batchRegistersMax);
     const names = namesIn(jobs);
     const known = store.find(names);
@@ -281,9 +276,6 @@ export class Acceptor implements AcceptorWork {
   reply(): void {
     const { jobs, ready } = this.#batch;
     this.#batch = NO_BATCH;
-    // Decide on the next state before answering: an answer may bring new messages.
-    this.#isBusy = this.hasUrgentJobs;
-    this.#isLingering = this.hasJobs && !this.#isBusy;
     try {
       for (const [at, job] of jobs.entries()) this.#respond(job, ready.answer[at] ?? []);
     } catch (cause) {
@@ -292,7 +284,6 @@ export class Acceptor implements AcceptorWork {
   }
 
   fallSilent(cause: unknown): void {
-    this.#isBusy = true;
     this.#context.fail(cause);
   }
 
@@ -301,14 +292,6 @@ export class Acceptor implements AcceptorWork {
     if (replies.length === 0) return;
     this.#context.emit({ type: 'answered', to: job.from, replies });
     job.respond(replies);
-  }
-
-  #wake(isJobUrgent: boolean): void {
-    if (isJobUrgent) this.child.send({ type: 'URGENT' });
-    else if (!this.#isLingering) {
-      this.#isLingering = true;
-      this.child.send({ type: 'DEFERRABLE' });
-    }
   }
 
   #decide(jobs: readonly Job[], states: ReadonlyMap<string, RegisterState>): void {
@@ -413,7 +396,7 @@ export class Inbox<Job extends QueuedJob> {
  * Returns whether a member waits for the reply. None waits after a decide, or after an opening that others
  * answer first.
  */
-export function isUrgent({ requests, isDeferrable, onSaved }: QueuedJob): boolean {
+function isUrgent({ requests, isDeferrable, onSaved }: QueuedJob): boolean {
   if (onSaved !== undefined) return true;
   return isDeferrable !== true && requests.some(({ type }) => type !== 'decide');
 }
