@@ -15,9 +15,7 @@ import type { Change, Decision, Proposal, RegisterState } from './protocol/regis
 export type PeerMessage =
   | { readonly type: 'requests'; readonly sender: Credentials; readonly requests: readonly Request[] }
   | { readonly type: 'replies'; readonly sender: Credentials; readonly replies: readonly Reply[] }
-  /**
-   * `awaited` lists the members that should answer at once; all members if empty. The others may answer later.
-   */
+  /** `awaited` lists the members that should answer at once; all members if empty. The others may answer later. */
   | {
       readonly type: 'open';
       readonly sender: Credentials;
@@ -54,8 +52,8 @@ export interface Presence {
   readonly hello: Hello;
   readonly stage: Stage;
   /**
-   * Set for a process that neither reads the messages of this release, nor sends any that it reads. Its NATS service told who
-   * it is, and which peers it remembers, but not by which stores.
+   * Set for a process of a release that shares no version of the messages with this one. Its NATS service gave its
+   * identity and the peers that it remembers, but not their stores.
    */
   readonly isEarlier?: true;
 }
@@ -124,7 +122,7 @@ export interface Followed {
   readonly commit: number;
 }
 
-/** How far a store has followed the journal of another one. It has every decision up to that commit, except for open registers. */
+/** The position of a store in another one's journal. It has every decision up to there, except open registers. */
 export interface Follows extends Followed {
   /** Registers up to that commit that were not decided when they were read. */
   readonly open: readonly string[];
@@ -151,9 +149,9 @@ export interface Store {
   /** Seals the store. Resolves once that is on disk, and all that was saved before it. */
   seal(): Promise<void>;
   /**
-   * Moves the store to a later epoch, in which it votes from then on, and begins a new incarnation. `identity`, `peers` and
-   * `isSealed` are those of the epoch once this resolves. With `NO_EPOCH` a store without a vote meets other members, and stays
-   * without one.
+   * Moves the store to a later epoch, in which it votes from then on, and begins a new incarnation. `identity`, `peers`
+   * and `isSealed` are those of the epoch once this resolves. With `NO_EPOCH` a store without a vote meets other
+   * members, and stays without one.
    */
   enter(epoch: Epoch): Promise<void>;
   /**
@@ -211,9 +209,7 @@ export interface Clock {
 /** Returns a number from 0 up to, but not including, 1. */
 export type Random = () => number;
 
-/**
- * Has a member that serves read a register. It answers once; with `unavailable` if no member could, or none in time.
- */
+/** Passes a read to a member that serves. It answers once; with `unavailable` if no member could in time. */
 export type PassOn = (name: string, done: (result: ReadResult) => void) => void;
 
 /**
@@ -243,7 +239,7 @@ export interface Ports {
 export interface Tracing {
   /** Whether somebody watches. */
   readonly isOn: boolean;
-  /** Records a write, or a read if there is no proposal. @returns a `done` that records the result too. */
+  /** Records a write, or a read if there is no proposal. Returns a `done` that records the result too. */
   onRequest<Result extends ReadResult | WriteResult>(
     name: string,
     done: (result: Result) => void,
@@ -262,7 +258,7 @@ export interface DecisionsStream {
   readonly payloadBytesMax: number;
   /** Returns undefined if there is no stream. */
   look(): Promise<StreamExtent | undefined>;
-  /** Returns the registers that match a pattern. Undefined if they are more than `namesMax`, or messages were deleted. */
+  /** Returns the registers that match a pattern. Undefined above `namesMax`, or if messages were deleted. */
   find(pattern: string, namesMax: number): Promise<(StreamExtent & { readonly names: readonly string[] }) | undefined>;
   /** Returns where the stream holds the decision of a register, and a stamp of the time at which it stored it. */
   placeOf(name: string): Promise<{ readonly sequence: number; readonly stamp: string } | undefined>;

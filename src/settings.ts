@@ -22,11 +22,11 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   readonly probeDelayMs: number;
   /** The silence of the members ahead after which a member stands in for them. */
   readonly chargeSilentMs: number;
-  /** The time that the home may be away before the member that takes its writes becomes the home. 0 switches this off. */
-  readonly homeAwayMs: number;
   /**
-   * The time that the home holds back the notice that openings were chosen, if no later opening carries it.
+   * The time that the home may be away before the member that takes its writes becomes the home. 0 switches this off.
    */
+  readonly homeAwayMs: number;
+  /** The time that the home holds back the notice that openings were chosen, if no later opening carries it. */
   readonly newsDelayMs: number;
   /**
    * The time that a read with a divided majority waits for the other members before it

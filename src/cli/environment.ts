@@ -35,7 +35,7 @@ export function isQuoted(value = ''): boolean {
   return QUOTED.test(value);
 }
 
-/** Gives an option an environment variable, whose value may not have quotes around it. */
+/** Sets the environment variable of an option. Its value must not have quotes around it. */
 export function withVariable(option: Option, variable: string): Option {
   const { parseArg: parse, required, optional, variadic } = option;
   option.env(variable);

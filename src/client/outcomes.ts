@@ -53,7 +53,9 @@ export interface FailedOutcome {
 
 /** A decision that `watch` yields. */
 export interface WatchedDecision<Value = unknown> extends Decided<Value> {
-  /** `decided`. It has no type, so that a function for decisions accepts every item of a loop, as in the first release. */
+  /**
+   * `decided`. It has no type, so that a function for decisions accepts every item of a loop, as in the first release.
+   */
   // biome-ignore lint/suspicious/noExplicitAny: nothing else accepts a gap, and keeps a decision a `WatchItem`.
   readonly type: any;
   /** The same as `winner`. */

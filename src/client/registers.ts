@@ -73,7 +73,7 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
    * `failed`, and the others continue.
    * @param options for each write.
    * @example
-   * for await (const { name, outcome } of registers.writeMany([{ name: 'orders.1', value: 1 }])) console.log(name, outcome);
+   * for await (const { outcome } of registers.writeMany([{ name: 'orders.1', value: 1 }])) console.log(outcome);
    */
   writeMany(
     entries: Many<WriteEntry<Input>>,

@@ -68,7 +68,7 @@ export const opened = struct<Opened>({
 
 /** The epoch in which a store votes. That of a learner is -1. */
 const anyEpoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
-/** What members said of their epoch before there were any: nothing. */
+/** The epoch in formats that have no field for it. */
 const firstEpoch: BinaryCodec<number> = { put: () => undefined, read: () => 0 };
 
 const isEnrolled = flag('whether a store is enrolled');

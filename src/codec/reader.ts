@@ -6,8 +6,8 @@ import { NumberReader } from './varint.ts';
 import { SEPARATOR } from './writer.ts';
 
 /*
- * The rules of src/contract/names.ts for names and operation ids, over bytes. Every write passes here several times, as bytes.
- * A test compares the two.
+ * The rules of src/contract/names.ts for names and operation ids, over bytes, because every write passes here several
+ * times. A test compares the two.
  */
 
 const ILLEGAL = 0;
@@ -20,7 +20,7 @@ const KINDS = Uint8Array.from({ length: 256 }, (_, byte) => {
   return /[A-Za-z0-9_=/-]/.test(character) ? IN_TOKEN : ILLEGAL;
 });
 
-/** Tells whether the bytes from `start` to before `end` are a register's name. */
+/** Returns whether the bytes from `start` to before `end` are a register's name. */
 export function isNameAt(bytes: Uint8Array, start: number, end: number): boolean {
   if (end - start > NAME_BYTES_MAX || bytes[start] === UNDERSCORE) return false;
   // As after a dot, a name cannot begin with a dot or be empty.
@@ -33,7 +33,7 @@ export function isNameAt(bytes: Uint8Array, start: number, end: number): boolean
   return before !== DOT;
 }
 
-/** Tells whether the bytes from `start` to before `end` are an operation id. */
+/** Returns whether the bytes from `start` to before `end` are an operation id. */
 export function isOpIdAt(bytes: Uint8Array, start: number, end: number): boolean {
   if (end === start || end - start > OP_ID_LENGTH_MAX) return false;
   for (let at = start; at < end; at += 1) {
@@ -45,7 +45,7 @@ export function isOpIdAt(bytes: Uint8Array, start: number, end: number): boolean
 
 const LINE_FEED = SEPARATOR.charCodeAt(0);
 
-/** Reads one record, field by field, in the order in which a `Writer` wrote it. Its results do not change with the bytes. */
+/** Reads one record, in the order in which a `Writer` wrote it. Its results are copies of the bytes. */
 export class Reader {
   readonly #bytes: Buffer;
   readonly #numbers: NumberReader;
@@ -80,7 +80,7 @@ export class Reader {
     this.#valuesAt = valuesAt;
   }
 
-  /** Tells whether a number is left: every entry of a list begins with one. */
+  /** Whether a number is left: every entry of a list begins with one. */
   get hasMore(): boolean {
     return !this.#numbers.isAtEnd;
   }
@@ -107,7 +107,7 @@ export class Reader {
     return text;
   }
 
-  /** Skips a text of a scanned record. @returns where it begins; it ends before a line feed. */
+  /** Skips a text of a scanned record. Returns where it begins; it ends before a line feed. */
   skipText(): number {
     const start = this.#textAt;
     let at = start;
@@ -166,7 +166,7 @@ export class Reader {
     return new Uint8Array(values.buffer, values.byteOffset + start, this.#valueAt - start);
   }
 
-  /** Skips a value. @returns where it begins, for `copyValue`. */
+  /** Skips a value. Returns where it begins, for `copyValue`. */
   skipValue(): number {
     const start = this.#valueAt;
     this.#valueAt += this.number();
@@ -185,8 +185,7 @@ export class Reader {
 }
 
 /**
- * Copies the values of a record into memory of their own. A value that is kept for long then keeps the other values, but not the
- * rest of what was read from the network or the disk.
+ * Copies the values of a record. A value that is kept then retains the other values, but not the rest of the buffer.
  */
 function copyFrom(bytes: Buffer, start: number): Uint8Array {
   const copy = new Uint8Array(bytes.length - start);

@@ -90,7 +90,7 @@ export function maybe<T>(inner: BinaryCodec<T>, what: string): BinaryCodec<T | n
   };
 }
 
-/** Narrows another codec to the values that keep a rule. @param otherwise says what is wrong with others. */
+/** Narrows another codec to the values that keep a rule. `otherwise` says what is wrong with others. */
 export function where<T>(inner: BinaryCodec<T>, keeps: (value: T) => boolean, otherwise: string): BinaryCodec<T> {
   return {
     put: (out, value) => inner.put(out, value),

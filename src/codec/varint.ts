@@ -5,7 +5,7 @@ import { Malformed, NUMBER_MAX } from './malformed.ts';
 export const NUMBER_BYTES_MAX = 8;
 
 /**
- * Writes a whole number from 0 in groups of seven bits, the lowest first. The eighth bit is set in all bytes but the last.
+ * Writes a whole number from 0 in groups of seven bits, the lowest first. All bytes but the last have the eighth bit.
  * @returns where the next byte goes.
  */
 export function putNumber(bytes: Uint8Array, at: number, value: number): number {
@@ -25,7 +25,7 @@ export function putNumber(bytes: Uint8Array, at: number, value: number): number 
   return next + 1;
 }
 
-/** Tells how many bytes a number takes. */
+/** Returns the number of bytes that a number takes. */
 export function numberBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes += 1;

@@ -10,8 +10,8 @@ import { NUMBER_BYTES_MAX, numberBytes, putNumber } from './varint.ts';
  *   texts                                latin1, with line feeds between them
  *   values                               one after the other, to the end
  *
- * Each field goes to one of the three columns, in the order in which the fields are declared, and is read in the same order. So a
- * record costs one string and one copy each way, however many registers it has.
+ * Each field goes to one of the three columns, in the order in which the fields are declared, and is read in the same
+ * order. So a record costs one string and one copy each way, however many registers it has.
  */
 
 /** Separates texts. No text has one: names and ids are printable. */
@@ -47,8 +47,8 @@ export class Writer {
   }
 
   /**
-   * Writes a ballot. Most entries of a record share one or two, so a ballot is spelled out once, after a 0. Later it is 1 if it
-   * was spelled out last, 2 if it was the one before, and so on.
+   * Writes a ballot. Most entries of a record share one or two, so a ballot is spelled out once, after a 0. Later it is
+   * 1 if it was spelled out last, 2 if it was the one before, and so on.
    */
   ballot(ballot: Ballot): void {
     const back = this.#ballotsBack(ballot);
@@ -85,8 +85,8 @@ export class Writer {
   }
 
   /**
-   * Gives the record, and begins an empty one.
-   * @param before how many bytes to leave free before it, for the caller.
+   * Returns the record, and begins an empty one.
+   * @param before the number of bytes to leave free before it, for the caller.
    */
   finish(before: number): Buffer {
     // Outside the shared pool, since a record that is kept would keep the bytes of others with it.

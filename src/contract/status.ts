@@ -4,7 +4,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 /** The time after which a disk counts as hanging. No write takes half of it. */
 export const DISK_SILENT_MS = 3_000;
 
-/** Whoever held all that was decided this lately leaves little to compare while a change of members keeps the writes waiting. */
+/** How far a member may be behind for a change of members. Writes wait while the rest is compared. */
 export const BEHIND_MS_MAX = 5_000;
 
 /** A peer as a member sees it. */

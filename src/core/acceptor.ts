@@ -181,7 +181,7 @@ export class Acceptor implements AcceptorWork {
 
   /** Ends the votes of this member in its epoch. Resolves once that is on disk, and every vote before it. */
   seal(): Promise<void> {
-    // Once only: a second seal that waited for the disk would end the votes of the epoch that the store has entered meanwhile.
+    // Only once: a second seal could reach the disk after the store has entered the next epoch, and end that one.
     this.#sealing ??= this.#seal();
     return this.#sealing;
   }
@@ -195,7 +195,7 @@ export class Acceptor implements AcceptorWork {
     this.#sealingSinceMs = undefined;
   }
 
-  /** Gives no more votes: the store is about to enter another epoch. Those that are being saved come before that. */
+  /** Stops voting, because the store is about to enter another epoch. Votes that are being saved come before that. */
   leave(): void {
     this.#hasLeft = true;
   }

@@ -67,9 +67,9 @@ const GATHER_ITEMS_MIN = 5;
 const GATHER_SHARE = 0.75;
 
 /**
- * Gathers items into batches. A lone item is sent at once. While the maximum number of batches is under
- * way, new items gather in the next one. So load makes batches larger instead of queues longer. Where the members are far, a
- * batch spends most of its time on the way, so further ones leave meanwhile.
+ * Gathers items into batches. A lone item is sent at once. While the maximum number of batches is under way, new items
+ * gather in the next one. So load makes batches larger instead of queues longer. Where the members are far, a batch
+ * spends most of its time on the way, so further ones leave meanwhile.
  */
 export class BatchQueue<Item> {
   readonly #limits: BatchLimits;
@@ -92,8 +92,7 @@ export class BatchQueue<Item> {
 
   /**
    * @param run processes one batch. Its promise resolves when the next may leave, and never rejects.
-   * @param gatherDelayMs how long the next batch may wait for clients that were just answered, if larger batches are worth that
-   * under load.
+   * @param gatherDelayMs how long the next batch may wait, under load, for clients that were just answered.
    */
   constructor(
     limits: BatchLimits,
@@ -262,7 +261,7 @@ export function workerPool<Work>({ life }: MemberContext, role: string, logic: A
   return () => free.pop() ?? start();
 }
 
-/** A batch that a worker drives. It sends requests, counts the replies, and notifies the machine when a phase is over. */
+/** A batch that a worker drives. It sends requests, counts replies, and notifies the machine at the end of a phase. */
 export abstract class WorkerBatch {
   readonly phaseTimeoutMs: number;
   protected readonly context: MemberContext;
@@ -276,7 +275,7 @@ export abstract class WorkerBatch {
     this.phaseTimeoutMs = context.settings.phaseTimeoutMs;
   }
 
-  /** Listens for replies until the batch is over. @param stop what `Messenger.ask` returned. */
+  /** Listens for replies until the batch is over. `stop` is the result of `Messenger.ask`. */
   protected listenUntilDone(stop: () => void): void {
     this.#stops.push(stop);
   }

@@ -9,13 +9,13 @@ import type { Life } from './life.ts';
 
 /** Which other members this one listens to. */
 export interface Hearing {
-  /** Returns whether the sender of a message is the process that this member accepts for its id. Records that it was heard. */
+  /** Returns whether a sender is the process that this member accepts for its id. Records that it was heard. */
   trusts(sender: Credentials): boolean;
   /** Whether this member hears enough others to decide anything. */
   readonly hearsMajority: boolean;
 }
 
-/** What every part of a member depends on. */
+/** The dependencies of every part of a member. */
 export interface MemberContext extends Ports {
   readonly self: MemberId;
   /** The size of the cluster, this member included. */

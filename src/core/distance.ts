@@ -2,7 +2,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
 
-/** How much longer the least time becomes with every answer. It doubles in four minutes, should the way have become longer. */
+/** The growth of the least time with every answer. It doubles in four minutes, in case the route has changed. */
 const DRIFT = 1.003;
 /** The number of latest answers of a member that timeouts follow. The quickest one counts. */
 const LATEST_ANSWERS = 3;
@@ -21,14 +21,14 @@ const LATE_TRIPS = 3;
 
 /** How far the other members are, by how soon they answer a hello. */
 export class Distance {
-  /** The settings for members this far apart. What waits for answers, or for a competitor, waits longer if they are far. */
+  /** The settings for this distance. Far members wait longer for answers, and for a competitor. */
   readonly settings: Settings;
   readonly #members: number;
   readonly #isFar: (roundTripMs: number) => boolean;
   /** The least time in which each member answered: it may be busy for long, and is no farther away then. */
   readonly #leastMs = new Map<MemberId, number>();
   #toMajorityMs = 0;
-  /** Timeouts cannot wait minutes for a way that has become longer, so they follow the latest answers, of members that are up. */
+  /** The latest answers of members that are up. Timeouts follow these, since the least time adapts too slowly. */
   readonly #latest: { readonly member: MemberId; readonly tookMs: number }[] = [];
   readonly #given: Settings;
 
@@ -68,15 +68,15 @@ export class Distance {
     return timesMs.toSorted((a, b) => a - b)[majority(this.#members) - 2] ?? 0;
   }
 
-  /** Returns the part of a time that was work, without the round trips of questions that were asked one after the other. */
+  /** Returns the part of a duration that was work, without the round trips of consecutive requests. */
   workMs(tookMs: number, member: MemberId, questions: number): number {
     const wayMs = this.#leastMs.get(member) ?? 0;
     return this.#isFar(wayMs) ? Math.max(0, tookMs - questions * wayMs) : tookMs;
   }
 
   /**
-   * Returns the pause after which another batch may leave, while earlier ones are still on their way. Undefined where the members
-   * are near, or so busy that they hold batches up longer than the way does: then a later, larger batch costs less.
+   * Returns the pause after which another batch may leave, while earlier ones are in flight. Undefined if the members
+   * are near, or delay batches more than the network does: then a later, larger batch costs less.
    * @param tookMs how long the last batch took.
    */
   nextBatchAfterMs(tookMs: number): number | undefined {

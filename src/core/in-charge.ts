@@ -74,7 +74,7 @@ export const inChargeMachine = setup({
   },
 });
 
-/** What this member knows of one that is ahead of it in the succession. */
+/** A member that is ahead of this one in the succession. */
 interface Ahead {
   readonly member: MemberId;
   /** `gone`: it reported that nobody takes the writes, was silent for too long, or is not there. */
@@ -93,7 +93,7 @@ const PROBE_LISTEN_MS = 1_200;
 const PROBES_MIN = 8;
 /** How many times as long as its slowest answer a member may be silent before it is taken for gone. */
 const PATIENCE = 2;
-/** What is left of the slowest answer after another one. It halves in ten seconds. */
+/** The decay of the slowest answer with each further one. It halves in ten seconds. */
 const FADING = 0.99;
 /** The longest that a leaving member waits for another one to take the writes. */
 const HAND_OVER_TIMEOUT_MS = 600;
@@ -105,7 +105,7 @@ const HAND_OVER_TIMEOUT_MS = 600;
  */
 export class InCharge {
   readonly child: Child<InChargeEvent>;
-  /** Returns whether this member misses the home: asked by a stand-in ahead of this one, which may take the place of the home. */
+  /** Returns whether this member misses the home. A stand-in ahead of it asks, before it replaces the home. */
   missesHome: () => boolean = () => false;
   readonly #context: MemberContext;
   readonly #peers: Hearing;
@@ -148,7 +148,7 @@ export class InCharge {
     return this.#standsInMs;
   }
 
-  /** Whether it takes the writes of a member that is silent and still connected: NATS gives that one a share of them. */
+  /** Whether it stands in for a member that is silent but connected: NATS gives that one a share of the writes. */
   get coversSilent(): boolean {
     const { chargeSilentMs, probeDelayMs } = this.#context.settings;
     // Of a member that is not connected, NATS says so within a round trip.
@@ -244,7 +244,7 @@ export class InCharge {
     const near = this.#ahead.findIndex((ahead) => !this.#isGone(ahead));
     const asked = near < 0 ? this.#ahead : this.#ahead.slice(0, near + 1);
     for (const ahead of asked) this.#probe(ahead);
-    // What is known of the members beyond is out of date.
+    // The state of the members beyond is out of date.
     for (const ahead of this.#ahead.slice(asked.length)) this.#reset(ahead);
     const isGone = this.#ahead.map(({ state }) => state === 'gone');
     const standsIn = !this.#isCutOff && rules.mustStandIn(isGone, this.#takesWrites);
@@ -270,8 +270,8 @@ export class InCharge {
 
   #isGone(ahead: Ahead): boolean {
     const { settings } = this.#context;
-    // A busy member is not gone: to stand in for it again and again would keep both of them busier. But an answer may also have
-    // taken long because this process was suspended, and nobody waits for a member that counts as down.
+    // A busy member is not gone: repeated takeovers would keep both members busier. But an answer may also be slow
+    // because this process was suspended, and nobody waits for a member that counts as down.
     const patienceMs = Math.min(PATIENCE * ahead.slowestMs, settings.peerSilentMs);
     const longestMs = Math.max(settings.chargeSilentMs, patienceMs);
     if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';

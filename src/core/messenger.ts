@@ -9,9 +9,7 @@ import type { Hearing, MemberContext } from './context.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 
-/**
- * An upper bound for the bytes around one write in a message, and for a refusal in the answer, without its name.
- */
+/** An upper bound for the bytes around one write in a message, and for a refusal in the answer, without its name. */
 export const ENTRY_OVERHEAD_BYTES = 128;
 
 /** Returns whether a value fits into a message between members at present. */
@@ -19,16 +17,12 @@ export function fitsMessage(valueBytes: number, { payloadBytesMax }: Room): bool
   return valueBytes <= payloadBytesMax - VALUE_AROUND_BYTES;
 }
 
-/**
- * Returns the most bytes that the writes of one message may take at present, if the message cannot be split.
- */
+/** Returns the most bytes that the writes of one message may take at present, if the message cannot be split. */
 export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): number {
   return Math.min(settings.batchBytesMax, payloadBytesMax - VALUE_AROUND_BYTES);
 }
 
-/**
- * Returns the limits for openings. Each is sent as one message, and so must fit into one payload.
- */
+/** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
 export function openingLimits(settings: Settings, room: Room, pace: Pace): BatchLimits {
   const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
   return {

@@ -312,8 +312,8 @@ export class Proposer {
     const { store, fail } = this.#context;
     const names = tasks.map(({ name }) => name);
     try {
-      // Look at the unsaved openings and into the store at the same moment. A register that is in neither was never opened by
-      // this incarnation.
+      // Check the unsaved openings and the store at the same moment. This incarnation never opened a register that is
+      // in neither.
       const unsaved = new Set(names.filter((name) => this.#unsavedOpenings.has(name)));
       const states = store.find(names) ?? (await store.load(names));
       const opening = this.#selectOpenable(tasks, states, unsaved);

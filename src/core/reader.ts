@@ -244,7 +244,7 @@ export class QuorumReader {
     return worker.run(batch, { type: 'READ' });
   }
 
-  /** Has members read what this observer does not know to be decided, and learns what they find. */
+  /** Passes reads on to a member, because this observer knows no decision, and learns the results. */
   #passOn(reads: readonly SharedRead[]): void {
     for (const read of reads) {
       this.#context.passOn?.(read.name, (result) => {

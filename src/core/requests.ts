@@ -7,18 +7,15 @@ import type { DecisionCache } from './learner.ts';
 import type { QuorumReader } from './reader.ts';
 import type { TaskResult, Tasks } from './tasks.ts';
 
-/**
- * The least time over which the member counts what it finishes. It outlasts a slow commit, after which a whole batch finishes at
- * once.
- */
+/** The least time over which finished operations are counted. It outlasts a slow commit, which ends a whole batch. */
 const WINDOW_MS = 1_000;
 /** The least limit. It leaves a member enough to do to find out that it has become faster. */
 const LIMIT_MIN = 128;
 
 /**
- * Limits the operations of one kind to those that the member can finish in time. There is no limit until a queue has stood for
- * two whole windows, so a burst is taken whole. From then on, the limit follows the rate at which operations finish: by Little's law,
- * a queue takes its length divided by that rate.
+ * Limits the operations of one kind to those that the member can finish in time. There is no limit until a queue has
+ * stood for two whole windows, so a burst is taken whole. From then on, the limit follows the rate at which operations
+ * finish: by Little's law, a queue takes its length divided by that rate.
  */
 export class Backlog {
   readonly #clock: Clock;
@@ -119,7 +116,7 @@ export class Requests {
 
   /**
    * Writes a register. The name and the proposal must be valid. See `WriteResult` for the outcomes.
-   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
+   * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
    */
   write(name: string, proposal: Proposal, done: (result: WriteResult | undefined) => void): void {
     if (this.#context.life.hasMoved) {
@@ -148,7 +145,7 @@ export class Requests {
 
   /**
    * Reads a register. The name must be valid. See `ReadResult` for the outcomes.
-   * @param done called once, immediately if the outcome is known. Gets undefined if the member goes on in another epoch.
+   * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
    */
   read(name: string, done: (result: ReadResult | undefined) => void): void {
     if (this.#context.life.hasMoved) {

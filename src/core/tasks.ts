@@ -246,9 +246,7 @@ export class Tasks {
     }
   };
 
-  /**
-   * Answers "empty" to the readers that joined before the last round began. Writers never get this answer.
-   */
+  /** Answers "empty" to the readers that joined before the last round began. Writers never get this answer. */
   #answerEmpty(task: Task): void {
     const { mayAnswerEmpty } = this.#context.rules;
     for (const waiter of task.waiters) {

@@ -7,10 +7,7 @@ import { GoneError, type Source } from './source.ts';
 
 /** The share of its time that a member may spend on looking for decisions that it most likely has. */
 const UNLIKELY_PERCENT = 2;
-/**
- * The most questions that a step in a journal asks one after the other: for the page, for its states, and in the two phases of a
- * read.
- */
+/** The most consecutive requests in a step: for the page, for its states, and for the two phases of a read. */
 const QUESTIONS = 4;
 /** How long a member hurries after it was told to. */
 const HURRY_MS = 3_000;
@@ -88,7 +85,7 @@ export class CatchUp {
     this.#continueAfter(0);
   }
 
-  /** Spends all the time that it needs for a while: what is left to compare when an epoch ends keeps the writes waiting. */
+  /** Lifts the limit on its time for a while. Writes wait for whatever is left to compare when an epoch ends. */
   hurry(): void {
     this.#hurriesUntilMs = this.#context.clock.now() + HURRY_MS;
   }
@@ -134,10 +131,7 @@ export class CatchUp {
     this.#continueAfter(Math.min(Math.max(1, pauseMs), settings.heartbeatMs));
   }
 
-  /**
-   * Takes one step in the journal of a peer. @returns the share of its time that this member may spend on further
-   * ones.
-   */
+  /** Takes one step in the journal of a peer. Returns the share of its time that this member may spend on more. */
   async #follow(member: MemberId, storeId: string, heard: number): Promise<number> {
     const journal = this.#journalOf(member, storeId);
     // Members do not report their commits to a learner.

@@ -283,7 +283,7 @@ export class Lister {
       if (result?.outcome === 'decided') registers.push([passed + index, { name, decision: result.decision }]);
       else if (result?.outcome !== 'empty') return undefined;
     }
-    // A peer sends all registers, and so fewer matching ones than a page of the own journal.
+    // A peer sends all registers, so its page has fewer matching ones than a page of this member's journal.
     const next = { ...place, position: page.next, passed: Math.max(0, passed - all.length) };
     return { registers, next: page.next.commit >= last ? undefined : next };
   }

@@ -38,7 +38,7 @@ const UNSURE_MS_MAX = 3_000;
 /** The number of registers that are read together at first. */
 const READS_INITIAL = 64;
 
-/** Decides which parts of a peer's journal this member has to follow, until it has everything that was decided in it. */
+/** Decides which parts of a peer's journal this member has to follow, to have every decision in it. */
 export class PeerJournal {
   readonly replica: Replica;
   readonly #context: FollowerContext;

@@ -6,10 +6,7 @@ import type { QuorumRead, Target } from './copy.ts';
 import { Follower } from './follower.ts';
 import type { PageFilter, Source } from './source.ts';
 
-/**
- * The number of registers that are looked up in the stream or published at once, and the pause after them: at most 12,800 a
- * second.
- */
+/** The registers that are looked up or published at once, and the pause after them: at most 12,800 a second. */
 const AT_ONCE = 256;
 const PAUSE_MS = 20;
 
@@ -26,7 +23,7 @@ export interface SweepParts {
 export interface StoredDecision {
   readonly name: string;
   readonly sequence: number;
-  /** Tells it from the same decision that was lost, and stored again at the same sequence. */
+  /** Distinguishes it from the same decision that was lost, and stored again at the same sequence. */
   readonly stamp?: string;
 }
 

@@ -15,8 +15,8 @@ export interface MissingHomeParts {
 }
 
 /**
- * Replaces a home that stays away: whoever has stood in for it for long takes its place, so that writes take one round trip again. The
- * other members have to miss the home too.
+ * Replaces a home that stays away. Its stand-in becomes the home, so that writes take one round trip again. The other
+ * members have to miss the home too.
  */
 export class MissingHome {
   readonly #context: MemberContext;
@@ -66,7 +66,7 @@ export class MissingHome {
     return rules.mustReplaceHome(this.#parts.inCharge.standsInMs, settings.homeAwayMs);
   }
 
-  /** Returns whether this member does not hear the home, and is ready for a change of members: it would not make the writes wait long. */
+  /** Returns whether this member does not hear the home, and could change epochs without delaying writes for long. */
   #missesHome(): boolean {
     const { acceptor, catchUp } = this.#parts;
     if (!this.#isHomeSilent) return false;

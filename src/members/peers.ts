@@ -161,8 +161,8 @@ export class Peers extends KnownPeers {
   }
 
   /**
-   * Asks the members one by one. They do not listen to what a process tells all of them that is no member: a learner, or a member
-   * that was removed and has not heard of it, maybe beside others in the same place.
+   * Asks the members one by one. They ignore the broadcasts of a process that is not a member: a learner, or a member
+   * that was removed and does not know it yet.
    */
   #askEach(message: PeerMessage, onAnswer: (answer: PeerMessage) => void): () => void {
     const { self, store, transport } = this.#context;
@@ -280,7 +280,7 @@ export class Peers extends KnownPeers {
     return store.enrolled ? majority(members) : 1 + rules.enrolmentQuorum(members);
   }
 
-  /** Stops the member if so many members refuse its messages, or one of them for such a reason, that it must not continue. */
+  /** Stops the member if the rest are no majority, or if one refusal is based on the refuser's records. */
   #weighRefusals(by: MemberId, refusal: Refusal): void {
     const { self, members, fail } = this.#context;
     const refusing = this.count((peer) => peer.refusal !== undefined);

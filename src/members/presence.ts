@@ -15,7 +15,7 @@ interface Heard extends LearnerStatus {
   readonly heardMs: number;
 }
 
-/** The learners and observers of the cluster, as they announce themselves. Whoever asks for the status waits for their answers. */
+/** The learners and observers that have announced themselves. A request for the status waits for their answers. */
 export class HeardLearners {
   readonly #context: MemberContext;
   /** By session. */
@@ -122,7 +122,10 @@ export class PrefixWatch {
     this.#announce();
   }
 
-  /** Says goodbye, so that others need not wait for its silence. @param goesOn whether this member goes on in another epoch. */
+  /**
+   * Announces the end of this process, so that others need not wait for its silence.
+   * @param goesOn whether this member continues in another epoch.
+   */
   stop(goesOn = false): void {
     this.#stage = 'left';
     this.#context.clock.clearTimeout(this.#timer);

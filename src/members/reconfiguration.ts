@@ -53,8 +53,8 @@ export type ReconfigurationEvent =
   | { type: 'FAILED' };
 
 /**
- * The way of a member from one epoch to the next: seal, choose, move. Any member may choose, and whoever dies on the way is
- * replaced by one that has waited for too long. Its register decides on one outcome for all.
+ * Moves a member from one epoch to the next: seal, choose, move. Any member may choose. If it dies, another one takes
+ * over after a timeout. The register of the epoch decides on one outcome for all.
  */
 export const reconfigurationMachine = setup({
   types: {
@@ -119,8 +119,8 @@ const SEAL_GRACE_MS = 100;
 const LOOK_DELAY_MS = 100;
 
 /**
- * Takes this member from one epoch to the next: see `protocol/epochs.ts`. An operator may want other members, another member may
- * seal this one's store to choose them, or others may have gone on without it.
+ * Takes this member from one epoch to the next: see `protocol/epochs.ts`. An operator may want other members, another
+ * member may seal this one's store to choose them, or others may have gone on without it.
  */
 export class Reconfiguration implements ReconfigurationWork {
   readonly child: Child<ReconfigurationEvent>;
@@ -209,7 +209,7 @@ export class Reconfiguration implements ReconfigurationWork {
     return this.change(store.identity.epoch, { remove: [], add: [], home: self }) === null;
   }
 
-  /** Seals this member's store for whoever chooses the next members. */
+  /** Seals this member's store for the member that chooses the next epoch. */
   onSeal({ epoch }: Extract<PeerMessage, { type: 'seal' }>, respond: Respond): void {
     const { store, credentials, fail } = this.#context;
     const { acceptor, catchUp } = this.#parts;
@@ -233,7 +233,7 @@ export class Reconfiguration implements ReconfigurationWork {
     const { self, rules, store, isObserver, fail } = this.#context;
     const { epoch: number, storeId, members } = store.identity;
     if (this.#isMeeting || epoch.number <= number || epoch.number < (this.#later?.epoch.number ?? 0)) return;
-    // An observer never votes, whoever names it.
+    // An observer never votes, even if an epoch names it.
     if (!isObserver && rules.mayEnter({ epoch: number, storeId }, epoch)) {
       this.#hearOfLater({ epoch, source: { member, storeId: by } });
       this.child.send({ type: 'CHOSEN' });
@@ -330,7 +330,7 @@ export class Reconfiguration implements ReconfigurationWork {
     return !isSame || !replicas.every(isKnown);
   }
 
-  /** Has a learner follow the members of another epoch. It goes on without a vote. */
+  /** Makes a learner follow the members of another epoch. It continues without a vote. */
   #meet({ replicas }: Epoch): void {
     this.#isMeeting = true;
     this.#enter({ number: NO_EPOCH, replicas }).catch(this.#context.fail);
@@ -349,7 +349,7 @@ export class Reconfiguration implements ReconfigurationWork {
       .then((isDone) => isDone || clock.setTimeout(() => this.#repeat(attempt), LOOK_DELAY_MS));
   }
 
-  /** Asks the learners that are wanted how far their journals go. Whoever does not answer is left out. */
+  /** Asks the wanted learners where their journals end. Those that do not answer are left out. */
   async #journalsOfLearners(epoch: Epoch, wanted: readonly Replica[]): Promise<readonly JournalBefore[]> {
     const learners = wanted.filter(({ storeId }) => !epoch.replicas.some((replica) => replica.storeId === storeId));
     const asked = learners.map(async (replica): Promise<JournalBefore[]> => {
@@ -362,7 +362,7 @@ export class Reconfiguration implements ReconfigurationWork {
     return (await Promise.all(asked)).flat();
   }
 
-  /** Seals this member's store and asks the others to. Resolves once a majority has, with enough of the members that are wanted. */
+  /** Seals this member's store and asks the others to. Resolves once a majority has, with enough wanted members. */
   async #seal(epoch: Epoch, wanted: readonly Replica[]): Promise<readonly Sealed[]> {
     const { transport, clock, rules, settings, credentials } = this.#context;
     const { acceptor, catchUp, peers } = this.#parts;
@@ -397,14 +397,14 @@ export class Reconfiguration implements ReconfigurationWork {
     return [...sealed.values()];
   }
 
-  /** Asks a member of a later epoch how that was chosen. @returns undefined if it does not know for certain. */
+  /** Asks a member of a later epoch how that was chosen. Returns undefined if it does not know for certain. */
   async #choiceAt({ epoch, source }: Later): Promise<Choice | undefined> {
     const name = registerOfEpoch(epoch.number);
     const held = (await heldAt(this.#parts.sourceOf(source), [name])).get(name);
     return held?.decided && held.accepted !== null ? decodeChoice(held.accepted.proposal.value) : undefined;
   }
 
-  /** Notes how much of the others' journals this store need not look through, because it holds all from before the epoch. */
+  /** Skips the parts of the other journals from before the epoch, because this store holds all of that. */
   #passOver(choice: Choice): void {
     const { self, store, rules } = this.#context;
     this.#parts.catchUp.stop();
@@ -413,7 +413,7 @@ export class Reconfiguration implements ReconfigurationWork {
     }
   }
 
-  /** Says hello again soon while this store is sealed: whoever votes in a later epoch answers with it. */
+  /** Repeats the hello sooner while this store is sealed: a member of a later epoch answers with that epoch. */
   #look(): void {
     const { clock, store, settings } = this.#context;
     if (store.isSealed) this.#parts.peers.beat();

@@ -44,7 +44,7 @@ export function describeRemoval(self: MemberId, { storeId }: Pick<Identity, 'sto
   return `${self} was removed from the cluster, whose members are ${members} now. Nothing that was decided is lost, and this directory is not needed any more.`;
 }
 
-/** Says that a refusal was passed over: it came from a process that is not the peer that this member knows by its name. */
+/** Describes a refusal that was ignored, because its sender is not the peer that this member knows by that name. */
 export function describePassedOver(self: MemberId, { member, storeId }: Credentials, refusal: Refusal): string {
   return `A process that runs as ${member}, on store ${storeId}, refuses ${self} (${refusal}). It is not the ${member} that ${self} knows, so its refusal was ignored: a process of another cluster runs on this NATS and prefix, or a new store was made for ${member}. Stop it, or give it another --prefix.`;
 }
@@ -88,8 +88,8 @@ const REMEDIES: Readonly<Record<Clash, string>> = {
 };
 
 /**
- * Returns why a store of an earlier release must stay as it is; undefined if it may be migrated. That cannot be undone, so nobody
- * on the prefix may need the store as it was, or refuse its member afterwards.
+ * Returns why a store of an earlier release must stay as it is; undefined if it may be migrated. That cannot be undone,
+ * so nobody on the prefix may need the store as it was, or refuse its member afterwards.
  * @param company the members that serve on the prefix.
  * @param isGreeted whether one of an earlier release knows this member, but is not among them.
  */

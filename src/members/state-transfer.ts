@@ -18,8 +18,8 @@ export interface Sealed extends JournalBefore {
 }
 
 /**
- * The carryover of an epoch: the registers whose decision not every sealed store knows. Whoever ends the epoch decides them once more,
- * in registers of epochs, and the members of the next epoch take them over from there.
+ * The carryover of an epoch: the registers whose decision not every sealed store knows. The member that ends the epoch
+ * decides them again, in registers of epochs, and the next members take them over from there.
  */
 export class Carryover {
   readonly #context: MemberContext;
@@ -46,12 +46,12 @@ export class Carryover {
     this.#isStopped = true;
   }
 
-  /** Finds the carryover in the sealed stores, and writes it. @returns the registers that hold it, for the choice of the epoch. */
+  /** Writes the carryover of the sealed stores. Returns the registers that hold it, for the choice of the epoch. */
   async leave(number: number, sealed: readonly Sealed[]): Promise<readonly string[]> {
     return await this.#write(number, await this.#find(sealed));
   }
 
-  /** Takes over the carryover that was chosen. @returns false if it cannot be read at present. */
+  /** Takes over the carryover that was chosen. Returns false if it cannot be read at present. */
   async takeOver({ carryover }: Choice): Promise<boolean> {
     for (const name of carryover) {
       const part = await new Promise<Decision | undefined>((resolve) => {
@@ -108,7 +108,7 @@ export class Carryover {
   }
 }
 
-/** Gets a register of epochs decided, with this value or with another one that was first. @returns whether it is. */
+/** Gets a register of epochs decided, with this value or with another one that was first. Returns whether it is. */
 export function writeEpochRegister(
   { credentials }: MemberContext,
   tasks: Tasks,
@@ -141,8 +141,8 @@ export class StateTransfer {
   }
 
   /**
-   * Takes over everything that a member of the later epoch holds, in place of what this store accepted before. If that one falls
-   * silent on the way, the next attempt goes on from there.
+   * Takes over everything that a member of the later epoch holds, in place of what this store accepted before. After a
+   * failure, the next attempt continues at the same position.
    * @throws GoneError if the member does not answer.
    */
   async takeOverFrom(replica: Replica): Promise<void> {

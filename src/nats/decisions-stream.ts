@@ -29,7 +29,7 @@ export interface DecisionPublisherOptions {
   readonly hasStream?: () => boolean;
 }
 
-/** Publishes the event if it is a decision. @returns whether something was sent. */
+/** Publishes the event if it is a decision. Returns whether something was sent. */
 export type DecisionPublisher = (event: MemberEvent) => boolean;
 
 /**

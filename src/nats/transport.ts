@@ -55,9 +55,7 @@ export interface NatsTransportOptions {
 /** The callbacks for the answers to one message. */
 interface PendingAsk {
   readonly onAnswer: (answer: PeerMessage) => void;
-  /**
-   * Cleared after its first call: a message that was split may be answered "no responders" several times.
-   */
+  /** Cleared after its first call: a message that was split may be answered "no responders" several times. */
   onNobody: (() => void) | undefined;
 }
 
@@ -362,9 +360,7 @@ function assertSpeaksFor(member: MemberId, message: PeerMessage): void {
   );
 }
 
-/**
- * Returns whether the NATS server reports that nobody listens on the subject: the member is down or cut off.
- */
+/** Returns whether the NATS server reports that nobody listens on the subject: the member is down or cut off. */
 function saysNobody(raw: Msg): boolean {
   return raw.data.length === 0 && raw.headers?.code === NO_RESPONDERS;
 }

@@ -84,7 +84,7 @@ export async function endAll(endings: Endings): Promise<void> {
   await within(Promise.allSettled(endings.map(async (end) => await end())), END_MS);
 }
 
-/** Connects a member to its store, to NATS and to whoever watches it, and starts it. */
+/** Connects a member to its store, to NATS and to its listeners, and starts it. */
 export async function assemble(
   { store, dataDir, settings, isObserver, ...nats }: ParsedNodeOptions,
   endings: Endings,
@@ -255,9 +255,7 @@ async function within(promise: Promise<unknown>, waitMs: number): Promise<void> 
   clearTimeout(timer);
 }
 
-/**
- * Uses the system's randomness, because two processes that start at the same moment must not draw the same session.
- */
+/** Uses the system's randomness, because two processes that start at the same moment must not draw the same session. */
 function randomFraction(): number {
   return randomBytes(4).readUInt32BE() / 2 ** 32;
 }

@@ -30,8 +30,8 @@ interface WaitingRequest {
 }
 
 /**
- * A member through all of its epochs. In each it is another `Member`, over the same store, that remembers no vote and no round of
- * the one before. Requests that a change of members interrupts go on in the next epoch.
+ * A member through all of its epochs. Each epoch has a new `Member` over the same store, which remembers no vote and no
+ * round of the last one. Requests that a change of members interrupts continue in the next epoch.
  */
 export class Epochs {
   /** Resolves once the member has drained. Rejects with the error that stopped it otherwise. */

@@ -38,24 +38,27 @@ export interface NodeOptions {
   /** Settings that differ from the defaults. An undefined one keeps its default. */
   readonly settings?: { readonly [Name in keyof Settings]?: number | undefined };
   /**
-   * Runs an observer, which answers reads and has no vote. It asks the members for registers that it does not know to be decided.
-   * It needs a store made by `stele init --learner`. `false` by default.
+   * Runs an observer, which answers reads and has no vote. It asks the members for registers that it does not know to
+   * be decided. It needs a store made by `stele init --learner`. `false` by default.
    */
   readonly observer?: boolean;
-  /** Receives the progress of opening the store. This takes long only for a large store that is migrated or lost its index. */
+  /**
+   * Receives the progress of opening the store. This takes long only for a large store that is migrated or lost its
+   * index.
+   */
   readonly onProgress?: (progress: OpenProgress) => void;
 }
 
 /**
- * Runs a member of a cluster in this process. If it throws, everything is closed again, and the
- * same directory can be retried.
+ * Runs a member of a cluster in this process. If it throws, everything is closed again, and the same directory can be
+ * retried.
  * @throws BadInputError for a setting out of bounds, an invalid prefix, or a `nats` that is no connection.
  * @throws ConnectionClosedError for a connection that is closed or draining.
  * @throws NatsUnfitError if the NATS server lacks headers, or its `max_payload` is too small.
- * @throws DriverMissingError, NoStoreError, StoreLockedError, StoreVersionError, StoreCorruptError,
- * StoreFailedError: see `openStore`.
- * @throws StoreVersionError, PrefixTakenError for a store of an earlier release, while that release or another cluster serves on the
- * prefix. The store stays as it was.
+ * @throws DriverMissingError, NoStoreError, StoreLockedError, StoreVersionError, StoreCorruptError, StoreFailedError:
+ * see `openStore`.
+ * @throws StoreVersionError, PrefixTakenError for a store of an earlier release, while that release or another cluster
+ * serves on the prefix. The store stays as it was.
  * @example
  * const nats = await connect({ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true });
  * const node = await createNode({ nats, dataDir: '/var/lib/stele' });

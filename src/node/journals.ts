@@ -58,7 +58,7 @@ export class Journals {
     this.catchUp.stop();
   }
 
-  /** Returns the journal of a store, whoever votes with it. */
+  /** Returns the journal of a store, whichever process runs it. */
   readonly sourceOf = (replica: Replica): Source => {
     if (replica.storeId === this.#context.store.identity.storeId) return (pull, filter) => this.own.read(pull, filter);
     return this.#sourceAt(replica, () => true);

@@ -33,8 +33,8 @@ import { Router } from './router.ts';
  */
 export class Member {
   /**
-   * Resolves once the member has drained, or goes on in another epoch: then with `true`, and its store stays open. Rejects with
-   * the error that stopped it otherwise.
+   * Resolves with `false` once the member has drained, or with `true` once it continues in another epoch; then its
+   * store stays open. Rejects with the error that stopped it otherwise.
    */
   readonly done: Promise<boolean>;
   readonly requests: Requests;
@@ -217,7 +217,7 @@ export class Member {
     this.#failure ??= error;
     // Stop this first, while the machines still run, so that the status and the service learn of it.
     this.#inCharge.stop();
-    // Nobody else will answer these: whoever sent them would wait until time is up.
+    // Nobody else will answer these, and their clients would wait for a timeout.
     this.#tasks.handBack();
     this.#reader.handBack();
     this.#life.send({ type: 'FAILED', reason: error.message });
@@ -234,7 +234,7 @@ export class Member {
     return false;
   }
 
-  /** Reports that the state has changed, or who is in charge, and starts the parts that wait until the member serves. */
+  /** Reports a change of the state or of who is in charge, and starts the parts that wait until the member serves. */
   #onChange(event: MemberEvent): void {
     const isServing = event.type === 'state' && event.state === 'serving';
     // Announce the member before it takes its first request: another cluster may serve on this prefix.

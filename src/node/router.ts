@@ -24,9 +24,7 @@ export interface RouterParts {
   readonly reconfiguration: Reconfiguration;
 }
 
-/**
- * Passes each message of another process to the part of this member that handles it, if its sender may send it.
- */
+/** Passes each message of another process to the part of this member that handles it, if its sender may send it. */
 export class Router {
   readonly #context: MemberContext;
   readonly #parts: RouterParts;

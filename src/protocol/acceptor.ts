@@ -14,9 +14,7 @@ export interface Verdict {
   readonly reply: Reply | null;
 }
 
-/**
- * Applies one request to the state of one register. Pure: the same state and request always give the same verdict.
- */
+/** Applies one request to the state of one register. Pure: the same state and request always give the same verdict. */
 export function onRequest(state: RegisterState, request: Request): Verdict {
   switch (request.type) {
     case 'prepare':
@@ -109,8 +107,8 @@ function heldDecision(state: RegisterState, name: string): Decision {
 }
 
 /**
- * What a batch of messages leads to, in the order in which it must happen. Paxos Made Simple §2.5: an acceptor records its
- * response in stable storage before it sends it.
+ * The effects of a batch of messages, in the order in which they must happen. Paxos Made Simple §2.5: an acceptor
+ * records its response in stable storage before it sends it.
  */
 export interface Ready {
   /** The registers that changed. They are saved in one commit. */

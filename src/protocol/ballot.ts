@@ -7,9 +7,7 @@ export type MemberId = string;
  * rounds only rise within an incarnation.
  */
 export interface Ballot {
-  /**
-   * A whole number from 0. Round 0 has phase 2 alone (see `round-zero.ts`); rounds from 1 on have both phases.
-   */
+  /** A whole number from 0. Round 0 has phase 2 alone (see `round-zero.ts`); rounds from 1 on have both phases. */
   readonly round: number;
   readonly member: MemberId;
   /** The number of this start of the member, from 1. */

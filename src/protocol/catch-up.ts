@@ -3,8 +3,8 @@ import { majority } from './quorum.ts';
 import type { Decision, RegisterState } from './register.ts';
 
 /**
- * Returns whether a member that follows a journal must take the decision of a register that it lists. Only a decision that it has
- * saved itself spares it that: its own vote may be for another proposal than the one that was chosen.
+ * Returns whether a member must take the decision of a register in a journal that it follows. Only a saved decision
+ * spares it that: its own vote may be for another proposal than the chosen one.
  * @param own this member's state; undefined if it has none.
  */
 export function mustTake(own: RegisterState | undefined): boolean {
@@ -12,9 +12,9 @@ export function mustTake(own: RegisterState | undefined): boolean {
 }
 
 /**
- * Returns whether a page of a journal shows that a register is decided. The mark counts as the reply `decided` does for a read:
- * whoever set it knew that the proposal was chosen. A vote without the mark is the peer's own. To copy it could break a promise,
- * and to take it for a decision could contradict one.
+ * Returns whether a page of a journal shows that a register is decided. The mark counts as the reply `decided` does for
+ * a read: the member that set it knew that the proposal was chosen. A vote without the mark is the peer's own. Copying
+ * it could break a promise, and taking it for a decision could contradict one.
  */
 export function isMarked({ decided }: NonNullable<Held>): boolean {
   return decided;
@@ -26,7 +26,7 @@ export function decisionIn(held: Held): Decision | null {
 }
 
 /**
- * Returns whether a member listens to the sender of a page, as it must admit whoever answers a read.
+ * Returns whether a member listens to the sender of a page. It must be admitted, like a member that answers a read.
  * @param isAdmitted whether this member accepts the messages of the sender, and knows it by this store.
  */
 export function mayFollow(isAdmitted: boolean): boolean {
@@ -34,8 +34,8 @@ export function mayFollow(isAdmitted: boolean): boolean {
 }
 
 /**
- * Returns how many journals, its own included, a member must hold as they were after a list was asked for. A decision was accepted
- * by a majority, and so is in one journal of any other.
+ * Returns how many journals, its own included, a member must have followed since a list was requested. A decision was
+ * accepted by a majority, so it is in one journal of any other majority.
  */
 export function journalsToList(members: number): number {
   return majority(members);

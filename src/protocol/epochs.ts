@@ -6,9 +6,9 @@ import { majority } from './quorum.ts';
 import { type Accepted, isOfEpochs, type Proposal, type RegisterState, sameAccepted } from './register.ts';
 
 /*
- * Members change from one epoch to the next. A majority seals the old epoch, which ends its votes. The register of the next
- * epoch chooses who the new members are, by Paxos among the old ones. Whoever is named takes over what the sealed stores hold,
- * as decided, and votes in the new epoch only then. docs/PROTOCOL.md has the proof.
+ * Members change from one epoch to the next. A majority seals the old epoch, which ends its votes. The register of the
+ * next epoch chooses the new members, by Paxos among the old ones. A new member takes over what the sealed stores hold,
+ * as decided, and only then votes in the new epoch. docs/PROTOCOL.md has the proof.
  */
 
 /** The epoch of a learner: a store that has no vote yet, and takes over what the members hold until they name it. */
@@ -30,7 +30,7 @@ export interface Epoch {
   readonly replicas: readonly Replica[];
 }
 
-/** What an operator wants to change about the members. */
+/** An operator's request to change the members. */
 export interface MembershipChange {
   readonly remove: readonly MemberId[];
   /** New members, or new stores for members that have lost theirs. */
@@ -58,8 +58,8 @@ export interface Choice extends Epoch {
   /** The registers that hold the carryover: see `carriedOver`. */
   readonly carryover: readonly string[];
   /**
-   * How far the journals of some stores went before the epoch was chosen. Nobody voted in it yet, so whatever is decided there
-   * was decided before. Whoever votes in the epoch holds all of that.
+   * The ends of some journals before the epoch was chosen. Nobody had voted in it yet, so everything that is decided
+   * there was decided before, and every member of the epoch holds it.
    */
   readonly journals: readonly JournalBefore[];
 }
@@ -69,7 +69,7 @@ export interface JournalBefore extends Replica {
   readonly commit: number;
 }
 
-/** What one sealed store holds of a register; undefined for nothing. */
+/** The state of a register in one store; undefined if it has none. */
 export type Held = Pick<RegisterState, 'accepted' | 'decided'> | undefined;
 
 const PATIENCE_MS = 2_000;
@@ -77,7 +77,7 @@ const PATIENCE_MS = 2_000;
 const AROUND_BYTES = 128;
 const NO_PROPOSAL: Proposal = { opId: '', value: new Uint8Array() };
 
-/** Has a sealed acceptor take over what a member of the next epoch holds. Members never send it. */
+/** Makes a sealed acceptor take over the state that a member of the next epoch holds. Members never send it. */
 export interface Adopt {
   readonly type: 'adopt';
   readonly name: string;
@@ -85,8 +85,8 @@ export interface Adopt {
 }
 
 /**
- * Applies a request at a sealed acceptor. It promises and accepts nothing, and does not say that it holds nothing, because the
- * next epoch may have decided the register. It goes on voting on registers of epochs, for they end its own.
+ * Applies a request at a sealed acceptor. It promises and accepts nothing, and does not say that it holds nothing,
+ * because the next epoch may have decided the register. It goes on voting on registers of epochs, for they end its own.
  */
 export function onSealedRequest(state: RegisterState, request: Request | Adopt): Verdict {
   if (request.type === 'adopt') return { state: adopted(state, request.held), reply: null };
@@ -100,8 +100,8 @@ export function hasEnded({ replicas }: Epoch, seals: readonly string[]): boolean
 }
 
 /**
- * Returns whether enough of the sealed stores are members of the next epoch. They alone can enter it by themselves: all others take
- * over what one of them holds. So there must be more of them than stores may be lost, which is a minority of either epoch.
+ * Returns whether enough sealed stores are members of the next epoch. Only they can enter it by themselves: all others
+ * copy one of them. So they must outnumber the stores that may be lost, a minority of either epoch.
  * @param next the replicas of the next epoch.
  */
 export function hasContinuing({ replicas }: Epoch, next: readonly Replica[], seals: readonly string[]): boolean {
@@ -110,8 +110,9 @@ export function hasContinuing({ replicas }: Epoch, next: readonly Replica[], sea
 }
 
 /**
- * Returns whether nobody needs a store any more that a later epoch does not name. Whoever votes in the next one holds all that was
- * decided before, so it is enough if one of them keeps its disk. And that one had voters enough if another one has followed.
+ * Returns whether a store that a later epoch does not name is no longer needed. Every voter of the next epoch holds all
+ * earlier decisions, so it is enough if one of them keeps its disk. If yet another epoch has followed, the next one had
+ * enough voters.
  * @param own the epoch of the store, and how many members it has.
  * @param voters how many members are known to vote in a later epoch.
  */
@@ -124,7 +125,7 @@ export function isOver(
 }
 
 /**
- * Returns how long a sealed member waits for another one to end the epoch before it does so itself: whoever began may be gone.
+ * Returns how long a sealed member waits before it ends the epoch itself: the member that began may be gone.
  * @param chance from 0 to 1, different for each member, so that not all begin at once.
  */
 export function patienceMs(chance: number): number {
@@ -138,8 +139,8 @@ function continuingNeeded(members: number, next: number): number {
 }
 
 /**
- * Returns whether the next epoch must be told of a register, because not all sealed stores know its decision. What one store
- * alone has accepted may have been chosen together with stores that are not sealed.
+ * Returns whether the next epoch must be told of a register, because not all sealed stores know its decision. What one
+ * store alone has accepted may have been chosen together with stores that are not sealed.
  * @param held what each sealed store holds.
  */
 export function mustCarryOver(held: readonly Held[]): boolean {
@@ -147,8 +148,9 @@ export function mustCarryOver(held: readonly Held[]): boolean {
 }
 
 /**
- * Returns what a register is decided with in the next epoch; null if it is still empty there. Paxos Made Simple §2.2: a value
- * that was chosen is accepted by a member of every majority, and at every higher ballot. So it is the highest here.
+ * Returns what a register is decided with in the next epoch; null if it is still empty there. Paxos Made Simple §2.2: a
+ * value that was chosen is accepted by a member of every majority, and at every higher ballot. So it is the highest
+ * here.
  * @param held what each sealed store holds. They must be a majority.
  */
 export function carriedOver(held: readonly Held[]): Accepted | null {
@@ -162,7 +164,7 @@ export function carriedOver(held: readonly Held[]): Accepted | null {
 }
 
 /**
- * Cuts a carryover into parts that fit into one register each. A register of a client that is larger has a part of its own.
+ * Cuts a carryover into parts that fit into one register each. A larger register of a client has its own part.
  * @param bytesMax the most bytes of one part.
  */
 export function carryoverParts<One extends { readonly name: string; readonly accepted: Accepted | null }>(
@@ -185,9 +187,9 @@ export function carryoverParts<One extends { readonly name: string; readonly acc
 }
 
 /**
- * Returns the state with which a store that was not among the sealed ones begins the next epoch. What it accepted before may
- * not have been chosen, so it takes over what a member of that epoch holds. It has voted on nothing there yet, so this is as if
- * it received the accept request late. An old promise stays: it can only refuse more.
+ * Returns the state with which a store that was not among the sealed ones begins the next epoch. What it accepted
+ * before may not have been chosen, so it takes over what a member of that epoch holds. It has voted on nothing there
+ * yet, so this is as if it received the accept request late. An old promise stays: it can only refuse more.
  */
 export function adopted(own: RegisterState, held: Held): RegisterState {
   const { accepted, decided } = held ?? { accepted: null, decided: false };
@@ -196,9 +198,7 @@ export function adopted(own: RegisterState, held: Held): RegisterState {
   return { promised: higherBallot(own.promised, accepted?.ballot ?? NO_BALLOT), accepted, decided };
 }
 
-/**
- * Returns the records of the peers of an epoch. Only the stores that it names count, so a record of another store gives way.
- */
+/** Returns the records of the peers of an epoch. Records of stores that it does not name are replaced. */
 export function peersIn(
   { replicas }: Pick<Epoch, 'replicas'>,
   self: MemberId,
@@ -223,8 +223,8 @@ export function mayEnter(
 }
 
 /**
- * Returns which journals a member that votes in an epoch holds already, and how far: up to where they went when the epoch was
- * chosen. What came later was voted in the epoch, maybe without this member.
+ * Returns which journals a member that votes in an epoch holds already, and how far: up to where they went when the
+ * epoch was chosen. What came later was voted in the epoch, maybe without this member.
  */
 export function heldJournals({ journals }: Choice, self: MemberId): readonly JournalBefore[] {
   return journals.filter(({ member }) => member !== self);

@@ -14,7 +14,7 @@ interface OpeningRecord {
   isChosen: boolean;
 }
 
-/** What the learner has found out. Nothing has to be saved, because the member can ask for it again. */
+/** The findings of the learner. They need not be saved, because the member can ask for them again. */
 export interface Learned {
   readonly decides: readonly Decide[];
   /** Registers whose proposal is both saved here and chosen. The store may mark them as decided without a commit. */
@@ -127,8 +127,8 @@ function releaseChosen(home: HomeLife, { opening, saved, isChosen }: OpeningReco
 const GAPS_MAX = 1_024;
 
 /**
- * Remembers which openings of the home this member holds: it has accepted all their writes, and knows that they were chosen.
- * The openings are numbered without a gap, so only the missing ones take memory.
+ * Remembers which openings of the home this member holds: it has accepted all their writes, and knows that they were
+ * chosen. The openings are numbered without a gap, so only the missing ones take memory.
  */
 export class HeldOpenings {
   #incarnation = 0;
@@ -189,8 +189,8 @@ export function extended(
 }
 
 /**
- * Returns whether a member holds every decision in a part of a peer's journal, so that it need not look through it. The part
- * must have openings only, and the member must hold all of them.
+ * Returns whether a member holds every decision in a part of a peer's journal, so that it need not look through it. The
+ * part must have openings only, and the member must hold all of them.
  * @param from the end of the part that the member has looked through.
  * @param to the end of the journal now.
  * @param holds tells whether the member has accepted all writes of some openings, and knows that they were chosen.

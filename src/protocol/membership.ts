@@ -102,8 +102,8 @@ export function foreignTo(known: KnownCluster, hello: Hello): Foreign | undefine
 }
 
 /**
- * Returns whether a process of another epoch is of the same cluster. Members, and so their stores, change from one epoch to the
- * next, but not all at once.
+ * Returns whether a process of another epoch is of the same cluster. Members and their stores change from one epoch to
+ * the next, but not all at once.
  */
 function isRelated({ own, peers }: KnownCluster, told: readonly KnownStore[]): boolean {
   return [own, ...peers].some(({ storeId }) => told.some((other) => other.storeId === storeId));

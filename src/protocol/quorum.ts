@@ -1,14 +1,10 @@
 import { type Ballot, FIRST_ROUND, type MemberId } from './ballot.ts';
 import { broken } from './invariant.ts';
 
-/**
- * The state of a vote: open, won with a majority of yes, or lost because a majority answered and not all said yes.
- */
+/** The state of a vote: open, won with a majority of yes, or lost because a majority answered and not all said yes. */
 export type Tally = 'pending' | 'won' | 'lost';
 
-/**
- * Returns the size of a majority. Any two majorities of the same members share one (Paxos Made Simple §2.2).
- */
+/** Returns the size of a majority. Any two majorities of the same members share one (Paxos Made Simple §2.2). */
 export function majority(members: number): number {
   return Math.floor(members / 2) + 1;
 }

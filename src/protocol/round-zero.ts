@@ -23,8 +23,8 @@ export function isHome(member: MemberId, [home]: readonly MemberId[]): boolean {
 }
 
 /**
- * Returns whether a member may take the clients' writes at present. One that hears no majority could decide none, and would
- * keep them from a member that can.
+ * Returns whether a member may take the clients' writes at present. One that hears no majority could decide none, and
+ * would keep them from a member that can.
  * @param heard the members that it hears, itself included.
  */
 export function mayTakeWrites(heard: number, members: number): boolean {
@@ -42,7 +42,7 @@ export function mustStandIn(ahead: readonly boolean[], _standsIn: boolean): bool
 }
 
 /**
- * Returns whether a stand-in must take the place of the home, with a change of members. It need not for a home that only restarts.
+ * Returns whether a stand-in must become the home, by a change of members. A home that only restarts is waited for.
  * @param standsInMs how long it has stood in without a break.
  * @param homeAwayMs the time that the home has to come back; 0 if nobody may take its place.
  */
@@ -51,8 +51,8 @@ export function mustReplaceHome(standsInMs: number, homeAwayMs: number): boolean
 }
 
 /**
- * Returns whether a stand-in may take the place of the home. If it alone does not hear the home, the home would not hear it either, and
- * would take the place back.
+ * Returns whether a stand-in may take the place of the home. If it alone does not hear the home, the home would not
+ * hear it either, and would take the place back.
  * @param missing how many members do not hear the home, the stand-in included.
  */
 export function mayReplaceHome(missing: number, members: number): boolean {
@@ -60,9 +60,8 @@ export function mayReplaceHome(missing: number, members: number): boolean {
 }
 
 /**
- * Returns whether the members are so far apart that a message takes longer on its way than they do with a batch. This matters for speed
- * only.
- * @param roundTripMs the way to the nearest majority and back, as a hello measures it: with the work of both members.
+ * Returns whether a message spends longer on the network than the members spend on a batch. It affects speed only.
+ * @param roundTripMs the round trip to the nearest majority, as a hello measures it: with the work of both members.
  */
 export function isFar(roundTripMs: number): boolean {
   return roundTripMs >= 2;
@@ -148,8 +147,8 @@ export function acceptsOf({ ballot, writes }: Opening): readonly Accept[] {
 }
 
 /**
- * Builds an acceptor's answer to an opening from its replies. Silence about a write would mean that it was accepted. So there is
- * no answer if the acceptor did not reply to every write, because it is sealed.
+ * Builds an acceptor's answer to an opening from its replies. Silence about a write would mean that it was accepted. So
+ * there is no answer if the acceptor did not reply to every write, because it is sealed.
  */
 export function openedOf({ number, writes }: Opening, replies: readonly Reply[]): Opened | undefined {
   return replies.length === writes.length ? { number, refusals: replies.filter(isRefusal) } : undefined;
@@ -165,9 +164,7 @@ export function startOpening(opening: Opening): OpeningVote {
   return { opening, answered: [], refusals: new Map() };
 }
 
-/**
- * Counts the answer of one member. Ignores a second answer of the same member, and an answer to another opening.
- */
+/** Counts the answer of one member. Ignores a second answer of the same member, and an answer to another opening. */
 export function onOpened(vote: OpeningVote, from: MemberId, { number, refusals }: Opened): OpeningVote {
   if (number !== vote.opening.number || vote.answered.includes(from)) return vote;
   const refusalsSoFar = new Map(vote.refusals);
@@ -208,9 +205,7 @@ export function outcomesOf(vote: OpeningVote, members: number): readonly (Chosen
   });
 }
 
-/**
- * Returns whether every write of an opening was chosen by it. Then its number is enough to report them all.
- */
+/** Returns whether every write of an opening was chosen by it. Then its number is enough to report them all. */
 export function isWhole(outcomes: readonly (Chosen | Beaten)[]): boolean {
   return outcomes.every((outcome) => outcome.phase === 'chosen' && outcome.isCounted);
 }

@@ -10,8 +10,8 @@ export interface Claim {
 /**
  * Claims a name for an owner. The first owner keeps it permanently, and can repeat the call after a crash or an error.
  *
- * Claims cannot be released and do not expire. Names are compared byte by byte, so normalize them first. Two processes that use
- * the same owner both own the name.
+ * Claims cannot be released and do not expire. Names are compared byte by byte, so normalize them first. Two processes
+ * that use the same owner both own the name.
  * @throws the errors of `Registers.write`. After an UnknownOutcomeError, claim it again.
  * @example
  * const { isOurs, owner } = await claim(registers, 'users.ada', 'account-17');

@@ -4,11 +4,11 @@ import { type Registers, WaitTimeoutError } from '../index.ts';
 export type Fate = 'committed' | 'aborted';
 
 /**
- * Ends a transaction of several services. Commits it once all of them have prepared, or aborts it if one failed to. A transaction
- * that was already aborted stays aborted.
+ * Ends a transaction of several services. Commits it once all of them have prepared, or aborts it if one failed to. A
+ * transaction that was already aborted stays aborted.
  *
- * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep the part
- * and its locks until it knows the outcome. The parts do not become visible at the same time.
+ * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep
+ * the part and its locks until it knows the outcome. The parts do not become visible at the same time.
  * @param prepared settles once all have prepared, as `Promise.all` of their answers does.
  * @throws the errors of `Registers.write`. After an UnknownOutcomeError, call `fateOf`.
  * @example
@@ -23,10 +23,12 @@ export async function commit(registers: Registers, transaction: string, prepared
 }
 
 /**
- * Returns the outcome of a transaction to a service that has prepared its part. If the coordinator does not end the transaction in
- * time, this aborts it.
- * @param patienceMs the time for the coordinator. If it is too short, transactions are aborted that would have been committed.
- * @throws the errors of `Registers.waitFor` and `Registers.write`, except WaitTimeoutError. Keep the part, and call again.
+ * Returns the outcome of a transaction to a service that has prepared its part. If the coordinator does not end the
+ * transaction in time, this aborts it.
+ * @param patienceMs the time for the coordinator. If it is too short, transactions are aborted that would have been
+ * committed.
+ * @throws the errors of `Registers.waitFor` and `Registers.write`, except WaitTimeoutError. Keep the part, and call
+ * again.
  */
 export async function fateOf(registers: Registers, transaction: string, patienceMs: number): Promise<Fate> {
   try {

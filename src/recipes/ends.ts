@@ -1,9 +1,9 @@
 import { BadInputError, RefusedError, type Registers } from '../index.ts';
 
 /**
- * Finds the end of numbered registers that are written in their order: one that is empty, behind one that is not. It takes about
- * two reads for each doubling of the distance from `from`.
- * @param from All registers below it are known to be decided.
+ * Finds the end of numbered registers that are written in order: an empty one that follows a decided one. It takes
+ * about two reads for each doubling of the distance from `from`.
+ * @param from all registers below it are known to be decided.
  */
 export async function endOf(registers: Registers, nameOf: (number: number) => string, from: number): Promise<number> {
   const isDecided = async (number: number) => (await registers.read(nameOf(number))) !== undefined;
@@ -21,18 +21,18 @@ export async function endOf(registers: Registers, nameOf: (number: number) => st
   return empty;
 }
 
-/** Says that a result got lost, and why. */
+/** Describes a result that was lost. */
 export function sentenceOfLoss(reason: string): string {
   return `Its result could not be kept: ${reason}.`;
 }
 
-/** Says why a result would be another one for those who are told it later; undefined where it would not. */
+/** Returns why later callers would get a different result; undefined if they would not. */
 export function whyNotTheSame(result: unknown): string | undefined {
   const isDate = Object.prototype.toString.call(result) === '[object Date]';
   return isDate ? 'it is a Date, which JSON gives back as text' : undefined;
 }
 
-/** Says why a result can never be written; undefined where another try may do better, or its register is the cause. */
+/** Returns why a result can never be written; undefined if a retry may succeed, or its register is the cause. */
 export function whyNeverWritten(error: unknown): string | undefined {
   if (RefusedError.is(error) && error.status === 413) return 'it is larger than a register can be';
   // Something was done, so the rest of the sentence would mislead.

@@ -2,12 +2,12 @@ import { type Decided, type Registers, ValueError } from '../index.ts';
 import { sentenceOfLoss, whyNeverWritten, whyNotTheSame } from './ends.ts';
 
 /**
- * Runs a handler under an idempotency key. Every call with the key returns the first result that was written, even if it ran the
- * handler itself.
+ * Runs a handler under an idempotency key. Every call with the key returns the first result that was written, even if
+ * it ran the handler itself.
  *
- * The handler can run more than once: two calls may start before either has a result, or a process may die before it writes its
- * result. So pass the key to the systems that the handler changes. If the handler throws, the next call runs it again. Use a new
- * key for each request: a second request with the same key gets the result of the first.
+ * The handler can run more than once: two calls may start before either has a result, or a process may die before it
+ * writes its result. So pass the key to the systems that the handler changes. If the handler throws, the next call runs
+ * it again. Use a new key for each request: a second request with the same key gets the result of the first.
  * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none.
  * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
  * @throws the errors of the handler, `Registers.find` and `Registers.write`. Calling again is safe.

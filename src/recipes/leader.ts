@@ -17,9 +17,9 @@ export async function currentTerm(registers: Registers, office: string): Promise
 /**
  * Elects the leader of the next epoch. One candidate wins, and all of them get the same term.
  *
- * It does not detect the failure of a leader: use heartbeats. A false alarm only costs a change of leader. The old leader may
- * continue until it learns of the new term. So each system that a leader changes must store the highest epoch that it has seen, in
- * the same transaction as the change, and refuse lower ones.
+ * It does not detect the failure of a leader: use heartbeats. A false alarm only costs a change of leader. The old
+ * leader may continue until it learns of the new term. So each system that a leader changes must store the highest
+ * epoch that it has seen, in the same transaction as the change, and refuse lower ones.
  * @param candidate a new name for each start of a process. Otherwise a restarted process believes that it still leads.
  * @param ended the term to end; undefined for the first one of the office.
  * @throws the errors of `Registers.write`. Calling again with the same arguments is safe.

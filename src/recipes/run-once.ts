@@ -5,16 +5,16 @@ import { sentenceOfLoss, whyNeverWritten, whyNotTheSame } from './ends.ts';
 type Ending<Result> = { readonly result?: Result } | { readonly error: string };
 
 /**
- * Runs a job at most once. The first caller runs it. The others wait for its result, or get an error with the message of its error.
- * The registers are `<job>.started`, with the name of the worker, and `<job>.ended`.
+ * Runs a job at most once. The first caller runs it. The others wait for its result, or get an error with the message
+ * of its error. The registers are `<job>.started`, with the name of the worker, and `<job>.ended`.
  *
- * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
- * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
+ * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write `{ error:
+ * 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
  * @param worker the name of the worker, for the investigation of a job that does not end.
- * @param options `timeoutMs` applies to each step: the start, the wait for the end, and the write of the end. `signal` ends the
- * first two, but does not stop the job.
- * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If the error
- * names `<job>.ended`, the job did run.
+ * @param options `timeoutMs` applies to each step: the start, the wait for the end, and the write of the end. `signal`
+ * ends the first two, but does not stop the job.
+ * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
+ * the error names `<job>.ended`, the job did run.
  * @throws WaitTimeoutError if the job did not end in time.
  * @example
  * const { sent } = await runOnce(registers, 'reports.2026-12', hostname(), () => sendReports());

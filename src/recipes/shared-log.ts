@@ -13,11 +13,11 @@ const AHEAD_MAX = 100;
 const FILLER: readonly never[] = [];
 
 /**
- * A log that many processes append to and read in the same order. Each position is a register, `<name>.<position>`. If a process
- * dies during an append, the next user of the log closes the holes that it left.
+ * A log that many processes append to and read in the same order. Each position is a register, `<name>.<position>`. If
+ * a process dies during an append, the next user of the log closes the holes that it left.
  *
- * Appends are not exactly once: after an error some entries may be in the log, and a retry may duplicate them, so give each an id.
- * The log never shrinks. With concurrent appends, the entries of one call may be separated and reordered.
+ * Appends are not exactly once: after an error some entries may be in the log, and a retry may duplicate them, so give
+ * each an id. The log never shrinks. With concurrent appends, the entries of one call may be separated and reordered.
  * @example
  * const log = new SharedLog<string>(registers, 'ledger');
  * await log.append(['alice pays bob 5']);

@@ -278,7 +278,7 @@ export class Turns {
     return this.#failure;
   }
 
-  /** Ends the store. @returns the first failure, which is the one to report. */
+  /** Ends the store. Returns the first failure, which is the one to report. */
   fail(failure: SteleError): SteleError {
     this.#failure ??= failure;
     return this.#failure;

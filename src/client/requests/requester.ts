@@ -176,7 +176,7 @@ export class Requester {
       const reply = await this.#request(subject, payload, options);
       if (reply === undefined) return inDoubt(NO_ANSWER, true);
       if (isOfService(reply)) return read(reply);
-      // A plain request ends with its first reply, whoever sent it. The next attempt reads more than one.
+      // A plain request ends with its first reply, from any sender. The next attempt reads more than one.
       this.#hasCompany = true;
       return inDoubt(strangerSentence(reply), true);
     } catch (error) {

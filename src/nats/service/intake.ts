@@ -103,7 +103,7 @@ export interface AnsweringOptions {
   readonly onAnswered: OnAnswered;
   /** Whether another member may have the request too. Then only outcomes that settle it are sent. */
   readonly isHelping?: boolean;
-  /** Returns whether another copy of a write may run. Then a member without room must not say that nothing was started. */
+  /** Returns whether another copy of a write may run. Then a busy member must not say that nothing was started. */
   readonly isShared: (message: ServiceMsg, receivedMs: number) => boolean;
 }
 

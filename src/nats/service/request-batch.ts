@@ -73,9 +73,7 @@ export function readByEnvelope(
   });
 }
 
-/**
- * Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply.
- */
+/** Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply. */
 type BytesMax = () => number;
 
 /**

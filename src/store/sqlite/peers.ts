@@ -22,7 +22,7 @@ export interface PeerRow {
   readonly noted: number;
 }
 
-/** Writes the records of peers. @param noted the last finished commit. */
+/** Writes the records of peers. `noted` is the last finished commit. */
 export async function writePeers(
   database: Database,
   records: ReadonlyMap<MemberId, PeerRecord>,

@@ -19,7 +19,7 @@ const FIRST_VERSION = 2;
 /** The first schema with epochs. */
 const EPOCHS_VERSION = 4;
 
-/** `seats` are the stores that vote in the epoch. Released stores have these very names, and any other table is refused. */
+/** `seats` are the stores that vote in the epoch. Released stores have these names, and other tables are refused. */
 const IDENTITY = `CREATE TABLE identity (
   id INTEGER PRIMARY KEY CHECK (id = 1),
   cluster TEXT NOT NULL,
