@@ -2,8 +2,7 @@ import { assertSameDecision } from '../protocol/acceptor.ts';
 import type { Ballot } from '../protocol/ballot.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opening, Reply } from '../protocol/messages.ts';
-import type { Decision } from '../protocol/register.ts';
-import { isOfEpochs } from '../protocol/register.ts';
+import { type Decision, isOfEpochs } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 
 /** The approximate size of an entry, without its name and value. */

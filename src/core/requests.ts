@@ -1,5 +1,4 @@
-import type { ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
-import { refused } from '../contract/outcomes.ts';
+import { type ReadResult, type Refused, refused, type WriteResult } from '../contract/outcomes.ts';
 import type { Clock } from '../ports.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';

@@ -1,8 +1,7 @@
 import type { Clock } from '../ports.ts';
 import { type Ballot, higherBallot, NO_BALLOT } from '../protocol/ballot.ts';
 import type { Chosen, Round } from '../protocol/proposer.ts';
-import type { Decision, Proposal } from '../protocol/register.ts';
-import { isOfEpochs } from '../protocol/register.ts';
+import { type Decision, isOfEpochs, type Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import { ENTRY_OVERHEAD_BYTES } from './messenger.ts';
 

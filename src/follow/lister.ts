@@ -1,7 +1,13 @@
 import { JOURNAL_START, type JournalPosition, type PulledRegister } from '../contract/journal.ts';
 import { matcherOf } from '../contract/names.ts';
-import type { Listed, ListRequest, ListResult, ReadResult, Refused } from '../contract/outcomes.ts';
-import { refused } from '../contract/outcomes.ts';
+import {
+  type Listed,
+  type ListRequest,
+  type ListResult,
+  type ReadResult,
+  type Refused,
+  refused,
+} from '../contract/outcomes.ts';
 import type { FindInStream } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isMarked } from '../protocol/catch-up.ts';

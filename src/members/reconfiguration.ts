@@ -25,8 +25,7 @@ import {
   UNKNOWN_STORE,
 } from '../protocol/epochs.ts';
 import { type Credentials, MEMBERS_MAX } from '../protocol/membership.ts';
-import type { Decision } from '../protocol/register.ts';
-import { registerOfEpoch } from '../protocol/register.ts';
+import { type Decision, registerOfEpoch } from '../protocol/register.ts';
 import { MissingHome } from './missing-home.ts';
 import type { Peers } from './peers.ts';
 import type { PrefixWatch } from './presence.ts';

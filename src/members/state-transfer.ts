@@ -9,8 +9,7 @@ import { followedBy, heldAt, type Source } from '../follow/source.ts';
 import type { Follows } from '../ports.ts';
 import { type Adopt, type Choice, type Held, type JournalBefore, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
-import type { Decision, Proposal } from '../protocol/register.ts';
-import { isOfEpochs, registerOfEpoch } from '../protocol/register.ts';
+import { type Decision, isOfEpochs, type Proposal, registerOfEpoch } from '../protocol/register.ts';
 
 /** A member that has sealed its store, and how far it had followed the others. */
 export interface Sealed extends JournalBefore {

@@ -3,8 +3,7 @@ import type { BallotText, RecordedMessage, RecordedRegister } from '../contract/
 import type { PeerMessage } from '../ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
-import type { Accepted, Change, Proposal } from '../protocol/register.ts';
-import { choosesMembers } from '../protocol/register.ts';
+import { type Accepted, type Change, choosesMembers, type Proposal } from '../protocol/register.ts';
 
 /** The most characters of a value that a recording keeps. */
 const VALUE_CHARACTERS_MAX = 64;

@@ -1,5 +1,4 @@
-import type { Ballot, MemberId } from './ballot.ts';
-import { FIRST_ROUND } from './ballot.ts';
+import { type Ballot, FIRST_ROUND, type MemberId } from './ballot.ts';
 import type { Decide, Opening, Reply } from './messages.ts';
 import type { Change } from './register.ts';
 

@@ -1,8 +1,7 @@
 import { encodeResults, type FrameResult, resultsBytes } from '../../contract/frame.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import type { ListResult, ReadResult, WriteResult } from '../../contract/outcomes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import { type ListResult, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { ADDED_BYTES_MAX } from '../connection.ts';
 import { base64Of } from './batch-fields.ts';

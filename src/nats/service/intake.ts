@@ -1,10 +1,8 @@
 import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
-import type { Answered, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import { type Answered, type ReadResult, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import { attempt, type OnFailure } from '../../contract/way-in.ts';
-import type { Replies, SendReply, ServiceReply } from './reply.ts';
-import { bareReply } from './reply.ts';
+import { bareReply, type Replies, type SendReply, type ServiceReply } from './reply.ts';
 
 /** The time for requests in one turn of the event loop. */
 const PORTION_MS = 10;

@@ -8,8 +8,15 @@ import {
   problemWithOpId,
   problemWithPattern,
 } from '../../contract/names.ts';
-import type { ListRequest, ListResult, MemberApi, ReadResult, Refused, WriteResult } from '../../contract/outcomes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import {
+  type ListRequest,
+  type ListResult,
+  type MemberApi,
+  type ReadResult,
+  type Refused,
+  refused,
+  type WriteResult,
+} from '../../contract/outcomes.ts';
 import { largestValueBytes } from '../../contract/way-out.ts';
 import type { Tracing } from '../../ports.ts';
 import type { Proposal } from '../../protocol/register.ts';

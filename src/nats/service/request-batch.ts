@@ -8,8 +8,7 @@ import {
 } from '../../contract/frame.ts';
 import { bytesOfBase64, decodeUtf8 } from '../../contract/json-bytes.ts';
 import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import type { ListRequest, ListResult } from '../../contract/outcomes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import { type ListRequest, type ListResult, refused } from '../../contract/outcomes.ts';
 import { assertNoMisspelt, isKnownField, memberSlices, shownField, type Verb } from './batch-fields.ts';
 import {
   BallotTexts,
@@ -25,8 +24,7 @@ import {
   wholeReply,
 } from './batch-reply.ts';
 import type { OnEntry, Operations, WriteRequest } from './operations.ts';
-import type { SendReply } from './reply.ts';
-import { bareReply } from './reply.ts';
+import { bareReply, type SendReply } from './reply.ts';
 
 /** Handles `register.batch.write.<scope>`, whose body is a frame or an envelope. */
 export function writeByBatch(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {

@@ -1,8 +1,7 @@
 import type { Msg, NatsConnection, Service, ServiceMsg } from 'nats';
 import { BadInputError, NatsUnfitError } from '../../contract/errors.ts';
 import { decodeEntries, isFrame } from '../../contract/frame.ts';
-import type { MemberApi, Refused } from '../../contract/outcomes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import { type MemberApi, type Refused, refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { every } from '../../contract/way-in.ts';

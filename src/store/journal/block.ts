@@ -5,8 +5,7 @@ import { list, struct, whole } from '../../codec/schema.ts';
 import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
-import type { Change, Proposal } from '../../protocol/register.ts';
-import { isOfEpochs } from '../../protocol/register.ts';
+import { type Change, isOfEpochs, type Proposal } from '../../protocol/register.ts';
 import { damaged } from '../environment.ts';
 
 /*

@@ -3,8 +3,7 @@ import { damaged } from '../environment.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
 import { schemaOf } from '../sqlite/schema.ts';
-import type { ParseBlock } from './block.ts';
-import { type Block, readBlock } from './block.ts';
+import { type Block, type ParseBlock, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';

@@ -5,8 +5,7 @@ import { type Change, type RegisterState, UNTOUCHED } from '../../protocol/regis
 import { setBack } from '../environment.ts';
 import { exists, indexFileOf } from '../files.ts';
 import { unlessDamaged, type Watermark } from '../index/saved-index.ts';
-import type { ParseBlock } from '../journal/block.ts';
-import { type Block, blockOf, type Written } from '../journal/block.ts';
+import { type Block, blockOf, type ParseBlock, type Written } from '../journal/block.ts';
 import { Database } from '../sqlite/database.ts';
 import { readIdentity } from '../sqlite/identity.ts';
 import { checksumOf } from '../sqlite/schema.ts';
