@@ -163,7 +163,7 @@ async function openPage(connection: NatsConnection, network: Network, roster: Ro
     if (type === 'write') await registers.write(register, Buffer.from(value));
     else await roster.act(type, target);
     // No member can report a partition.
-    if (type === 'cut' || type === 'heal') server?.observer.add(partitionOf(network, roster));
+    if (type === 'cut' || type === 'heal') server?.recorder.add(partitionOf(network, roster));
   };
   const watched = { connection, prefix, members: roster.members, stageAfterSilence: roster.stageAfterSilence };
   const token = randomBytes(18).toString('base64url');

@@ -12,7 +12,7 @@ import { asError } from '../../contract/thrown.ts';
 import { TRACE_LIMITS } from '../../contract/trace.ts';
 import { systemReason } from '../failure.ts';
 import { type Address, listenAt } from '../http.ts';
-import { Observer, type ObserverOptions } from './observer.ts';
+import { Recorder, type RecorderOptions } from './recorder.ts';
 
 /** The number of successive delays after which a slow browser is dropped. */
 const LATE_MAX = 30;
@@ -104,7 +104,7 @@ export interface ClusterActions {
 
 export interface PageServer {
   readonly url: string;
-  readonly observer: Observer;
+  readonly recorder: Recorder;
   close(): Promise<void>;
 }
 
@@ -115,20 +115,20 @@ export interface PageServer {
  */
 export async function servePage(
   { host, port }: Address,
-  watched: Omit<ObserverOptions, 'onEvents'>,
+  watched: Omit<RecorderOptions, 'onEvents'>,
   stage?: ClusterActions,
 ): Promise<PageServer> {
   const html = await readBuiltPage();
-  const audience = new Audience((isAnybodyThere) => (isAnybodyThere ? observer.start() : observer.stop()));
-  const observer = new Observer({ ...watched, onEvents: (events) => audience.tell(events) });
+  const audience = new Audience((isAnybodyThere) => (isAnybodyThere ? recorder.start() : recorder.stop()));
+  const recorder = new Recorder({ ...watched, onEvents: (events) => audience.tell(events) });
   const follow = (response: ServerResponse) => {
     if (!audience.admit(response)) {
       return refuse(response, 503, `${TRACE_LIMITS.pageClientsMax} pages are open already. Close one, and try again.`);
     }
     response.writeHead(200, { ...SAFE, 'content-type': 'text/event-stream' });
-    const greeting = { header: observer.header, mayAct: stage !== undefined, eventsMax: TRACE_LIMITS.traceEventsMax };
+    const greeting = { header: recorder.header, mayAct: stage !== undefined, eventsMax: TRACE_LIMITS.traceEventsMax };
     response.write(
-      `event: greeting\ndata: ${JSON.stringify(greeting)}\n\ndata: ${JSON.stringify(observer.events)}\n\n`,
+      `event: greeting\ndata: ${JSON.stringify(greeting)}\n\ndata: ${JSON.stringify(recorder.events)}\n\n`,
     );
   };
   const server = createServer((request, response) => {
@@ -157,7 +157,7 @@ export async function servePage(
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   };
-  return { url: stage === undefined ? `${origin}/` : `${origin}/#${stage.token}`, observer, close };
+  return { url: stage === undefined ? `${origin}/` : `${origin}/#${stage.token}`, recorder, close };
 }
 
 const SAFE = {

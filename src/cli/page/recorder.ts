@@ -30,7 +30,7 @@ const REPORT: z.ZodType<Report> = z.object({
   ),
 });
 
-export interface ObserverOptions {
+export interface RecorderOptions {
   readonly connection: NatsConnection;
   readonly prefix: string;
   readonly inboxPrefix?: string | undefined;
@@ -42,15 +42,15 @@ export interface ObserverOptions {
 }
 
 /** Watches a cluster, and keeps the recent events. */
-export class Observer {
+export class Recorder {
   readonly header: RecordingHeader;
-  readonly #options: ObserverOptions;
+  readonly #options: RecorderOptions;
   readonly #startMs = Date.now();
   readonly #chronicle: Chronicle;
   #events: RecordedEvent[] = [];
   #stop: (() => void) | undefined;
 
-  constructor(options: ObserverOptions) {
+  constructor(options: RecorderOptions) {
     this.#options = options;
     this.#chronicle = new Chronicle(options.stageAfterSilence ?? (() => 'down'));
     this.header = {
