@@ -8,8 +8,8 @@ type Ending<Result> = { readonly result?: Result } | { readonly error: string };
  * Runs a job at most once. The first caller runs it. The others wait for its result, or get an error with the message
  * of its error. The registers are `<job>.started`, with the name of the worker, and `<job>.ended`.
  *
- * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write `{ error:
- * 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
+ * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
+ * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
  * @param worker the name of the worker, for the investigation of a job that does not end.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and the write of the end. `signal`
  * ends the first two, but does not stop the job.
@@ -47,7 +47,11 @@ function endingOf<Result>(result: Result): Ending<Result> {
 
 const lossOf = (why: string) => ({ error: `The job ran, and is not run again. ${sentenceOfLoss(why)}` });
 
-const failureOf = (error: unknown) => ({ error: error instanceof Error ? error.message : String(error) });
+/** The message is always a text: JSON would leave out an undefined one, and the job would count as done. */
+function failureOf(error: unknown): { readonly error: string } {
+  const message: unknown = Object(error) === error ? Object(error).message : String(error);
+  return { error: typeof message === 'string' ? message : 'The job failed, and its error has no message.' };
+}
 
 function resultOf<Result>(ending: Ending<Result>): Result {
   if ('error' in ending) throw new Error(ending.error);

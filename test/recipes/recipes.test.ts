@@ -175,6 +175,13 @@ describe('runOnce', () => {
       },
       /no ink/,
     ],
+    ['fails with a plain object', () => Promise.reject({ message: 'no toner' }), /no toner/],
+    ['fails with a value without a text', () => Promise.reject(Object.create(null)), /job failed/],
+    [
+      'fails with an error without a message',
+      () => Promise.reject(Object.assign(new Error(), { message: undefined })),
+      /job failed/,
+    ],
     ['has a result that cannot be written', async () => new Date(), /JSON/],
   ])('tells everybody that it %s', async (what, work, message) => {
     const job = `jobs.${what.replaceAll(' ', '-')}`;
