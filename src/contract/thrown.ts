@@ -1,4 +1,9 @@
-/** Returns a thrown value as an error. */
+/** Returns a thrown value as an error. It never throws: foreign code may throw values that have no text. */
 export function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
+  if (error instanceof Error) return error;
+  try {
+    return new Error(String(Object(error).message ?? error), { cause: error });
+  } catch {
+    return new Error('an error without a text', { cause: error });
+  }
 }

@@ -1,3 +1,4 @@
+import { asError } from '../contract/thrown.ts';
 import type { Emit, Listener, MemberEvent } from '../events.ts';
 
 /**
@@ -119,20 +120,11 @@ export class Listeners {
   #onFailed(subscriber: Subscriber, { type }: MemberEvent, error: unknown): void {
     if (subscriber.hasFailed) return;
     subscriber.hasFailed = true;
-    const what = `A listener of this member failed at an event "${type}": ${textOf(error)}. The member and its other listeners continue, and nothing is lost. The listener still receives events, but its further errors are not reported. Fix it.`;
+    const what = `A listener of this member failed at an event "${type}": ${asError(error).message}. The member and its other listeners continue, and nothing is lost. The listener still receives events, but its further errors are not reported. Fix it.`;
     this.#inOrder(() => this.#deliverToAll({ type: 'trouble', what }, subscriber));
   }
 }
 
 function isThenable(outcome: unknown): outcome is PromiseLike<unknown> {
   return typeof outcome === 'object' && outcome !== null && 'then' in outcome;
-}
-
-/** Converts a thrown value to text. Some values cannot be converted. */
-function textOf(error: unknown): string {
-  try {
-    return String(error);
-  } catch {
-    return 'an error without a text';
-  }
 }
