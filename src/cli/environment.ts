@@ -1,4 +1,5 @@
 import { InvalidArgumentError, type Option } from 'commander';
+import { nameOfCharacter } from '../characters.ts';
 
 const SWITCHES = ['JSON', 'DEBUG', 'OBSERVER', 'LEARNER', 'TLS_FIRST', 'VALUES', 'WATCH'].map(
   (name) => `STELE_${name}`,
@@ -16,7 +17,7 @@ const QUOTED = /^(["'])(.*)\1$/s;
  */
 export function tidyEnvironment(environment: NodeJS.ProcessEnv): void {
   for (const [name, value = ''] of Object.entries(environment)) {
-    const isOff = SWITCHES.includes(name) && NO.includes(value.replace(QUOTED, '$2').toLowerCase());
+    const isOff = SWITCHES.includes(name) && NO.includes(value.trim().replace(QUOTED, '$2').toLowerCase());
     if (isOff || (name.startsWith('STELE_') && value === '')) delete environment[name];
   }
 }
@@ -31,8 +32,11 @@ export function forgetNats(environment: NodeJS.ProcessEnv): void {
   }
 }
 
-export function isQuoted(value = ''): boolean {
-  return QUOTED.test(value);
+/** Describes what a file or an `echo` may have left around a secret, as the rest of a sentence about it. */
+export function strayAround(value = ''): string | undefined {
+  if (QUOTED.test(value)) return 'has quotes around it, which count as part of it';
+  const { 0: blank, index } = /^\s|\s$/.exec(value) ?? { 0: undefined, index: 0 };
+  return blank && `${index === 0 ? 'begins' : 'ends'} with ${nameOfCharacter(blank)}, which counts as part of it`;
 }
 
 /** Sets the environment variable of an option. Its value must not have quotes around it. */
@@ -42,7 +46,7 @@ export function withVariable(option: Option, variable: string): Option {
   // A switch has no value.
   if (!required && !optional) return option;
   return option.argParser((text: string, previous: unknown) => {
-    if (text === process.env[variable] && isQuoted(text)) {
+    if (text === process.env[variable] && QUOTED.test(text)) {
       throw new InvalidArgumentError(
         'It has quotes around it, which count as part of the value. Remove them: docker run --env-file, for example, keeps them.',
       );

@@ -101,11 +101,17 @@ test.each([
   clearInterval(again);
 });
 
-test('quotes around a password are named where NATS refuses it', async () => {
+test.each([
+  ['"hidden-secret"', 'has quotes around it'],
+  ['hidden-secret\n', 'ends with U+000A'],
+  ['"hidden-secret"\r', 'ends with U+000D'],
+  [' hidden-secret', 'begins with a space'],
+])('where NATS refuses the password %j, the error says that it %s', async (password, hint) => {
   const { url } = await natsServer('authorization { user: n1, password: hidden-secret }');
-  const env = { STELE_NATS: url, STELE_NATS_USER: 'n1', STELE_NATS_PASSWORD: '"hidden-secret"' };
+  const env = { STELE_NATS: url, STELE_NATS_USER: 'n1', STELE_NATS_PASSWORD: password };
   const { code, stderr } = await run(['read', 'a'], { env });
   expect(code).toBe(3);
-  expect(stderr).toMatch(/does not accept the credentials.*STELE_NATS_PASSWORD has quotes around it/);
+  expect(stderr).toContain('does not accept the credentials');
+  expect(stderr).toContain(`STELE_NATS_PASSWORD ${hint}`);
   expect(stderr).not.toContain('hidden-secret');
 });

@@ -5,9 +5,9 @@ import { createProgram } from '../../src/cli/program.ts';
 
 const optionsOf = ({ options, commands }: Command): Option[] => [...options, ...commands.flatMap(optionsOf)];
 
-test('the variable of every switch leaves it off with "false"', () => {
+test.each(['false', 'False\r', ' 0 ', '"no"\n'])('the variable of every switch leaves it off with %j', (no) => {
   const switches = optionsOf(createProgram()).flatMap((option) => (option.isBoolean() && option.envVar) || []);
-  const environment = Object.fromEntries(switches.map((variable) => [variable, 'false']));
+  const environment = Object.fromEntries(switches.map((variable) => [variable, no]));
   expect(switches).toContain('STELE_JSON');
   tidyEnvironment(environment);
   expect(environment).toEqual({});

@@ -54,11 +54,19 @@ describe('a value of standard input is kept to the byte', () => {
   test.each([
     ['web-1\n', 'ends with a line break (LF)'],
     ['web-1\r\n', 'ends with a line break (CR LF)'],
+    ['web-1\r', 'ends with a line break (CR)'],
+    ['\ufeffweb-1', 'begins with a byte order mark'],
     ['', 'has no bytes'],
   ])('%j, and standard error says that it %s', async (input, remark) => {
     const { code, stderr } = await write(input);
     expect({ code, value: `${heldBy('n')}` }).toEqual({ code: 0, value: input });
     expect(stderr).toContain(remark);
+  });
+
+  test('as is an argument with the CR that $(cat file) leaves of a file from Windows', async () => {
+    const { code, stderr } = await run(['write', 'n', 'web-1\r', '--nats', world.server.url]);
+    expect({ code, value: `${heldBy('n')}` }).toEqual({ code: 0, value: 'web-1\r' });
+    expect(stderr).toContain('ends with a line break (CR)');
   });
 
   test('and nothing is said of an ordinary one', async () => {

@@ -52,6 +52,7 @@ interface WriteFlags extends ServiceFlags {
 
 async function write(name: string, text: string, flags: WriteFlags): Promise<number> {
   const value = text === '-' ? await readInput() : Buffer.from(text);
+  for (const remark of remarksOn(value, text === '-')) say(`stele: ${remark}`);
   const { withRegisters } = await import('../connect/connection.ts');
   return await withRegisters(flags, async (registers) => {
     const { outcome, bytes, ballot, opId, winner } = await registers.write(name, value, flags);
@@ -80,16 +81,21 @@ async function readInput(): Promise<Buffer> {
     }
     chunks.push(chunk);
   }
-  const value = Buffer.concat(chunks);
-  const remark = remarkOn(value);
-  if (remark !== undefined) say(`stele: ${remark}`);
-  return value;
+  return Buffer.concat(chunks);
 }
 
-/** Returns a warning for a value that is probably a mistake, because it cannot be corrected later. */
-function remarkOn(value: Buffer): string | undefined {
-  if (value.length === 0) return 'Standard input is empty, so the value has no bytes.';
-  if (value.at(-1) !== 0x0a) return undefined;
-  const end = value.at(-2) === 0x0d ? 'CR LF' : 'LF';
-  return `The value ends with a line break (${end}), which is part of it. To leave it out, use printf %s instead of echo.`;
+const LINE_BREAKS: Readonly<Record<string, string>> = {
+  '\n': '(LF), which is part of it. To leave it out, use printf %s instead of echo.',
+  '\r\n': '(CR LF), which is part of it. To leave it out, use printf %s instead of echo.',
+  '\r': "(CR), which is part of it. A file from Windows leaves it behind: pass that through tr -d '\\r'.",
+};
+
+/** Warns of a value that is probably a mistake, because it cannot be corrected later. */
+function* remarksOn(value: Buffer, isInput: boolean): Generator<string> {
+  if (isInput && value.length === 0) yield 'Standard input is empty, so the value has no bytes.';
+  if (value.toString('utf8', 0, 3) === '\ufeff') {
+    yield 'The value begins with a byte order mark (U+FEFF), which is part of it. Save its file as UTF-8 without one.';
+  }
+  const [end] = /\r?\n$|\r$/.exec(value.subarray(-2).toString('latin1')) ?? [];
+  if (end !== undefined) yield `The value ends with a line break ${LINE_BREAKS[end]}`;
 }

@@ -3,7 +3,7 @@ import { connect as connectTcp } from 'node:net';
 import { type Authenticator, type ConnectionOptions, connect, type NatsConnection } from 'nats';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
 import { Pulse } from '../../contract/pulse.ts';
-import { isQuoted } from '../environment.ts';
+import { strayAround } from '../environment.ts';
 import { systemReason } from '../failure.ts';
 import { type Access, expiredOn, type Tls } from './access.ts';
 import { addressOf, type Server, showServers } from './servers.ts';
@@ -187,8 +187,8 @@ function refusal(code: string): string {
   const why = isExpired
     ? 'they have expired'
     : 'a wrong user, password, token or key, or a missing one (see --help, Access to NATS)';
-  const quoted = ['STELE_NATS_PASSWORD', 'STELE_NATS_TOKEN'].find((name) => isQuoted(process.env[name]));
-  const hint = quoted === undefined ? '' : `; the value of ${quoted} has quotes around it, which count as part of it`;
+  const secret = ['STELE_NATS_PASSWORD', 'STELE_NATS_TOKEN'].find((name) => strayAround(process.env[name]));
+  const hint = secret === undefined ? '' : `; the value of ${secret} ${strayAround(process.env[secret])}`;
   return `it does not accept the credentials (${code}): ${why}${hint}`;
 }
 
