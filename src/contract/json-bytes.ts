@@ -28,6 +28,11 @@ export function parseJsonBytes(bytes: Uint8Array): Json | undefined {
   }
 }
 
+/** Returns the JSON in a message. Undefined for anything else, such as the message of NATS that there is no service. */
+export function jsonIn(bytes: Uint8Array): unknown {
+  return parseJsonBytes(bytes)?.value;
+}
+
 /**
  * Decodes UTF-8.
  * @throws TypeError for other bytes.

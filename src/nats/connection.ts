@@ -170,12 +170,3 @@ export function receiveOn(
   const callback = (error: Error | null, message: Msg) => (error === null ? receive(message) : undefined);
   return listen(connection, subject, { callback }, onFailure);
 }
-
-/** Parses JSON. Returns undefined for anything else, such as the message of NATS that there is no service. */
-export function jsonIn(json: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(json).toString());
-  } catch {
-    return undefined;
-  }
-}

@@ -1,5 +1,6 @@
 import type { Msg } from 'nats';
 import { CHANGE } from '../contract/epoch.ts';
+import { jsonIn } from '../contract/json-bytes.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -12,7 +13,7 @@ import { every } from '../contract/way-in.ts';
 import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import { ADDED_BYTES_MAX, jsonIn, receiveOn } from './connection.ts';
+import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
 /* Serves the tools of operators: the commands that ask one member, and the page that watches all. */
@@ -98,7 +99,7 @@ export function serveTrace(
     // Only inboxes are answered. Otherwise the sender could make a member publish on any subject.
     if (!mayAnswerOn(reply)) return;
     if (!watchers.has(reply) && watchers.size >= WATCHERS_MAX) return;
-    const asked = parseWatch(data);
+    const asked = WATCH.safeParse(jsonIn(data)).data;
     if (asked === undefined) return;
     watchers.set(reply, performance.now() + WATCH_LEASE_MS);
     watched.begin(asked);
@@ -127,12 +128,4 @@ function partsOf(report: Report, bytesMax: number): Buffer[] {
     ...partsOf({ ...report, atMs, samples: first }, bytesMax),
     ...partsOf({ ...report, samples: samples.slice(half) }, bytesMax),
   ];
-}
-
-function parseWatch(data: Uint8Array): TraceRequest | undefined {
-  try {
-    return WATCH.parse(JSON.parse(new TextDecoder().decode(data)));
-  } catch {
-    return undefined;
-  }
 }

@@ -1,5 +1,6 @@
 import { createInbox, type Msg, type NatsConnection } from 'nats';
 import { z } from 'zod';
+import { jsonIn } from '../../contract/json-bytes.ts';
 import { type RecordedEvent, type RecordingHeader, trimmed } from '../../contract/recording.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import {
@@ -78,7 +79,7 @@ export class Recorder {
     const { connection, prefix, inboxPrefix } = this.#options;
     this.#chronicle.resume(sharedNow());
     const callback = (error: Error | null, { data }: Msg) => {
-      const report = error === null ? parseReport(data) : undefined;
+      const report = error === null ? REPORT.safeParse(jsonIn(data)).data : undefined;
       if (report !== undefined) this.#chronicle.take(report);
     };
     // Another one follows a lost report or request.
@@ -123,12 +124,4 @@ export class Recorder {
 function oneInFor(operationsPerSecond: number): number {
   const times = operationsPerSecond / (TRACE_LIMITS.traceRegistersPerSecondMax / 2);
   return times <= 1 ? 1 : 2 ** Math.ceil(Math.log2(times));
-}
-
-function parseReport(data: Uint8Array): Report | undefined {
-  try {
-    return REPORT.parse(JSON.parse(new TextDecoder().decode(data)));
-  } catch {
-    return undefined;
-  }
 }

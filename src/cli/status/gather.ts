@@ -2,6 +2,7 @@ import { createInbox, type NatsConnection } from 'nats';
 import { z } from 'zod';
 import { followStatus } from '../../contract/connection-status.ts';
 import { RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { jsonIn } from '../../contract/json-bytes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { after, listenToEnd } from '../../contract/way-in.ts';
 import { send } from '../../contract/way-out.ts';
@@ -119,12 +120,9 @@ export function silentOf(prefixes: readonly string[], answers: readonly ServiceS
 }
 
 function statusesIn(data: Uint8Array): MemberAnswer[] {
-  try {
-    const { version, endpoints } = ANSWER.parse(JSON.parse(Buffer.from(data).toString()));
-    // All endpoints of a member have the same status.
-    const [status] = endpoints.flatMap((endpoint) => STATUS.safeParse(endpoint.data).data ?? []);
-    return status === undefined ? [] : [{ version, ...status }];
-  } catch {
-    return [];
-  }
+  const answer = ANSWER.safeParse(jsonIn(data)).data;
+  if (answer === undefined) return [];
+  // All endpoints of a member have the same status.
+  const [status] = answer.endpoints.flatMap((endpoint) => STATUS.safeParse(endpoint.data).data ?? []);
+  return status === undefined ? [] : [{ version: answer.version, ...status }];
 }

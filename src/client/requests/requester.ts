@@ -7,6 +7,7 @@ import {
   OP_ID_HEADER,
   OUTCOME_HEADER,
 } from '../../contract/headers.ts';
+import { jsonIn } from '../../contract/json-bytes.ts';
 import { deniedBy, natsFaultOf } from '../../contract/nats-errors.ts';
 import { Pulse } from '../../contract/pulse.ts';
 import { asError } from '../../contract/thrown.ts';
@@ -108,12 +109,8 @@ function strangerSentence({ data }: Message): string {
 
 /** Returns the stream in an acknowledgement of JetStream. Undefined for any other message. */
 function streamOf(data: Uint8Array): string | undefined {
-  try {
-    const { stream } = JSON.parse(new TextDecoder().decode(data)) as { stream?: unknown };
-    return typeof stream === 'string' ? stream : undefined;
-  } catch {
-    return undefined;
-  }
+  const { stream } = Object(jsonIn(data)) as { stream?: unknown };
+  return typeof stream === 'string' ? stream : undefined;
 }
 
 interface RequestOptions {
