@@ -38,6 +38,11 @@ describe.each([
     expect((await orders.waitFor('orders.17')).value.owner).toBe('alice');
   });
 
+  test('end a wait for a register whose value does not fit, because it never will', async () => {
+    await registers.write('orders.17', { owner: 17 });
+    await expect(typed().waitFor('orders.17', { timeoutMs: 2_000 })).rejects.toBeInstanceOf(ValueError);
+  });
+
   test('refuse what does not fit before anything is sent, and say why', async () => {
     // @ts-expect-error: the compiler says so too.
     await expect(typed().write('orders.17', { owner: 17 })).rejects.toMatchObject({

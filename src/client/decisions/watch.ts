@@ -1,10 +1,4 @@
-import {
-  AnswerTooLargeError,
-  BadInputError,
-  RefusedError,
-  SteleError,
-  WaitTimeoutError,
-} from '../../contract/errors.ts';
+import { BadInputError, RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
 import { natsFaultOf } from '../../contract/nats-errors.ts';
 import { attempt, listen } from '../../contract/way-in.ts';
@@ -299,7 +293,7 @@ export async function waitUntilDecided(
 /** Returns whether a failed read can succeed later without any intervention. */
 function mayPass(error: unknown): boolean {
   if (error instanceof RefusedError) return error.status === 429 || error.status === 503;
-  return error instanceof SteleError && !(error instanceof AnswerTooLargeError);
+  return error instanceof UnavailableError;
 }
 
 /**
