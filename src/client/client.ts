@@ -111,8 +111,10 @@ export class Client implements RegisterClient {
   }
 
   writeMany(entries: Many<WriteEntry>, options: CallOptions = {}): AsyncIterable<WriteOutcome | FailedOutcome> {
-    const write = ({ name, value, opId }: WriteEntry) => this.write(name, value, { ...options, opId });
-    return eachOf(entries, ({ name }) => name, write);
+    // Programs without types may pass null for an entry. It fails like one without a name.
+    const nameOf = (entry: WriteEntry) => entry?.name;
+    const write = (entry: WriteEntry) => this.write(nameOf(entry), entry?.value, { ...options, opId: entry?.opId });
+    return eachOf(entries, nameOf, write);
   }
 
   readMany(names: Many<string>, options: CallOptions = {}): AsyncIterable<ReadOutcome | FailedOutcome> {

@@ -40,6 +40,15 @@ test('writeMany and readMany give the outcome of each in its place, and one that
   ]);
 });
 
+test.each([null, undefined, 'orders.2'])('an entry %j fails by itself, and the process goes on', async (entry) => {
+  const entries = [{ name: 'orders.1', value: 1 }, entry as never, { name: 'orders.3', value: 3 }];
+  expect(await all(registers.writeMany(entries))).toMatchObject([
+    { outcome: 'won' },
+    { outcome: 'failed', error: { code: 'STELE_BAD_INPUT' } },
+    { outcome: 'won' },
+  ]);
+});
+
 test('writeMany takes what comes one after the other, without waiting for more before it begins', async () => {
   const outcomes = registers.writeMany(onceDecided())[Symbol.asyncIterator]();
   async function* onceDecided() {
