@@ -18,7 +18,7 @@ import type { CatchUpParts } from './catch-up.ts';
 import { copyByReads, copyMarked, type QuorumRead, type Target } from './copy.ts';
 import { Follower } from './follower.ts';
 import type { FollowerContext } from './peer-journal.ts';
-import { followedBy, GoneError, offerAt, type Source } from './source.ts';
+import { countsIn, followedBy, GoneError, offerAt, type Source } from './source.ts';
 
 interface ListContext extends FollowerContext {
   readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
@@ -106,9 +106,7 @@ export class Survey {
     });
     try {
       for await (const _ of follower.pages());
-      const names = [registerOfEpoch(epoch + 1)];
-      const { sender, registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
-      return rules.countsForList(epoch, sender.epoch, registers[0]);
+      return await countsIn(epoch, source, rules);
     } catch (cause) {
       if (cause instanceof GoneError) return false;
       throw cause;

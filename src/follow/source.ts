@@ -9,9 +9,11 @@ import {
   pulledBytes,
 } from '../contract/journal.ts';
 import type { Clock, Respond, Store, Transport } from '../ports.ts';
+import { countsForList } from '../protocol/catch-up.ts';
 import type { Held, Replica } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
+import { registerOfEpoch } from '../protocol/register.ts';
 import type { Offer } from './copy.ts';
 
 /**
@@ -44,6 +46,19 @@ export async function heldAt(source: Source, names: readonly string[]): Promise<
     from += page.next.skip;
   }
   return held;
+}
+
+/** Returns whether a journal counts towards the majority of an epoch: see `countsForList`. */
+export async function countsIn(epoch: number, source: Source, rules = { countsForList }): Promise<boolean> {
+  const choice = registerOfEpoch(epoch + 1);
+  const { sender, registers } = await source({
+    type: 'pull',
+    after: JOURNAL_START,
+    withProposals: true,
+    names: [choice],
+  });
+  const held = registers.find(({ name }) => name === choice);
+  return rules.countsForList(epoch, sender.epoch, held);
 }
 
 /** Offers registers by name. The source is asked for the states of those that a target lacks. */

@@ -68,7 +68,7 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
   const progress = new Progress();
   let count = 0;
   const exportAll = async (registers: Registers, connection: NatsConnection) => {
-    const statuses = await statusesOf(connection, flags);
+    const statuses = () => statusesOf(connection, flags);
     const matches = matcherOf(pattern);
     const isWanted = (name: string) => matches(name) && !output.has(name);
     const onProgress = (share: number) => progress.show(count, share);

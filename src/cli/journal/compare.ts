@@ -9,7 +9,7 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { STATUS_TIMEOUT_MS } from '../options.ts';
 import { say } from '../output.ts';
-import { answersOf, isServingMember } from '../status/report.ts';
+import { answersOf, votersAmong } from '../status/report.ts';
 
 const PAGE_TIMEOUT_MS = 60_000;
 /** The pause for JetStream to store messages, and the number of comparisons of a page after it. */
@@ -44,10 +44,8 @@ export async function compareJournals(options: JournalOptions): Promise<JournalR
   const { connection, subjects, inboxPrefix } = options;
   const { gatherStatus } = await import('../status/gather.ts');
   const statuses = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix });
-  const answers = answersOf(statuses, subjects.prefix);
-  const serving = answers.filter(isServingMember);
+  const { serving, size } = votersAmong(answersOf(statuses, subjects.prefix));
   const members = serving.map(({ member }) => member);
-  const size = (serving[0] ?? answers[0])?.members.length ?? 0;
   if (members.length < majority(size)) {
     throw new UnavailableError(
       `Only ${members.length} of ${size} members serve, and the others may hold decisions that these do not. Start them, and try again.`,

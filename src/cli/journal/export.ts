@@ -1,5 +1,6 @@
 import { fstatSync, ftruncateSync } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
@@ -7,12 +8,13 @@ import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { Target } from '../../follow/copy.ts';
 import { Follower } from '../../follow/follower.ts';
+import { countsIn, type Source } from '../../follow/source.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { exists, sync } from '../../store/files.ts';
 import { diskFailure } from '../disk-failure.ts';
 import { systemReason } from '../failure.ts';
 import { writeAll, writeOut } from '../output.ts';
-import { isServingMember } from '../status/report.ts';
+import { isServingMember, votersAmong } from '../status/report.ts';
 import { giveName } from '../whole-file.ts';
 import { readLines } from './lines.ts';
 import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
@@ -131,8 +133,8 @@ export async function openOutput(file: string | undefined): Promise<Output> {
 export interface Cluster {
   readonly connection: NatsConnection;
   readonly registers: Registers;
-  /** The status of all members that answered. */
-  readonly statuses: readonly ServiceStatus[];
+  /** Asks for the status of all members. */
+  readonly statuses: () => Promise<readonly ServiceStatus[]>;
 }
 
 /**
@@ -167,20 +169,16 @@ export async function copyDecided(
  * @returns the registers that were open in one of them.
  */
 async function followMajority(
-  { connection, statuses }: Cluster,
+  cluster: Cluster,
   target: Target,
   onProgress: (share: number) => void,
 ): Promise<readonly string[]> {
   const open = new Set<string>();
-  const members = statuses.filter(isServingMember);
-  const needed = majority((members[0] ?? statuses[0])?.members.length ?? 1);
+  const { sources, needed } = await journalsOfVoters(cluster);
   let pulled = 0;
   let failure: unknown;
-  for (const { prefix, member } of members) {
-    const follower = new Follower(memberSource(connection, subjectsOf(prefix), member), {
-      target,
-      withProposals: true,
-    });
+  for (const source of sources) {
+    const follower = new Follower(source, { target, withProposals: true });
     try {
       for await (const { next, sender } of follower.pages()) {
         onProgress((pulled + Math.min(1, next.commit / sender.commits)) / needed);
@@ -195,4 +193,39 @@ async function followMajority(
   }
   const what = `The journals of ${needed} members are needed, but only ${pulled} could be read, so registers may be missing. See \`stele status\`, and run the same command again.`;
   throw new UnavailableError(what, failure);
+}
+
+/** The number of times that the members are asked while they change, and the pause between two. */
+const LOOKS = 10;
+const LOOK_DELAY_MS = 300;
+
+/**
+ * Finds the journals that count: those of an epoch that has not ended.
+ * @throws UnavailableError if the members keep changing.
+ */
+async function journalsOfVoters({ connection, statuses }: Cluster): Promise<{ sources: Source[]; needed: number }> {
+  for (let look = 1; ; look += 1) {
+    const answers = await statuses();
+    const { serving, size } = votersAmong(answers);
+    const needed = majority(size);
+    const sources: Source[] = [];
+    let isChanging = serving.length < answers.filter(isServingMember).length;
+    for (const voter of serving) {
+      const source = memberSource(connection, subjectsOf(voter.prefix), voter);
+      const counts = await countsIn(voter.epoch, source).catch(unlessUnavailable);
+      if (counts) sources.push(source);
+      isChanging ||= counts === false;
+    }
+    if (sources.length >= needed || !isChanging) return { sources, needed };
+    if (look === LOOKS) {
+      throw new UnavailableError(
+        'The members are changing, and too few of the new ones answer, so registers may be missing. See `stele status`, and run the same command again.',
+      );
+    }
+    await sleep(LOOK_DELAY_MS);
+  }
+}
+
+function unlessUnavailable(error: unknown): undefined {
+  if (!(error instanceof UnavailableError)) throw error;
 }

@@ -33,25 +33,29 @@ export function pullJournal(
   after: JournalPosition = JOURNAL_START,
   timeoutMs?: number,
 ): AsyncGenerator<Pulled> {
-  return new Follower(memberSource(connection, subjects, member, timeoutMs), { after, withProposals: true }).pages();
+  return new Follower(memberSource(connection, subjects, { member, epoch: 0 }, timeoutMs), {
+    after,
+    withProposals: true,
+  }).pages();
 }
 
 /**
- * Creates a source for the journal of a member. All pages are from one store, even if a learner of an earlier release
- * runs under the same id. It throws an UnavailableError if the member does not answer, and a RefusedError if NATS does
- * not permit it.
+ * Creates a source for the journal of a member. All pages are from one store, which votes in `epoch` or later: a store
+ * that was replaced, or a learner of an earlier release, may run under the same id. It throws an UnavailableError if
+ * the member does not answer, and a RefusedError if NATS does not permit it.
  */
 export function memberSource(
   connection: NatsConnection,
   subjects: Subjects,
-  member: MemberId,
+  { member, epoch }: { readonly member: MemberId; readonly epoch: number },
   timeoutMs = 2_000,
 ): Source {
   const subject = subjects.pullOf(member);
-  let isWanted = ({ epoch }: Sender) => epoch !== NO_EPOCH;
+  let isWanted = (sender: Sender) => sender.epoch >= epoch;
   return async (pull) => {
     const page = await persist(subject, () => askForPage(connection, subject, pull, timeoutMs, isWanted));
     isWanted = ({ storeId }) => storeId === page.sender.storeId;
+    if (pull.names !== undefined) return page;
     // The registers of the system have no meaning elsewhere.
     return { ...page, registers: page.registers.filter(({ name }) => !isOfEpochs(name)) };
   };

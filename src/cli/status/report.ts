@@ -85,6 +85,16 @@ export function isServingMember({ epoch, state }: Pick<ServiceStatus, 'epoch' | 
   return epoch !== NO_EPOCH && state === 'serving';
 }
 
+/**
+ * Returns the members that serve in the latest epoch, and its number of members. One that is still in an earlier epoch
+ * knows other members, and may have been removed.
+ */
+export function votersAmong(answers: readonly ServiceStatus[]): { serving: ServiceStatus[]; size: number } {
+  const epoch = Math.max(...answers.map((answer) => answer.epoch));
+  const latest = answers.filter((answer) => answer.epoch === epoch);
+  return { serving: latest.filter(isServingMember), size: latest[0]?.members.length ?? 0 };
+}
+
 /** Returns whether a process answers reads without a vote. Other learners never serve. */
 export function isObserver({ epoch, state }: Pick<ServiceStatus, 'epoch' | 'state'>): boolean {
   return epoch === NO_EPOCH && state === 'serving';
