@@ -6,14 +6,12 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
  */
 const FIRST = [
   'torture/torture',
-  'system/disks',
-  'cli/dev.',
   'simulation/controls',
   'power-cut/',
   'contract/pulse',
-  'cli/node-refused',
   'explore/epochs',
-  'cli/node-nats',
+  'node/long-lives',
+  'client/long-lives',
   'node/stopping',
   'simulation/',
   'upgrade/',

@@ -2,7 +2,17 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { freePort, isAlive, listens, type Running, run, start, temporaryDirectory, until } from './support.ts';
+import {
+  FAST_CLOCK,
+  freePort,
+  isAlive,
+  listens,
+  type Running,
+  run,
+  start,
+  temporaryDirectory,
+  until,
+} from './support.ts';
 
 const UP = /Ctrl-C stops the cluster/;
 
@@ -18,6 +28,8 @@ describe('a cluster', () => {
   let nats: NatsConnection;
   const stele = (args: readonly string[], input?: Uint8Array) =>
     run(args, { env: { STELE_NATS: `nats://127.0.0.1:${port}` }, ...(input === undefined ? {} : { input }) });
+  const giveUp = (args: readonly string[]) =>
+    run(args, { env: { STELE_NATS: `nats://127.0.0.1:${port}`, ...FAST_CLOCK } });
 
   beforeAll(async () => {
     port = await freePort();
@@ -132,7 +144,7 @@ describe('a cluster', () => {
   });
 
   test('a store that another process has open is refused (4)', async () => {
-    const { code, stdout } = await stele(['node', '--data', join(data, 'n1')]);
+    const { code, stdout } = await giveUp(['node', '--data', join(data, 'n1')]);
     expect(code).toBe(4);
     expect(JSON.parse(stdout.trim().split('\n').at(-1) ?? '')).toMatchObject({
       level: 60,
@@ -142,7 +154,7 @@ describe('a cluster', () => {
 
   test('a directory with no store is refused (4)', async () => {
     const empty = await temporaryDirectory();
-    const { code, stdout } = await stele(['node', '--data', empty, '--log-format', 'text']);
+    const { code, stdout } = await giveUp(['node', '--data', empty, '--log-format', 'text']);
     expect(code).toBe(4);
     expect(stdout).toContain('There is no store');
   });

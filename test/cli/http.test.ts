@@ -5,7 +5,7 @@ import { initStore } from '../../src/node/index.ts';
 import { namesIn } from '../metrics/series.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
-import { freePort, natsServer, run, start, temporaryDirectory, until } from './support.ts';
+import { FAST_CLOCK, freePort, natsServer, run, start, temporaryDirectory, until } from './support.ts';
 
 test('an address for HTTP has a host and a port', () => {
   for (const good of ['127.0.0.1:8223', '0.0.0.0:0', 'localhost:80', '[::1]:8223']) {
@@ -55,7 +55,9 @@ test('an address that is taken is refused before anything is opened', async () =
   const data = await temporaryDirectory();
   await initStore({ dataDir: data, member: 'n1', members: ['n1'] });
   const { url } = await natsServer();
-  const { code, stdout } = await run(['node', '--data', data, '--nats', url, '--http', `127.0.0.1:${port}`]);
+  const { code, stdout } = await run(['node', '--data', data, '--nats', url, '--http', `127.0.0.1:${port}`], {
+    env: FAST_CLOCK,
+  });
   expect(code).toBe(2);
   expect(stdout).toContain('address already in use');
 });

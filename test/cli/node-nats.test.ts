@@ -6,7 +6,7 @@ import { Certificates } from '../support/certificates.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';
-import { natsServer, type Running, run, start, startScript, temporaryDirectory } from './support.ts';
+import { FAST_CLOCK, natsServer, type Running, run, start, startScript, temporaryDirectory } from './support.ts';
 
 async function newStore(): Promise<string> {
   const data = await temporaryDirectory();
@@ -64,7 +64,10 @@ test('a NATS server without headers is refused by a member (3) and by a client (
 });
 
 test('credentials that cannot be read are bad input (2) to a member too', async () => {
-  const running = await member('nats://127.0.0.1:1', ['--creds', '/no/such/file']);
+  const running = start(
+    ['node', '--data', await newStore(), '--nats', 'nats://127.0.0.1:1', '--creds', '/no/such/file'],
+    { STELE_DEBUG: '1', ...FAST_CLOCK },
+  );
   expect((await running.ended).code).toBe(2);
   expect(running.printed()).toMatch(/--creds .* no such file/);
 });

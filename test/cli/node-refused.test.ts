@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
 import { snapshotOf } from '../support/snapshot.ts';
-import { run, start, temporaryDirectory } from './support.ts';
+import { FAST_CLOCK, run, start, temporaryDirectory } from './support.ts';
 
 /** The flags for an address where nothing listens. */
 const NOWHERE = ['--nats', 'nats://127.0.0.1:1', '--log-format', 'json'];
@@ -32,7 +32,7 @@ test('a member that waits for NATS, and is asked to leave, has not touched its s
 
 test('a member without a store, and init where there is one, exit with 4 and change nothing', async () => {
   const empty = await temporaryDirectory();
-  expect((await run(['node', '--data', empty, ...NOWHERE])).code).toBe(4);
+  expect((await run(['node', '--data', empty, ...NOWHERE], { env: FAST_CLOCK })).code).toBe(4);
   expect(Object.keys(await snapshotOf(empty))).toEqual(['.']);
   const dataDir = await killedStore();
   const before = await snapshotOf(dataDir);
@@ -51,7 +51,7 @@ test('a member whose store cannot be reached says so before it waits for NATS', 
 test('a path that leads through a file is a sentence, and no raw error', async () => {
   const file = join(await temporaryDirectory(), 'file');
   await writeFile(file, '');
-  const node = await run(['node', '--data', join(file, 'n1'), ...NOWHERE]);
+  const node = await run(['node', '--data', join(file, 'n1'), ...NOWHERE], { env: FAST_CLOCK });
   expect(node.code).toBe(4);
   expect(node.stdout + node.stderr).toMatch(/leads through a file/);
   const init = await run(['init', '--id', 'n1', '--members', 'n1', '--data', join(file, 'n1')]);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { explained } from '../../src/cli/failure.ts';
-import { freePort, run, start, temporaryDirectory } from './support.ts';
+import { FAST_CLOCK, freePort, run, start, temporaryDirectory } from './support.ts';
 
 const SECRET = 'hunter22/of,mine';
 
@@ -21,7 +21,7 @@ describe('no command repeats a secret', () => {
     [3, ['write', 'a', 'b', '--json', '--nats', `alice:${encodeURIComponent(SECRET)}@127.0.0.1:1`], {}],
   ] as const)('exit code %i: number %#', async (code, args, variables) => {
     const environment = Object.fromEntries(Object.entries(variables));
-    const ended = await run(args, { env: { ...environment, STELE_DEBUG: '1' } });
+    const ended = await run(args, { env: { ...environment, STELE_DEBUG: '1', ...(args[0] === 'node' && FAST_CLOCK) } });
     expect(ended.code).toBe(code);
     const said = `${ended.stdout}${ended.stderr}`;
     expect(said).not.toBe('');

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MAIN, nodeArguments } from '../support/command.ts';
@@ -88,6 +88,13 @@ export function startScript(
   };
 }
 
+/** Makes the clock of a process run thirty times as fast: a member retries for up to a minute before it gives up. */
+export const FAST_CLOCK = {
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(
+    'const now = performance.now.bind(performance); performance.now = () => 30 * now();',
+  )}`,
+};
+
 /** Runs a command to its end. */
 export function run(args: readonly string[], given: { input?: Uint8Array; env?: Record<string, string> } = {}) {
   const running = start(args, given.env);
@@ -102,16 +109,19 @@ export async function temporaryDirectory(): Promise<string> {
   return directory;
 }
 
-/** Finds a port that nothing listens on now. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === 'object' && address !== null ? address.port : Number.NaN));
-    });
-  });
+/** Each worker has its own ports, below those that the system hands out to servers and connections (from 32768 on). */
+const PORTS_PER_WORKER = 1_000;
+const FIRST_PORT = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 20) * PORTS_PER_WORKER;
+/** Two runs of the tests on one machine begin at different ports. */
+let portsTaken = process.pid;
+
+/** Finds a port that nothing listens on now, and that no other test gets meanwhile. */
+export async function freePort(): Promise<number> {
+  for (;;) {
+    portsTaken += 1;
+    const port = FIRST_PORT + (portsTaken % PORTS_PER_WORKER);
+    if (!(await listens(port))) return port;
+  }
 }
 
 export function listens(port: number): Promise<boolean> {

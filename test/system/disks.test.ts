@@ -1,6 +1,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
+import { FAST_CLOCK, run } from '../cli/support.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { settleRead, settleWrite } from '../support/raw.ts';
 
@@ -21,11 +22,11 @@ async function expectService(name: string): Promise<void> {
   expect(await settleRead(cluster.connection, name)).toMatchObject({ outcome: 'decided', value: 'v' });
 }
 
-test('a second process on the same directory is refused, and the first goes on', { timeout: 180_000 }, async () => {
+test('a second process on the same directory is refused, and the first goes on', async () => {
   const first = cluster.process('n3');
-  const second = cluster.start('n3');
-  expect(await exitOf(second)).toBe(EXIT_STORE_REFUSED);
-  expect(second.log()).toMatch(/another process/i);
+  const second = await run(['node', '--data', cluster.dataDir('n3'), '--nats', cluster.url], { env: FAST_CLOCK });
+  expect(second.code).toBe(EXIT_STORE_REFUSED);
+  expect(second.stdout).toMatch(/another process/i);
   await cluster.ready();
   await expectService('disks.1');
   first.signal('SIGTERM');
