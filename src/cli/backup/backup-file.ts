@@ -3,6 +3,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
 import { BadInputError } from '../../contract/errors.ts';
 import { decodePulled, encodePulled, type Pulled } from '../../contract/journal.ts';
+import { beginning, COMPRESSED } from '../byte-lines.ts';
 import { systemReason } from '../failure.ts';
 import { writeWhole } from '../whole-file.ts';
 
@@ -73,11 +74,12 @@ export async function writeBackup(
  * @throws BadInputError if the file is not a backup, or is incomplete or damaged.
  */
 export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary> {
-  const file = await open(path, 'r').catch((error: unknown) => {
+  const refuse = (error: unknown): never => {
     throw new BadInputError(`${path} cannot be opened: ${systemReason(error)}. Nothing was changed.`, error);
-  });
+  };
+  const file = await open(path, 'r').catch(refuse);
   try {
-    assertFormat(path, await read(file, FIRST_LINE.length));
+    assertFormat(path, await read(file, FIRST_LINE.length).catch(refuse));
     const hash = createHash('sha256');
     let states = 0;
     for (;;) {
@@ -119,13 +121,26 @@ function lengthOf({ length }: Uint8Array): Buffer {
   return bytes;
 }
 
+/** The first bytes of files that people take for a backup, and what to do with them. */
+const KINDS: readonly (readonly [RegExp, string])[] = [
+  [/^$/, 'it is empty'],
+  [COMPRESSED, 'it is compressed. Unpack it first'],
+  [beginning('{'), 'it is JSON. `stele import` writes an export into a cluster'],
+  [beginning('SQLite format 3'), 'it is a database. `stele members rewrite` makes a cluster out of its directory'],
+  [beginning(`${FORMAT}1\r`), 'its line ends were converted, which damaged it. Copy the original as binary'],
+  [/^(?:fffe|feff|efbbbf)/, 'it was saved as text. Copy the original as binary'],
+];
+
 /**
  * Checks the first line of a backup.
  * @throws BadInputError for a file of another format.
  */
 function assertFormat(path: string, begin: Buffer): void {
   if (begin.equals(FIRST_LINE)) return;
-  if (!begin.toString('latin1').startsWith(FORMAT)) throw new BadInputError(`${path} is not a backup.`);
+  const [, kind] = KINDS.find(([pattern]) => pattern.test(begin.toString('hex'))) ?? [];
+  if (kind !== undefined || !begin.toString('latin1').startsWith(FORMAT)) {
+    throw new BadInputError(`${path} is not a backup${kind === undefined ? '' : `: ${kind}`}.`);
+  }
   throw new BadInputError(
     `The backup ${path} has a format that this release of stele does not support. Nothing was changed. Use the release that made it, or a later one.`,
   );

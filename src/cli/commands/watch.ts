@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { Decided, Decisions, Registers, Watch, WatchGap } from '../../client/index.ts';
 import { problemWithName, problemWithPattern } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
@@ -56,7 +56,9 @@ export function addWatchCommand(program: Command): void {
 }
 
 function place(text: string): 'start' | 'now' | number {
-  return text === 'start' || text === 'now' ? text : wholeNumber(1, Number.MAX_SAFE_INTEGER)(text);
+  if (text === 'start' || text === 'now') return text;
+  if (!/^\d/.test(text)) throw new InvalidArgumentError('It must be start, now, or a sequence in the stream.');
+  return wholeNumber(1, Number.MAX_SAFE_INTEGER)(text);
 }
 
 async function watch(pattern: string, flags: WatchFlags): Promise<number> {

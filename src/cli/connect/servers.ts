@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { nameOfCharacter } from '../../characters.ts';
 import { BadInputError } from '../../contract/errors.ts';
 
 /** The credentials in the URL of a server. */
@@ -15,6 +16,8 @@ export interface Server {
 }
 
 const SCHEME = /^([a-z][a-z0-9+.-]*):\/\//i;
+/** Matches a wrong separator of servers, or a character that cannot be seen. */
+const STRAY = /[;\p{C}\p{Z}]/u;
 const ADDRESS = /^(\[[0-9a-f:.]+\]|[\p{L}\p{N}._-]+)(?::(\d{1,5}))?\/?$/iu;
 
 /**
@@ -27,6 +30,10 @@ export function parseServers(list: string): readonly Server[] {
   if (urls.length > 1 && list.includes('@') && !urls.every((url) => SCHEME.test(url))) {
     throw badUrl('in a list with user names every server needs its scheme');
   }
+  if (urls.length > 1 && urls.includes('')) throw badUrl('it has a comma with no host name beside it');
+  // Characters before an @ may be part of a secret.
+  const stray = urls.map((url) => STRAY.exec(url.slice(url.lastIndexOf('@') + 1))?.[0]).find(Boolean);
+  if (stray !== undefined) throw badUrl(`it has ${nameOfCharacter(stray)}`);
   const servers = urls.map(parseServer);
   for (const server of servers) {
     const first = servers.find((other) => addressOf(other) === addressOf(server));

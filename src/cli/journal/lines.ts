@@ -2,11 +2,9 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { BadInputError } from '../../contract/errors.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
-import { byteLines } from '../byte-lines.ts';
+import { beginning, byteLines, COMPRESSED } from '../byte-lines.ts';
 import { systemReason } from '../failure.ts';
 import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
-
-const hex = (text: string) => Buffer.from(text).toString('hex');
 
 /** The first bytes of other kinds of files, in hex, and what to do with them. */
 const KINDS: readonly (readonly [RegExp, string])[] = [
@@ -14,12 +12,9 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
     /^(?:fffe|feff|..00|00)/,
     'is in UTF-16, as > of Windows PowerShell writes it. Save it as UTF-8 (iconv -f UTF-16 -t UTF-8), or export with --to.',
   ],
-  [/^(?:1f8b|504b0304|28b52ffd|fd377a58|425a68)/, 'is compressed. Unpack it first.'],
-  [new RegExp(`^${hex('stele backup ')}`), 'is a backup of a member. `stele restore` makes a cluster out of it.'],
-  [
-    new RegExp(`^${hex('SQLite format 3')}`),
-    'is a database. `stele export` prints the registers of a running cluster.',
-  ],
+  [COMPRESSED, 'is compressed. Unpack it first.'],
+  [beginning('stele backup '), 'is a backup of a member. `stele restore` makes a cluster out of it.'],
+  [beginning('SQLite format 3'), 'is a database. `stele export` prints the registers of a running cluster.'],
 ];
 
 /** Describes a file that is not lines of text, and what to do. Returns undefined if its beginning does not show it. */

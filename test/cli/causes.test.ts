@@ -1,0 +1,50 @@
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { summaryOf } from '../../src/cli/backup/backup-file.ts';
+import { parseServers } from '../../src/cli/connect/servers.ts';
+import { run, temporaryDirectory } from './support.ts';
+
+test.each<[string, string | Buffer]>([
+  ['it is empty', ''],
+  ['it is compressed', gzipSync('stele backup 1\n')],
+  ['`stele import` writes an export', '{"register":"a","value":1}\n'],
+  ['it is a database', 'SQLite format 3\0'],
+  ['its line ends were converted', 'stele backup 1\r\n'],
+  ['it was saved as text', Buffer.from('\ufeffstele backup 1\r\n', 'utf16le')],
+])('of a file that is no backup, the error says: %s', async (cause, content) => {
+  const file = join(await temporaryDirectory(), 'n1.backup');
+  await writeFile(file, content);
+  await expect(summaryOf(file)).rejects.toMatchObject({
+    code: 'STELE_BAD_INPUT',
+    message: expect.stringContaining(cause),
+  });
+});
+
+test('a directory in place of a backup is bad input, and nothing is created', async () => {
+  const directory = await temporaryDirectory();
+  await mkdir(join(directory, 'old'));
+  const store = ['--id', 'a1', '--members', 'a1', '--data', join(directory, 'new')];
+  const { code, stderr } = await run(['restore', join(directory, 'old'), ...store]);
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringMatching(/cannot be opened: .*directory/) });
+  expect(await readdir(directory)).toEqual(['old']);
+});
+
+test.each([
+  ['nats://a:4222;nats://b:4222', 'it has ";"'],
+  ['nats://a:4222 nats://b:4222', 'it has a space'],
+  ['nats://a:4222\u200b', 'it has U+200B'],
+  ['nats://a:4222,', 'a comma with no host name'],
+])('of the servers %j, the error says: %s', (list, cause) => {
+  expect(() => parseServers(list)).toThrow(cause);
+});
+
+test('a password may have such characters', () => {
+  expect(parseServers('nats://alice:a;b c@a')).toMatchObject([{ host: 'a', login: { pass: 'a;b c' } }]);
+});
+
+test('a wrong place to watch from is refused with the right ones', async () => {
+  const { code, stderr } = await run(['watch', '--from', 'Start']);
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('start, now, or a sequence') });
+});
