@@ -1,6 +1,7 @@
-import { type Ballot, FIRST_ROUND, type MemberId } from '../protocol/ballot.ts';
+import { type Ballot, FIRST_ROUND, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
+import { isFloor } from '../protocol/floor.ts';
 import { type Credentials, type Hello, type KnownStore, MEMBERS_MAX, type Refusal } from '../protocol/membership.ts';
-import type { DecidedReply, Opened, Opening, Rejected, Reply, Request, Write } from '../protocol/messages.ts';
+import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Proposal } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
 import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, where, whole } from './schema.ts';
@@ -22,6 +23,13 @@ export function token(what: string): BinaryCodec<string> {
 export const name: BinaryCodec<string> = { put: (out, value) => out.text(value), read: (from) => from.name() };
 export const member: BinaryCodec<MemberId> = { put: (out, value) => out.text(value), read: (from) => from.member() };
 export const ballot: BinaryCodec<Ballot> = { put: (out, value) => out.ballot(value), read: (from) => from.ballot() };
+
+const maybeBallot = maybe(ballot, 'whether there is a floor');
+/** A floor, or `NO_BALLOT` for none. */
+export const floor: BinaryCodec<Ballot> = {
+  put: (out, value) => maybeBallot.put(out, isFloor(value) ? value : null),
+  read: (from) => maybeBallot.read(from) ?? NO_BALLOT,
+};
 
 export const proposal: BinaryCodec<Proposal> = {
   put: (out, { opId, value }) => {
@@ -47,19 +55,28 @@ export const reply = tagged<Reply>('a reply', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
   held: [5, { name, accepted: maybeAccepted }],
+  // Only in a cluster that has retired names. Releases before 0.2.0 drop a message with it.
+  retired: [6, { name }],
 });
 
-const refusalOfOpening = tagged<Rejected | DecidedReply>('a refusal of an opening', {
+const refusalOfOpening = tagged<Opened['refusals'][number]>('a refusal of an opening', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
+  retired: [6, { name }],
 });
 
-export const opening = struct<Opening>({
-  ballot: where(ballot, ({ round }) => round < FIRST_ROUND, 'an opening is not of round 0'),
-  number: whole(1, 'the number of an opening'),
-  writes: list(struct<Write>({ name, proposal }), 'writes'),
-  chosen: list(whole(1, 'the number of an opening'), 'openings'),
-});
+function openingAt(ballot: BinaryCodec<Ballot>): BinaryCodec<Opening> {
+  return struct<Opening>({
+    ballot,
+    number: whole(1, 'the number of an opening'),
+    writes: list(struct<Write>({ name, proposal }), 'writes'),
+    chosen: list(whole(1, 'the number of an opening'), 'openings'),
+  });
+}
+
+export const opening = openingAt(ballot);
+/** Version 5 has no floors. */
+export const OPENING_5 = openingAt(where(ballot, ({ round }) => round < FIRST_ROUND, 'an opening is not of round 0'));
 
 export const opened = struct<Opened>({
   number: whole(1, 'the number of an opening'),

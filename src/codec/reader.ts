@@ -1,6 +1,6 @@
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX, problemWithMemberId } from '../contract/names.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
-import { isOfEpochs } from '../protocol/register.ts';
+import { isOfSystem } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
 import { NumberReader } from './varint.ts';
 import { SEPARATOR } from './writer.ts';
@@ -126,7 +126,7 @@ export class Reader {
     const text = this.text('the name of a register');
     const end = start + text.length;
     // Only the system's own registers begin with an underscore.
-    const isName = isNameAt(this.#bytes, start, end) || (isOfEpochs(text) && isNameAt(this.#bytes, start + 1, end));
+    const isName = isNameAt(this.#bytes, start, end) || (isOfSystem(text) && isNameAt(this.#bytes, start + 1, end));
     if (!isName) throw new Malformed('the name of a register is ill-formed');
     return text;
   }

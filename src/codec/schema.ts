@@ -10,7 +10,7 @@ export interface BinaryCodec<T> {
 }
 
 type Fields<T> = { readonly [K in keyof T]-?: BinaryCodec<T[K]> };
-type Variants<T extends { readonly type: string }> = {
+export type Variants<T extends { readonly type: string }> = {
   readonly [K in T['type']]: readonly [code: number, fields: Fields<Omit<Extract<T, { readonly type: K }>, 'type'>>];
 };
 type AnyCodec = BinaryCodec<unknown>;

@@ -113,12 +113,12 @@ function heldDecision(state: RegisterState, name: string): Decision {
 export interface Ready {
   /** The registers that changed. They are saved in one commit. */
   readonly save: readonly Change[];
-  /** The replies to each message, in the order of the messages. None may leave before `save` is on disk. */
+  /** The replies to each message, in the order of the messages. None may be sent before `save` is on disk. */
   readonly answer: readonly (readonly Reply[])[];
 }
 
-/** Returns whether the answers may leave: the changes are on disk, or there are none. */
-export function mayLeave({ save }: Pick<Ready, 'save'>, isSaved: boolean): boolean {
+/** Returns whether the answers may be sent: the changes are on disk, or there are none. */
+export function maySend({ save }: Pick<Ready, 'save'>, isSaved: boolean): boolean {
   return isSaved || save.length === 0;
 }
 

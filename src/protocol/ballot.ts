@@ -7,7 +7,7 @@ export type MemberId = string;
  * rounds only rise within an incarnation.
  */
 export interface Ballot {
-  /** A whole number from 0. Round 0 has phase 2 alone (see `round-zero.ts`); rounds from 1 on have both phases. */
+  /** A whole number from 0. Round 0 has phase 2 alone (see `round-zero.ts`); rounds from 1 on have a phase 1. */
   readonly round: number;
   readonly member: MemberId;
   /** The number of this start of the member, from 1. */
@@ -78,7 +78,7 @@ export class BallotSource {
   readonly #registersMax: number;
   readonly #lastRounds = new Map<string, number>();
   #highest = FIRST_ROUND - 1;
-  #floor = FIRST_ROUND;
+  #lowest = FIRST_ROUND;
 
   constructor(member: MemberId, incarnation: number, rememberedMax = REGISTERS_MAX) {
     this.#member = member;
@@ -92,14 +92,21 @@ export class BallotSource {
    */
   next(name: string, seen: Ballot): Ballot {
     if (this.#lastRounds.size >= this.#registersMax && !this.#lastRounds.has(name)) this.#forgetRounds();
-    const round = Math.max(this.#floor, (this.#lastRounds.get(name) ?? 0) + 1, seen.round + 1);
+    const round = Math.max(this.#lowest, (this.#lastRounds.get(name) ?? 0) + 1, seen.round + 1);
     this.#lastRounds.set(name, round);
     this.#highest = Math.max(this.#highest, round);
     return { round, member: this.#member, incarnation: this.#incarnation };
   }
 
+  /** Returns a ballot for all registers, above `seen`. No register has had it, and `next` never returns it. */
+  nextFloor(seen: Ballot): Ballot {
+    this.#highest = Math.max(this.#highest, seen.round) + 1;
+    this.#forgetRounds();
+    return { round: this.#highest, member: this.#member, incarnation: this.#incarnation };
+  }
+
   #forgetRounds(): void {
-    this.#floor = this.#highest + 1;
+    this.#lowest = this.#highest + 1;
     this.#lastRounds.clear();
   }
 }

@@ -53,7 +53,7 @@ export function replicasAfter(
 
 /** The value of the register of an epoch: its members, and how the epoch before it ended. */
 export interface Choice extends Epoch {
-  /** The sealed stores whose registers the new epoch begins with. */
+  /** The sealed stores that count: the new epoch begins with their registers. See `bestSeals`. */
   readonly seals: readonly string[];
   /** The registers that hold the carryover: see `carriedOver`. */
   readonly carryover: readonly string[];
@@ -69,10 +69,17 @@ export interface JournalBefore extends Replica {
   readonly commit: number;
 }
 
+/** A sealed store, with the commits up to which it holds the decisions in the journals of others. */
+export interface Seal extends JournalBefore {
+  readonly follows: readonly { readonly storeId: string; readonly commit: number }[];
+}
+
 /** The state of a register in one store; undefined if it has none. */
 export type Held = Pick<RegisterState, 'accepted' | 'decided'> | undefined;
 
 const PATIENCE_MS = 2_000;
+/** Members that keep up have followed each other to within a second or two, which is about this many commits. */
+const USUAL_LAG_COMMITS = 1_024;
 /** An upper bound for the bytes around a register in a carryover: its ballot and some lengths. */
 const AROUND_BYTES = 128;
 const NO_PROPOSAL: Proposal = { opId: '', value: new Uint8Array() };
@@ -109,6 +116,44 @@ export function hasContinuing({ replicas }: Epoch, next: readonly Replica[], sea
   return continuing.length >= continuingNeeded(replicas.length, next.length);
 }
 
+/** Returns the commit up to which a sealed store holds the decisions in the journal of another one. */
+export function followedOf({ follows }: Seal, { storeId }: Replica): number {
+  return follows.find((one) => one.storeId === storeId)?.commit ?? 0;
+}
+
+/** Returns the most commits that a sealed store has left to follow in the journal of one of the others. */
+export function commitsBehind(seal: Seal, seals: readonly Seal[]): number {
+  return Math.max(0, ...seals.map((other) => (other === seal ? 0 : other.commit - followedOf(seal, other))));
+}
+
+/**
+ * Picks the seals that count. Any set that is enough is safe. Writes pause while its journals are compared, from where
+ * the slowest store is, and a store that is left out has to copy before it votes. So this is the largest set that is
+ * not much further apart than the closest one.
+ * @param isEnough see `hasEnded` and `hasContinuing`. It holds for all of the seals together.
+ */
+export function bestSeals<One extends Seal>(
+  seals: readonly One[],
+  isEnough: (some: readonly One[]) => boolean,
+): readonly One[] {
+  const sets = Array.from({ length: 2 ** seals.length }, (_, mask) => seals.filter((_, at) => (mask >> at) & 1))
+    .filter(isEnough)
+    .map((some) => ({ some, lag: Math.max(0, ...some.map((seal) => commitsBehind(seal, some))) }));
+  const lagMax = 2 * Math.min(...sets.map(({ lag }) => lag)) + USUAL_LAG_COMMITS;
+  const [best] = sets.filter(({ lag }) => lag <= lagMax).sort((a, b) => b.some.length - a.some.length || a.lag - b.lag);
+  return best?.some ?? seals;
+}
+
+/**
+ * Returns the commit after which a store has to look for its own votes, to replace them with what a member of a later
+ * epoch holds. The votes that the member has followed are on decided registers, which its journal has.
+ * @param followed how far that member has followed this store. Earlier releases do not report it.
+ * @param first the commit before the first vote that this store can have.
+ */
+export function votesToReplaceAfter(followed: number | undefined, first: number): number {
+  return followed ?? first;
+}
+
 /**
  * Returns whether a store that a later epoch does not name is no longer needed. Every voter of the next epoch holds all
  * earlier decisions, so it is enough if one of them keeps its disk. If yet another epoch has followed, the next one had
@@ -132,7 +177,7 @@ export function patienceMs(chance: number): number {
   return PATIENCE_MS * (1 + chance);
 }
 
-/** One more than stores may be lost. */
+/** Returns the number of tolerated disk losses, plus one. */
 function continuingNeeded(members: number, next: number): number {
   const minorityOf = (count: number) => count - majority(count);
   return Math.min(minorityOf(members), minorityOf(next)) + 1;

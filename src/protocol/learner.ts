@@ -1,8 +1,9 @@
-import { type Ballot, FIRST_ROUND, type MemberId } from './ballot.ts';
+import { type Ballot, compareBallots, type MemberId, sameBallot } from './ballot.ts';
+import { isFloor } from './floor.ts';
 import type { Decide, Opening, Reply } from './messages.ts';
 import type { Change } from './register.ts';
 
-/** The number of writes whose openings are remembered for one home until it reports them as chosen. */
+/** The number of writes whose openings are remembered for one member until it reports them as chosen. */
 const WRITES_MAX = 16_384;
 
 /** An opening that this member's acceptor was asked to accept. */
@@ -20,9 +21,9 @@ export interface Learned {
   readonly markDecided: readonly string[];
 }
 
-/** The openings of one incarnation of a home. */
-interface HomeLife {
-  readonly incarnation: number;
+/** The openings at one ballot. */
+interface Series {
+  readonly ballot: Ballot;
   readonly openings: Map<number, OpeningRecord>;
   writes: number;
 }
@@ -30,13 +31,13 @@ interface HomeLife {
 const NOTHING_LEARNED: Learned = { decides: [], markDecided: [] };
 
 /**
- * Learns the decisions of round 0 (Paxos Made Simple §2.3). The home reports a batch as chosen by its
+ * Learns the decisions of openings (Paxos Made Simple §2.3). Their sender reports a batch as chosen by its
  * number alone, so the learner remembers each opening until that notice arrives. Forgetting one is safe:
  * the member asks for the decision when it needs it.
  */
 export class OpeningLearner {
   readonly #writesMax: number;
-  readonly #homes = new Map<MemberId, HomeLife>();
+  readonly #series = new Map<MemberId, Series>();
 
   constructor(writesMax = WRITES_MAX) {
     this.#writesMax = writesMax;
@@ -44,70 +45,67 @@ export class OpeningLearner {
 
   /** Records an opening that this member's acceptor was just asked to accept. */
   onOpening(opening: Opening): void {
-    const home = this.#newestHomeOf(opening);
-    if (home === undefined || home.openings.has(opening.number)) return;
-    home.openings.set(opening.number, { opening, saved: undefined, isChosen: false });
-    home.writes += opening.writes.length;
-    for (const [number, { opening: oldest }] of home.openings) {
-      if (home.writes <= this.#writesMax) return;
-      home.openings.delete(number);
-      home.writes -= oldest.writes.length;
+    const series = this.#newestSeriesOf(opening);
+    if (series === undefined || series.openings.has(opening.number)) return;
+    series.openings.set(opening.number, { opening, saved: undefined, isChosen: false });
+    series.writes += opening.writes.length;
+    for (const [number, { opening: oldest }] of series.openings) {
+      if (series.writes <= this.#writesMax) return;
+      series.openings.delete(number);
+      series.writes -= oldest.writes.length;
     }
   }
 
   /** Records the acceptor's replies to an opening, once its vote is on disk. */
   onSaved(opening: Opening, replies: readonly Reply[]): Learned {
-    const home = this.#homeOf(opening);
-    const record = home?.openings.get(opening.number);
-    if (home === undefined || record === undefined) return NOTHING_LEARNED;
+    const series = this.#seriesOf(opening);
+    const record = series?.openings.get(opening.number);
+    if (series === undefined || record === undefined) return NOTHING_LEARNED;
     const names: string[] = [];
     for (const reply of replies) if (reply.type === 'accepted') names.push(reply.name);
     record.saved = names;
-    return { decides: [], markDecided: releaseChosen(home, record) };
+    return { decides: [], markDecided: releaseChosen(series, record) };
   }
 
-  /** Learns that all writes of an opening were chosen, as the home reports. */
+  /** Learns that all writes of an opening were chosen, as its sender reports. */
   onChosen(of: Pick<Opening, 'ballot'>, number: number): Learned {
-    const home = this.#homeOf(of);
-    const record = home?.openings.get(number);
-    if (home === undefined || record === undefined || record.isChosen) return NOTHING_LEARNED;
+    const series = this.#seriesOf(of);
+    const record = series?.openings.get(number);
+    if (series === undefined || record === undefined || record.isChosen) return NOTHING_LEARNED;
     record.isChosen = true;
     const { ballot, writes } = record.opening;
     const decides = writes.map(
       ({ name, proposal }): Decide => ({ type: 'decide', name, decision: { ballot, proposal } }),
     );
-    return { decides, markDecided: releaseChosen(home, record) };
+    return { decides, markDecided: releaseChosen(series, record) };
   }
 
   /**
-   * Records that this member, as the home, got all writes of an opening chosen. It knows the decisions already.
+   * Records that this member got all writes of one of its own openings chosen. It knows the decisions already.
    * @returns the registers to mark as decided.
    */
   onOwnChosen(of: Pick<Opening, 'ballot'>, number: number): readonly string[] {
-    const home = this.#homeOf(of);
-    const record = home?.openings.get(number);
-    if (home === undefined || record === undefined) return [];
+    const series = this.#seriesOf(of);
+    const record = series?.openings.get(number);
+    if (series === undefined || record === undefined) return [];
     record.isChosen = true;
-    return releaseChosen(home, record);
+    return releaseChosen(series, record);
   }
 
-  /** Returns undefined when no opening of this incarnation is remembered. */
-  #homeOf({ ballot: { member, incarnation } }: Pick<Opening, 'ballot'>): HomeLife | undefined {
-    const home = this.#homes.get(member);
-    return home?.incarnation === incarnation ? home : undefined;
+  /** Returns undefined when no opening at this ballot is remembered. */
+  #seriesOf({ ballot }: Pick<Opening, 'ballot'>): Series | undefined {
+    const series = this.#series.get(ballot.member);
+    return series !== undefined && sameBallot(series.ballot, ballot) ? series : undefined;
   }
 
-  /**
-   * Returns the record for the opening's incarnation. A later incarnation replaces an earlier one, never
-   * the reverse.
-   */
-  #newestHomeOf(opening: Opening): HomeLife | undefined {
-    const { member, incarnation } = opening.ballot;
-    const known = this.#homes.get(member);
-    if (known !== undefined && known.incarnation >= incarnation) return this.#homeOf(opening);
-    const home: HomeLife = { incarnation, writes: 0, openings: new Map() };
-    this.#homes.set(member, home);
-    return home;
+  /** Returns the record for the opening's ballot. A higher ballot of a member replaces a lower one, never the reverse. */
+  #newestSeriesOf(opening: Opening): Series | undefined {
+    const { ballot } = opening;
+    const known = this.#series.get(ballot.member);
+    if (known !== undefined && compareBallots(known.ballot, ballot) >= 0) return this.#seriesOf(opening);
+    const series: Series = { ballot, writes: 0, openings: new Map() };
+    this.#series.set(ballot.member, series);
+    return series;
   }
 }
 
@@ -115,30 +113,42 @@ export class OpeningLearner {
  * Forgets an opening that is both saved and chosen.
  * @returns the registers to mark as decided.
  */
-function releaseChosen(home: HomeLife, { opening, saved, isChosen }: OpeningRecord): readonly string[] {
+function releaseChosen(series: Series, { opening, saved, isChosen }: OpeningRecord): readonly string[] {
   if (!isChosen || saved === undefined) return [];
-  home.openings.delete(opening.number);
-  home.writes -= opening.writes.length;
+  series.openings.delete(opening.number);
+  series.writes -= opening.writes.length;
   return saved;
+}
+
+/** The series of floors are numbered from here, above every incarnation. */
+const FLOOR_SERIES_MIN = 2 ** 32;
+
+/**
+ * Returns one number for the ballot of some openings, which rises with the ballot. Within an epoch, round 0 has one
+ * member, and every other round has at most one floor at which registers are opened.
+ */
+export function seriesOf(ballot: Ballot): number {
+  return isFloor(ballot) ? FLOOR_SERIES_MIN + ballot.round : ballot.incarnation;
 }
 
 /** The most gaps that are remembered. With more, the member looks through the journals of its peers again. */
 const GAPS_MAX = 1_024;
 
 /**
- * Remembers which openings of the home this member holds: it has accepted all their writes, and knows that they were
+ * Remembers which openings of the latest series this member holds: it has accepted all their writes, and knows that they were
  * chosen. The openings are numbered without a gap, so only the missing ones take memory.
  */
 export class HeldOpenings {
-  #incarnation = 0;
+  #series = 0;
   #first = 1;
   #last = 0;
   readonly #missing = new Set<number>();
 
-  add({ incarnation }: Ballot, number: number): void {
-    if (incarnation < this.#incarnation) return;
-    if (incarnation > this.#incarnation || number - this.#last + this.#missing.size > GAPS_MAX) {
-      this.#incarnation = incarnation;
+  add(ballot: Ballot, number: number): void {
+    const series = seriesOf(ballot);
+    if (series < this.#series) return;
+    if (series > this.#series || number - this.#last + this.#missing.size > GAPS_MAX) {
+      this.#series = series;
       this.#first = number;
       this.#last = number;
       this.#missing.clear();
@@ -150,9 +160,9 @@ export class HeldOpenings {
   }
 
   /** Returns whether this member holds the openings with these numbers. */
-  has(incarnation: number, first: number, last: number): boolean {
+  has(series: number, first: number, last: number): boolean {
     if (first > last) return true;
-    if (incarnation !== this.#incarnation || first < this.#first || last > this.#last) return false;
+    if (series !== this.#series || first < this.#first || last > this.#last) return false;
     return ![...this.#missing].some((number) => number >= first && number <= last);
   }
 }
@@ -160,8 +170,9 @@ export class HeldOpenings {
 /** The end of a member's journal, and the last part of it that has nothing but openings. */
 export interface JournalEnd {
   readonly commit: number;
-  /** The commit after which the journal has openings only: of one incarnation of the home, and in ascending order. */
+  /** The commit after which the journal has openings only: of one series, and in ascending order. */
   readonly openingsAfter: number;
+  /** That series: see `seriesOf`. Released formats give the field this name. */
   readonly incarnation: number;
   /** The number of the last opening. */
   readonly opening: number;
@@ -178,10 +189,13 @@ export function extended(
   openings: readonly Pick<Opening, 'ballot' | 'number'>[],
 ): JournalEnd {
   let { incarnation, opening } = end;
-  let isInOrder = changes.every(({ after }) => after.promised.round < FIRST_ROUND && !after.decided);
+  const last = openings.at(-1)?.ballot;
+  let isInOrder = changes.every(
+    ({ after }) => last !== undefined && sameBallot(after.promised, last) && !after.decided,
+  );
   for (const { ballot, number } of openings) {
-    isInOrder &&= ballot.incarnation === incarnation && number > opening;
-    incarnation = ballot.incarnation;
+    isInOrder &&= seriesOf(ballot) === incarnation && number > opening;
+    incarnation = seriesOf(ballot);
     opening = number;
   }
   return { commit, openingsAfter: isInOrder ? end.openingsAfter : commit, incarnation, opening };
@@ -197,7 +211,7 @@ export function extended(
 export function mayPassOver(
   from: JournalEnd,
   to: JournalEnd,
-  holds: (incarnation: number, first: number, last: number) => boolean,
+  holds: (series: number, first: number, last: number) => boolean,
 ): boolean {
   return to.openingsAfter <= from.commit && holds(to.incarnation, from.opening + 1, to.opening);
 }

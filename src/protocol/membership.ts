@@ -215,12 +215,12 @@ export function mayServe(hasClash: boolean): boolean {
 }
 
 /**
- * Returns whether a joining member must leave because its prefix is taken.
+ * Returns whether a joining member must exit because its prefix is taken.
  * @param isTaken whether another cluster that serves on the prefix has answered it.
  * @param isOurs whether members of its own cluster serve there too. Then it does no further harm, and refuses
  * requests as they do.
  */
-export function mustLeave(isTaken: boolean, isOurs: boolean): boolean {
+export function mustExit(isTaken: boolean, isOurs: boolean): boolean {
   return isTaken && !isOurs;
 }
 

@@ -73,10 +73,16 @@ export interface HeldReply {
   readonly accepted: Accepted | null;
 }
 
-export type Reply = Promised | AcceptedReply | Rejected | DecidedReply | HeldReply;
+/** Answers any request for a retired name. It is no vote: see `retirement.ts`. */
+export interface RetiredReply {
+  readonly type: 'retired';
+  readonly name: string;
+}
+
+export type Reply = Promised | AcceptedReply | Rejected | DecidedReply | HeldReply | RetiredReply;
 
 /*
- * The messages of round 0, which takes one round trip. They describe a batch as a whole and cannot be split.
+ * The messages of openings, which take one round trip. They describe a batch as a whole and cannot be split.
  */
 
 /** A register to write, and the proposal for it. */
@@ -85,21 +91,21 @@ export interface Write {
   readonly proposal: Proposal;
 }
 
-/** Phase 2a of round 0: the home asks to accept a batch, without a phase 1. See `round-zero.ts`. */
+/** Phase 2a for a batch that needs no phase 1 of its own. See `round-zero.ts` and `floor.ts`. */
 export interface Opening {
-  /** `(0, home, incarnation)`. */
+  /** `(0, home, incarnation)`, or a floor that the sender has raised. */
   readonly ballot: Ballot;
-  /** The number of this opening within the incarnation. It starts at 1 and only rises. */
+  /** The number of this opening among those at its ballot. It starts at 1 and only rises. */
   readonly number: number;
   /** Names each register once. Empty in a message that only reports openings as chosen. */
   readonly writes: readonly Write[];
-  /** The numbers of earlier openings of this incarnation whose writes were all chosen. */
+  /** The numbers of earlier openings at this ballot whose writes were all chosen. */
   readonly chosen: readonly number[];
 }
 
-/** Phase 2b of round 0: accepts every write of an opening, except those in `refusals`. */
+/** Phase 2b: accepts every write of an opening, except those in `refusals`. */
 export interface Opened {
   readonly number: number;
-  /** The writes that were not accepted, because of a higher promise or a decision. */
-  readonly refusals: readonly (Rejected | DecidedReply)[];
+  /** The writes that were not accepted, because of a higher promise, a decision or retirement. */
+  readonly refusals: readonly (Rejected | DecidedReply | RetiredReply)[];
 }

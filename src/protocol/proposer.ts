@@ -60,8 +60,14 @@ export interface Beaten {
   readonly highest: Ballot;
 }
 
+/** A member has retired the name. */
+export interface RetiredRound {
+  readonly phase: 'retired';
+  readonly name: string;
+}
+
 /** The state of one proposer for one register at one ballot. */
-export type Round = Preparing | Accepting | Chosen | Empty | Beaten;
+export type Round = Preparing | Accepting | Chosen | Empty | Beaten | RetiredRound;
 
 const NO_VOTES: Votes = { yes: [], no: [] };
 
@@ -79,8 +85,8 @@ export function acceptOf(round: Accepting): Accept {
   return { type: 'accept', name: round.name, ballot: round.ballot, proposal: round.proposal };
 }
 
-export function isSettled(round: Round): round is Chosen | Empty | Beaten {
-  return round.phase === 'chosen' || round.phase === 'empty' || round.phase === 'beaten';
+export function isSettled(round: Round): round is Chosen | Empty | Beaten | RetiredRound {
+  return round.phase !== 'preparing' && round.phase !== 'accepting';
 }
 
 /**
@@ -100,6 +106,8 @@ export function onReply(round: Round, from: MemberId, reply: Reply, members: num
       return onRejected(round, from, reply, members);
     case 'decided':
       return { phase: 'chosen', name: round.name, decision: reply.decision, isCounted: false };
+    case 'retired':
+      return { phase: 'retired', name: round.name };
     case 'held':
       return round;
     default:

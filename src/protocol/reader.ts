@@ -16,6 +16,8 @@ export interface Inquiry {
   readonly answers: readonly QueryAnswer[];
   /** The decision, once a member has reported it. */
   readonly decision: Decision | null;
+  /** Set once a member has reported that the name is retired. */
+  readonly isRetired?: true;
 }
 
 /**
@@ -27,6 +29,7 @@ export type Finding =
   | { readonly type: 'pending' }
   | { readonly type: 'divided' }
   | { readonly type: 'empty' }
+  | { readonly type: 'retired' }
   | { readonly type: 'decided'; readonly decision: Decision };
 
 export function startInquiry(name: string): Inquiry {
@@ -47,8 +50,8 @@ export function mayAnswerEmpty(joinedAt: number, rounds: number): boolean {
  * Returns whether a reader may join an inquiry. It may only before the query is sent, because an answer
  * must not be older than the read.
  */
-export function mayJoin(hasLeft: boolean): boolean {
-  return !hasLeft;
+export function mayJoin(isSent: boolean): boolean {
+  return !isSent;
 }
 
 /**
@@ -62,6 +65,7 @@ export function onAnswer(inquiry: Inquiry, from: MemberId, reply: Reply): Inquir
     assertSameDecision(inquiry.name, inquiry.decision, reply.decision);
     return inquiry;
   }
+  if (reply.type === 'retired') return { ...inquiry, isRetired: true };
   if (reply.type !== 'held' || inquiry.answers.some((answer) => answer.from === from)) return inquiry;
   return { ...inquiry, answers: [...inquiry.answers, { from, accepted: reply.accepted }] };
 }
@@ -71,7 +75,8 @@ export function onAnswer(inquiry: Inquiry, from: MemberId, reply: Reply): Inquir
  * accepted nothing, nothing was chosen before the first of them answered. If a quorum has accepted a
  * proposal at one ballot, that proposal is chosen.
  */
-export function findingOf({ answers, decision }: Inquiry, members: number): Finding {
+export function findingOf({ answers, decision, isRetired }: Inquiry, members: number): Finding {
+  if (isRetired) return { type: 'retired' };
   if (decision !== null) return { type: 'decided', decision };
   const quorum = majority(members);
   if (answers.filter(({ accepted }) => accepted === null).length >= quorum) return { type: 'empty' };

@@ -78,9 +78,40 @@ export function registerOfEpoch(number: number): string {
   return `${PREFIX}${number}`;
 }
 
+/** Returns the name of the register whose promise is an acceptor's floor in an epoch: see `floor.ts`. */
+export function floorRegisterOf(epoch: number): string {
+  return `${registerOfEpoch(epoch)}.floor`;
+}
+
+export function isFloorRegister(name: string): boolean {
+  return isOfEpochs(name) && name.endsWith('.floor');
+}
+
 /** Returns whether a register chooses the members of an epoch, and does not hold a part of a carryover. */
 export function choosesMembers(name: string): boolean {
   return isOfEpochs(name) && !name.includes('.', PREFIX.length);
+}
+
+/** Returns the epoch whose carryover a register holds a part of; undefined for any other register. */
+export function epochOfCarryover(name: string): number | undefined {
+  const isPart = isOfEpochs(name) && !choosesMembers(name) && !isFloorRegister(name);
+  return isPart ? Number.parseInt(name.slice(PREFIX.length), 10) : undefined;
+}
+
+const RETIRED_PREFIX = '_retired.';
+
+/** Returns the name of the register that holds an entry of the log of retirement: see `retirement.ts`. */
+export function retirementEntryOf(number: number): string {
+  return `${RETIRED_PREFIX}${number}`;
+}
+
+export function isRetirementEntry(name: string): boolean {
+  return name.startsWith(RETIRED_PREFIX);
+}
+
+/** Returns whether a register is the system's own. Clients never see those. */
+export function isOfSystem(name: string): boolean {
+  return name.startsWith('_') && (isOfEpochs(name) || isRetirementEntry(name));
 }
 
 /** Returns whether a register is about epochs. Only the system writes those. */

@@ -1,6 +1,6 @@
 import { type Ballot, FIRST_ROUND, higherBallot, type MemberId } from './ballot.ts';
 import { broken } from './invariant.ts';
-import type { Accept, AcceptedReply, DecidedReply, Opened, Opening, Rejected, Reply } from './messages.ts';
+import type { Accept, Opened, Opening, Reply } from './messages.ts';
 import type { Beaten, Chosen } from './proposer.ts';
 import { isQuorum, majority } from './quorum.ts';
 import type { Decision, RegisterState } from './register.ts';
@@ -23,8 +23,8 @@ export function isHome(member: MemberId, [home]: readonly MemberId[]): boolean {
 }
 
 /**
- * Returns whether a member may take the clients' writes at present. One that hears no majority could decide none, and
- * would keep them from a member that can.
+ * Returns whether a member may keep the clients' writes to itself. One that hears no majority can decide none, so it
+ * takes them only while it knows of no member that can.
  * @param heard the members that it hears, itself included.
  */
 export function mayTakeWrites(heard: number, members: number): boolean {
@@ -39,24 +39,6 @@ export function mayTakeWrites(heard: number, members: number): boolean {
  */
 export function mustStandIn(ahead: readonly boolean[], _standsIn: boolean): boolean {
   return ahead.every((isGone) => isGone);
-}
-
-/**
- * Returns whether a stand-in must become the home, by a change of members. A home that only restarts is waited for.
- * @param standsInMs how long it has stood in without a break.
- * @param homeAwayMs the time that the home has to come back; 0 if nobody may take its place.
- */
-export function mustReplaceHome(standsInMs: number, homeAwayMs: number): boolean {
-  return homeAwayMs > 0 && standsInMs >= homeAwayMs;
-}
-
-/**
- * Returns whether a stand-in may take the place of the home. If it alone does not hear the home, the home would not
- * hear it either, and would take the place back.
- * @param missing how many members do not hear the home, the stand-in included.
- */
-export function mayReplaceHome(missing: number, members: number): boolean {
-  return missing >= majority(members);
 }
 
 /**
@@ -99,7 +81,7 @@ export function openingBallot(home: MemberId, incarnation: number): Ballot {
 }
 
 /**
- * Returns whether the home may open a register. It may do so once in an incarnation, and only if its store holds
+ * Returns whether a member may open a register, in round 0 or at its floor. It may do so once, and only if its store holds
  * nothing of the register, not even a promise. Ask about the store and about `isOpened` at the same moment.
  * @param state the stored state; undefined if there is none.
  * @param isOpened whether this incarnation has opened the register and does not know its vote to be saved yet.
@@ -121,7 +103,7 @@ export function isFromHome(
 }
 
 /**
- * The registers that this incarnation of the home has opened, until its own acceptor has saved its vote for
+ * The registers that this incarnation of a member has opened, until its own acceptor has saved its vote for
  * them. The store does not know them yet. Opening one again would give one ballot two proposals.
  */
 export class OpenedNames {
@@ -154,13 +136,12 @@ export function openedOf({ number, writes }: Opening, replies: readonly Reply[])
   return replies.length === writes.length ? { number, refusals: replies.filter(isRefusal) } : undefined;
 }
 
-function isRefusal(reply: Reply): reply is Rejected | DecidedReply {
+function isRefusal(reply: Reply): reply is Opened['refusals'][number] {
   if (reply.type === 'promised' || reply.type === 'held') broken(`An accept was answered with ${reply.type}`);
-  return (reply satisfies AcceptedReply | Rejected | DecidedReply).type !== 'accepted';
+  return reply.type !== 'accepted';
 }
 
 export function startOpening(opening: Opening): OpeningVote {
-  if (opening.ballot.round >= FIRST_ROUND) broken(`An opening at round ${opening.ballot.round}, which has a phase 1`);
   return { opening, answered: [], refusals: new Map() };
 }
 
@@ -171,18 +152,16 @@ export function onOpened(vote: OpeningVote, from: MemberId, { number, refusals }
   for (const refusal of refusals) {
     const earlier = refusalsSoFar.get(refusal.name) ?? { by: [], highest: vote.opening.ballot, decision: null };
     const by = [...earlier.by, from];
-    refusalsSoFar.set(
-      refusal.name,
-      refusal.type === 'decided'
-        ? { ...earlier, by, decision: refusal.decision }
-        : { ...earlier, by, highest: higherBallot(earlier.highest, refusal.promised) },
-    );
+    const decision = refusal.type === 'decided' ? refusal.decision : earlier.decision;
+    // A retired name counts as a rejection. The round that follows finds out why.
+    const highest = refusal.type === 'rejected' ? higherBallot(earlier.highest, refusal.promised) : earlier.highest;
+    refusalsSoFar.set(refusal.name, { by, highest, decision });
   }
   return { ...vote, answered: [...vote.answered, from], refusals: refusalsSoFar };
 }
 
 /**
- * Returns whether the opening is settled: the home and a majority have answered. More answers might still
+ * Returns whether the opening is settled: a majority has answered, in round 0 with the home. More answers might still
  * win a write that was refused, but the members that are missing may be dead.
  */
 export function isOpeningSettled({ opening, answered }: OpeningVote, members: number): boolean {

@@ -1,8 +1,9 @@
-import { mayLeave, onRequest } from './acceptor.ts';
+import { maySend, onRequest } from './acceptor.ts';
 import { BallotSource, type MemberId } from './ballot.ts';
 import { countsForList, decisionIn, journalsToList, mayFollow, mustTake } from './catch-up.ts';
 import {
   adopted,
+  bestSeals,
   carriedOver,
   carryoverParts,
   hasContinuing,
@@ -13,8 +14,20 @@ import {
   mustCarryOver,
   onSealedRequest,
   patienceMs,
+  votesToReplaceAfter,
 } from './epochs.ts';
+import {
+  isAtOwnFloor,
+  isOutbid,
+  journalEndFor,
+  journalsToOpen,
+  mustTakeOver,
+  onRaise,
+  onReserve,
+  rejectionByFloor,
+} from './floor.ts';
 import { mayPassOver, OpeningLearner } from './learner.ts';
+import { agreedTime, movedMark } from './marks.ts';
 import {
   admit,
   believesRefusal,
@@ -25,11 +38,12 @@ import {
   isOfEpoch,
   mayServe,
   mayVote,
-  mustLeave,
+  mustExit,
 } from './membership.ts';
 import { acceptOf, onReply, prepareOf, startRound } from './proposer.ts';
 import { findingOf, mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from './reader.ts';
 import { outcomeInVain, outcomeOf } from './register.ts';
+import { isClosed, mustTakeRules, onRetiredRequest } from './retirement.ts';
 import {
   acceptsOf,
   isFar,
@@ -38,9 +52,7 @@ import {
   isOpeningSettled,
   isWhole,
   mayOpen,
-  mayReplaceHome,
   mayTakeWrites,
-  mustReplaceHome,
   mustStandIn,
   onOpened,
   openedOf,
@@ -55,7 +67,7 @@ import {
 export const RULES = Object.freeze({
   /** Acceptor. */
   onRequest,
-  mayLeave,
+  maySend,
   mayVote,
   /** Proposer. */
   newBallotSource: (member: MemberId, incarnation: number) => new BallotSource(member, incarnation),
@@ -74,6 +86,14 @@ export const RULES = Object.freeze({
   isOpeningSettled,
   outcomesOf,
   isWhole,
+  /** Floor. */
+  onRaise,
+  rejectionByFloor,
+  journalEndFor,
+  journalsToOpen,
+  onReserve,
+  isOutbid,
+  isAtOwnFloor,
   /** Learner. */
   newLearner: () => new OpeningLearner(),
   /** Reader. */
@@ -96,13 +116,15 @@ export const RULES = Object.freeze({
   believesRefusal,
   enrolmentQuorum,
   mayServe,
-  mustLeave,
+  mustExit,
   hasFallenSilent,
   /** Epochs. */
   isOfEpoch,
   onSealedRequest,
   hasEnded,
   hasContinuing,
+  bestSeals,
+  votesToReplaceAfter,
   mustCarryOver,
   carriedOver,
   carryoverParts,
@@ -111,11 +133,16 @@ export const RULES = Object.freeze({
   mayEnter,
   isOver,
   patienceMs,
+  /** Retirement. */
+  onRetiredRequest,
+  isClosed,
+  mustTakeRules,
+  agreedTime,
+  movedMark,
   /** In charge. */
   mayTakeWrites,
   mustStandIn,
-  mustReplaceHome,
-  mayReplaceHome,
+  mustTakeOver,
   isFar,
   /** Outcomes for clients. */
   outcomeOf,

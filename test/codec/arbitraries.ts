@@ -111,7 +111,7 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     next: fc.record({ commit: whole(0), skip: whole(0) }),
     registers: fc.array(fc.record({ name, accepted: maybeAccepted, decided: fc.boolean() })),
   }),
-  fc.record({ type: fc.constant('charge' as const), sender: credentials, lookedAfter: fc.boolean() }),
+  fc.record({ type: fc.constant('charge' as const), sender: credentials, hasWriter: fc.boolean() }),
   fc.record({ type: fc.constant('hello' as const), sender: credentials, hello }),
   fc.record({ type: fc.constant('welcome' as const), sender: credentials, hello }),
   fc.record({

@@ -132,11 +132,11 @@ describe('garbage between members', () => {
       [{ type: 5 }, { type: 'probe', sender: SENDER }],
       [
         { type: 6, numbers: [0] },
-        { type: 'charge', sender: SENDER, lookedAfter: false },
+        { type: 'charge', sender: SENDER, hasWriter: false },
       ],
       [
         { type: 6, numbers: [1] },
-        { type: 'charge', sender: SENDER, lookedAfter: true },
+        { type: 'charge', sender: SENDER, hasWriter: true },
       ],
       [
         { type: 4, numbers: [1, 0] },
@@ -170,7 +170,7 @@ describe('garbage between members', () => {
     ],
     ['a number without an end', craft({ ...query, commits: Array(12).fill(0xff) })],
     ['an unknown kind of request', craft({ ...query, numbers: [5] })],
-    ['an unknown kind of reply', craft({ ...query, type: 2, numbers: [6] })],
+    ['an unknown kind of reply', craft({ ...query, type: 2, numbers: [7] })],
     ['an ill-formed name', craft({ ...query, texts: ['a..b'] })],
     ['a reserved name', craft({ ...query, texts: ['_a'] })],
     ['an empty name', craft({ ...query, texts: ['', ''] })],
@@ -225,7 +225,7 @@ describe('garbage between members', () => {
   });
 
   test('of another version is told from what is no message at all', () => {
-    expect(() => decode(craft({ ...query, version: 0xd3 }))).toThrow(/uses version 3 .* version 5,.*all members/);
+    expect(() => decode(craft({ ...query, version: 0xd3 }))).toThrow(/uses version 3 .* version 5 or 6,.*all members/);
     expect(() => decode(craft({ ...query, version: 0xc1 }))).toThrow(/malformed: its first byte is wrong/);
   });
 });

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PeerCodec, WIRE_VERSION } from '../../src/nats/peer-codec.ts';
 import type { PeerMessage } from '../../src/ports.ts';
+import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import { type Block, blockOf } from '../../src/store/journal/block.ts';
 import { SCHEMA_VERSION } from '../../src/store/sqlite/schema.ts';
 import { accepted, change } from '../store/world.ts';
@@ -48,12 +49,12 @@ const MESSAGES: readonly PeerMessage[] = [
   },
   { type: 'opened', sender, opened: { number: 5, refusals: [{ type: 'decided', name: 'a', decision }] } },
   { type: 'probe', sender },
-  { type: 'charge', sender, lookedAfter: true },
+  { type: 'charge', sender, hasWriter: true },
   { type: 'hello', sender, hello },
   { type: 'welcome', sender, hello },
   { type: 'refusal', sender, refusal: 'old-copy' },
   { type: 'seal', sender, epoch: 3 },
-  { type: 'sealed', sender, follows: [{ storeId: 'of-n2', commit: 300, open: ['a', '_epoch.1'] }] },
+  { type: 'sealed', sender, follows: [{ storeId: 'of-n2', commit: 300, undecided: ['a', '_epoch.1'] }] },
   { type: 'moved', sender, epoch: { number: 3, replicas: [{ member: 'n1', storeId: 'of-n1' }] } },
   { type: 'presence', sender, hello, stage: 'serving' },
 ];
@@ -68,6 +69,28 @@ test('messages between members are, to the byte, what members of this version se
   const golden = MESSAGES.map((message) => shown(message.type, payloadOf(message))).join('\n');
   await expect(golden).toMatchFileSnapshot(`../recorded/wire-${WIRE_VERSION}/messages.txt`);
   for (const message of MESSAGES) expect(decode(payloadOf(message))).toEqual(message);
+});
+
+const ABOUT_FLOORS: readonly PeerMessage[] = [
+  { type: 'raise', sender, ballot: NO_BALLOT },
+  { type: 'raise', sender, ballot: later },
+  { type: 'floor', sender, report: { floor: NO_BALLOT, commit: 0 } },
+  { type: 'floor', sender, report: { floor: later, commit: 300 } },
+  {
+    type: 'open',
+    sender,
+    opening: { ballot: later, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
+    awaited: [],
+  },
+];
+
+test('messages about floors are in version 6, also where the members otherwise use version 5', async () => {
+  const golden = ABOUT_FLOORS.map((message) => shown(message.type, payloadOf(message))).join('\n');
+  await expect(golden).toMatchFileSnapshot('../recorded/wire-6/messages.txt');
+  for (const message of ABOUT_FLOORS) {
+    expect(payloadOf(message)[0]).toBe(0xd6);
+    expect(decode(payloadOf(message))).toEqual(message);
+  }
 });
 
 /** `presence`, and its bytes in hex in the next line. */

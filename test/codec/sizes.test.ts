@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { largestValueBytes } from '../../src/contract/way-out.ts';
+import { largestValueBytes } from '../../src/nats-libraries/sending.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import { payloadOf } from './support.ts';
 

@@ -168,7 +168,7 @@ export class Acceptors {
       const { state, reply } = this.#rules.onRequest(record.live, request);
       const save = state === record.live ? [] : [{ name: NAME, before: record.live, after: state }];
       const isLost = request.type === 'decide' && this.#decidesLost;
-      const saved = isLost || this.#rules.mayLeave({ save }, false) ? record.saved : state;
+      const saved = isLost || this.#rules.maySend({ save }, false) ? record.saved : state;
       if (reply !== null) this.replies.numberOf(reply);
       const kept = reply !== null && staysOnNetwork(reply) && (heard || reply.type === 'accepted');
       const said = kept ? withExchange(record, { from, request, reply, disk: record.disk }) : record.said;

@@ -96,6 +96,7 @@ export class Actors {
     switch (round.phase) {
       case 'preparing':
       case 'beaten':
+      case 'retired':
         return null;
       case 'accepting': {
         if (round.votes.yes.length + round.votes.no.length > 0) {
@@ -124,6 +125,7 @@ export class Actors {
   #found(record: ActorRecord, finding: Finding): ActorRecord | null {
     switch (finding.type) {
       case 'pending':
+      case 'retired':
         return null;
       case 'divided':
         return record.spec.rounds > 0 ? this.#begin(record) : null;

@@ -28,7 +28,7 @@ export const CONTROLS: readonly Control[] = [
   control('a promise forgotten at restart', DUEL, {
     restarted: (saved) => ({ ...saved, promised: saved.accepted?.ballot ?? NO_BALLOT }),
   }),
-  control('a reply before the save', DUEL, { mayLeave: () => true }),
+  control('a reply before the save', DUEL, { maySend: () => true }),
   control('a ballot used again after a restart', CRASH, { nextIncarnation: (incarnation) => incarnation }),
   control('the own value in place of the highest accepted', DUEL, {
     onReply: (round, from, reply, members) => {

@@ -30,7 +30,7 @@ export const HOME_CONTROLS: readonly Control[] = [
     },
   ),
   control('an opening without a look at the own store', ALONE, { mayOpen: (_, isOpened) => !isOpened }),
-  control('the own vote counted before it is saved', ALONE, { mayLeave: () => true }),
+  control('the own vote counted before it is saved', ALONE, { maySend: () => true }),
   control('a store that forgets its vote of round 0', ALONE, {
     restarted: (saved) => (saved.accepted?.ballot.round === 0 ? UNTOUCHED : saved),
   }),

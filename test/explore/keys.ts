@@ -42,6 +42,8 @@ export function keyOfReply(reply: Reply): string {
       return `rejected ${formatBallot(reply.ballot)} ${formatBallot(reply.promised)}`;
     case 'decided':
       return `decided ${keyOfAccepted(reply.decision)}`;
+    case 'retired':
+      return reply.type;
     case 'held':
       return `held ${keyOfAccepted(reply.accepted)}`;
   }
@@ -89,6 +91,7 @@ export function keyOfRound(round: Round): string {
       return `chosen ${keyOfAccepted(round.decision)}`;
     case 'empty':
     case 'beaten':
+    case 'retired':
       return round.phase;
   }
 }

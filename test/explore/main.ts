@@ -3,6 +3,7 @@ import type { Limits } from './breadth-first.ts';
 import type { Control } from './control.ts';
 import { CONTROLS } from './controls.ts';
 import { exploreEpochs } from './epochs/explore.ts';
+import { exploreFloors } from './floors/explore.ts';
 import { HOME_CONTROLS } from './home-controls.ts';
 import { LARGE_HOME_WORLDS, WHOLE_HOME_WORLDS } from './home-worlds.ts';
 import { controlRow, controlsHeader, traceLines, worldRow, worldsHeader } from './print.ts';
@@ -14,12 +15,13 @@ import { LARGE_WORLDS, WHOLE_WORLDS } from './worlds.ts';
 const USAGE = `Searches every interleaving of the shipped protocol in small worlds, then as much of larger ones as the limits allow,
 then shows that the search catches each of a list of mistakes.
 
-  npm run explore -- [--budget-seconds 60] [--states-max 30000000] [--traces] [--epochs]
+  npm run explore -- [--budget-seconds 60] [--states-max 30000000] [--traces] [--epochs] [--floors]
 
   --budget-seconds  how long each of the larger worlds may take
   --states-max      how many states any world may have; 60 to 100 bytes each
   --traces          print the way to each mistake, step by step
-  --epochs          search only the worlds in which the members change`;
+  --epochs          search only the worlds in which the members change
+  --floors          search only the worlds with floors or retirement`;
 
 const LEGEND = `The network keeps every message from the moment that it is sent: any may come at any later time, any number of times,
 or never, so loss, duplication and reordering are all in it. An acceptor may crash and restart at every step, and keeps
@@ -34,6 +36,7 @@ const options = {
   'states-max': { type: 'string', default: '30000000' },
   traces: { type: 'boolean', default: false },
   epochs: { type: 'boolean', default: false },
+  floors: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
 
@@ -93,8 +96,12 @@ else {
   const budgetMs = 1_000 * numberIn(values['budget-seconds'], 'budget-seconds');
   const statesMax = numberIn(values['states-max'], 'states-max');
   const limits = { statesMax, budgetMs: Number.POSITIVE_INFINITY, now: () => performance.now() };
-  const ofRounds = values.epochs || explore(limits, budgetMs, values.traces);
-  const good = exploreEpochs(limits, values.traces) && ofRounds;
+  const isAll = !values.epochs && !values.floors;
+  const good = [
+    !isAll || explore(limits, budgetMs, values.traces),
+    !(isAll || values.floors) || exploreFloors(limits, values.traces),
+    !(isAll || values.epochs) || exploreEpochs(limits, values.traces),
+  ].every(Boolean);
   console.log(good ? '\nNo disagreement, and every control was caught.' : '\nNot as it must be: see above.');
   process.exitCode = good ? 0 : 1;
 }

@@ -47,3 +47,8 @@ export function traceLines({ model, violation }: Report): readonly string[] {
   );
   return [...steps, `    ✗  ${violation.what}`];
 }
+
+/** Numbers the steps of a story. */
+export function numbered(story: readonly string[]): readonly string[] {
+  return story.map((line, index) => `${String(index + 1).padStart(5)}  ${line}`);
+}

@@ -29,6 +29,8 @@ export function replyInWords(reply: Reply): string {
       return `rejected ${formatBallot(reply.ballot)}, and had promised ${formatBallot(reply.promised)}`;
     case 'decided':
       return `knows the decision, ${acceptedInWords(reply.decision)}`;
+    case 'retired':
+      return 'has retired the name';
     case 'held':
       return `has accepted ${acceptedInWords(reply.accepted)}`;
   }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { mayReplaceHome, mustReplaceHome, succession } from '../../src/protocol/round-zero.ts';
+import { succession } from '../../src/protocol/round-zero.ts';
 
 const members = fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9_-]{1,32}$/), { minLength: 1, maxLength: 9 });
 const shuffled = members.chain((list) =>
@@ -72,26 +72,5 @@ describe('the order in which members take charge', () => {
   // A cluster that has opened registers must find the same home for ever: two of them could both open one name.
   it.each(GOLDEN)('of %j is %j', (list, inOrder) => {
     expect(succession(list)).toEqual(inOrder);
-  });
-});
-
-describe('a home that is away', () => {
-  it.each([
-    [29_999, 30_000, false],
-    [30_000, 30_000, true],
-    [0, 1, false],
-    [Number.MAX_SAFE_INTEGER, 0, false],
-  ])('for %d ms, where it has %d ms to come back, is replaced: %s', (standsInMs, homeAwayMs, isReplaced) => {
-    expect(mustReplaceHome(standsInMs, homeAwayMs)).toBe(isReplaced);
-  });
-
-  it.each([
-    [1, 2, false],
-    [1, 3, false],
-    [2, 3, true],
-    [2, 4, false],
-    [3, 5, true],
-  ])('is replaced only if a majority misses it: %d of %d', (missing, members, isReplaced) => {
-    expect(mayReplaceHome(missing, members)).toBe(isReplaced);
   });
 });

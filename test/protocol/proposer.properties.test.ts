@@ -147,7 +147,7 @@ describe('a round, whatever comes back in whatever order', () => {
     everyRun((replies) => {
       let highest = OWN;
       for (const round of count(replies).rounds) {
-        if (round.phase === 'chosen' || round.phase === 'empty') return;
+        if (round.phase === 'chosen' || round.phase === 'empty' || round.phase === 'retired') return;
         expect(compareBallots(round.highest, highest)).toBeGreaterThanOrEqual(0);
         highest = round.highest;
       }

@@ -58,10 +58,6 @@ describe('what an opening asks', () => {
   it('is one accept for each write, at the ballot of the opening', () => {
     expect(acceptsOf(OPENING)).toEqual([accept('0/n1/3', 'alice'), { ...accept('0/n1/3', 'bob'), name: 'orders.18' }]);
   });
-
-  it('is never at a round that has a phase 1: that stops the member', () => {
-    expect(() => startOpening({ ...OPENING, ballot: ballot('1/n1/3') })).toThrow(InvariantError);
-  });
 });
 
 describe("an acceptor's answer to an opening", () => {

@@ -56,7 +56,8 @@ export class Changing {
       const carryover = this.#rules.mustCarryOver(held) ? this.#rules.carriedOver(held) : null;
       for (const replicas of wanted.map(replicasOf)) {
         if (!this.#rules.hasContinuing(before, replicas, seals) || !this.#mayName(state, replicas)) continue;
-        const choice = { number: epoch, replicas, seals, carryover };
+        const named = this.#rules.namesCountedSeals ? seals : sealed.map(({ storeId }) => storeId);
+        const choice = { number: epoch, replicas, seals: named, carryover };
         proposals.push(proposalOf(`${this.#tables.choices.numberOf(choice)}`));
       }
     }
@@ -128,7 +129,7 @@ export class Changing {
   /** Any other store takes over the register at one moment, and enters at a later one. */
   #adopt(state: Int32Array, at: number, record: StoreRecord, epoch: number, steps: Steps): void {
     const { stores, names } = this.#tables;
-    const { storeId, register } = record;
+    const { storeId } = record;
     if (record.adoptedFor === epoch || !this.#rules.adoptsFirst)
       steps.step(() => `${storeId} enters epoch ${epoch}`, [at, stores.enter(record, epoch)]);
     if (record.epoch !== NOWHERE && !record.isSealed && this.#rules.sealsToAdopt) return;
@@ -140,11 +141,34 @@ export class Changing {
         (source.epoch < epoch && this.#rules.adoptsFromActive)
       )
         continue;
-      const held = heldBy(source);
-      const taken = register.decided ? record : stores.take(record, { type: 'adopt', name: NAME, held });
-      const adopted = this.#rules.keepsElection ? taken : { ...taken, election: UNTOUCHED };
       const tell = () => `${storeId} adopts what ${source.storeId} holds, for epoch ${epoch}`;
-      steps.step(tell, [at, stores.numberOf({ ...adopted, adoptedFor: epoch })]);
+      for (const taken of this.#adoptions(state, record, source)) {
+        const adopted = this.#rules.keepsElection ? taken : { ...taken, election: UNTOUCHED };
+        steps.step(tell, [at, stores.numberOf({ ...adopted, adoptedFor: epoch })]);
+      }
     }
+  }
+
+  /**
+   * What a store may hold after it has copied. It finds the register in the source's journal, or among its own votes
+   * that the source has not followed. A source may always report less than it has followed.
+   */
+  #adoptions(state: Int32Array, record: StoreRecord, source: StoreRecord): readonly StoreRecord[] {
+    if (record.register.decided) return [record];
+    const held = heldBy(source);
+    const taken = this.#tables.stores.take(record, { type: 'adopt', name: NAME, held });
+    // The store's vote is its first commit.
+    const followed = this.#hasFollowed(state, source, record) ? 1 : 0;
+    const isSkipped = held === undefined && this.#rules.votesToReplaceAfter(followed, 0) >= 1;
+    return isSkipped ? [taken, record] : [taken];
+  }
+
+  /** Whether a member of a later epoch may report that it has followed the vote of a store. */
+  #hasFollowed(state: Int32Array, source: StoreRecord, { storeId, epoch, isSealed }: StoreRecord): boolean {
+    if (source.register.decided || !this.#rules.followsDecidedOnly) return true;
+    if (isSealed && !this.#rules.skipsCountedJournals) return true;
+    // The votes that it has adopted since its seal are after the commit that the choice names.
+    const isCounted = this.#tables.chosenIn(state, epoch + 1)?.seals.includes(storeId) === true;
+    return isCounted && this.#tables.storeIn(state, storeId).adoptedFor === NOWHERE;
   }
 }

@@ -1,5 +1,5 @@
 import type { Limits } from '../breadth-first.ts';
-import { controlRow, controlsHeader, row, worldRow, worldsHeader } from '../print.ts';
+import { controlRow, controlsHeader, numbered, row, worldRow, worldsHeader } from '../print.ts';
 import { CONTROLS, HARMLESS, STOPPING } from './controls.ts';
 import { progressOf } from './progress.ts';
 import { SHIPPED } from './rules.ts';
@@ -63,8 +63,4 @@ function harmless(limits: Limits): boolean {
     return report;
   });
   return reports.every(({ complete }) => complete);
-}
-
-function numbered(story: readonly string[]): readonly string[] {
-  return story.map((line, index) => `${String(index + 1).padStart(5)}  ${line}`);
 }

@@ -24,6 +24,12 @@ export interface Ground {
   readonly adoptsFromActive: boolean;
   /** Whether a new store under the name of a lost one keeps silent when that one is asked to seal. */
   readonly newStoresKeepSilent: boolean;
+  /** Whether a choice names only the seals that its carryover was collected from, and not every sealed store. */
+  readonly namesCountedSeals: boolean;
+  /** Whether members skip only the journals of those seals, and not that of every sealed store. */
+  readonly skipsCountedJournals: boolean;
+  /** Whether a member reports a journal as followed only up to the first vote whose decision it does not know. */
+  readonly followsDecidedOnly: boolean;
   /** Whether a home waits until its store is in the epoch. */
   readonly opensOnceActive: boolean;
   /** Whether an incarnation rises as a store enters an epoch. */
@@ -46,6 +52,9 @@ export const SHIPPED: Rules = Object.freeze({
   countsOwnSeals: true,
   adoptsFromActive: true,
   newStoresKeepSilent: true,
+  namesCountedSeals: true,
+  skipsCountedJournals: true,
+  followsDecidedOnly: true,
   opensOnceActive: true,
   raisesIncarnation: true,
 });
