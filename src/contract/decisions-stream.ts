@@ -1,3 +1,4 @@
+import { BadInputError } from './errors.ts';
 import type { Subjects } from './subjects.ts';
 
 /**
@@ -7,6 +8,30 @@ import type { Subjects } from './subjects.ts';
 export function decisionsStreamOf({ prefix }: Pick<Subjects, 'prefix'>): string {
   // NATS allows no dots in the name of a stream.
   return `${prefix.replaceAll('.', '_')}_decided`;
+}
+
+/** Identifies the stream of decisions in requests to JetStream. */
+export interface StreamAddress {
+  readonly name: string;
+  /** The beginning of the subjects of JetStream's API, such as `$JS.API`. */
+  readonly api: string;
+}
+
+/**
+ * Returns the address of that stream. Requests to JetStream cross a leaf node only if they name the domain.
+ * @throws BadInputError for an invalid domain.
+ */
+export function streamAddressOf(subjects: Pick<Subjects, 'prefix'>, domain: string | undefined): StreamAddress {
+  const problem = problemWithDomain(domain);
+  if (problem !== undefined) throw new BadInputError(problem);
+  return { name: decisionsStreamOf(subjects), api: domain === undefined ? '$JS.API' : `$JS.${domain}.API` };
+}
+
+/** Describes the problem with the name of a JetStream domain. Returns undefined if it is valid, or absent. */
+export function problemWithDomain(domain: unknown): string | undefined {
+  if (domain === undefined || (typeof domain === 'string' && /^[^\s\p{C}.*>]{1,255}$/u.test(domain))) return undefined;
+  const shown = typeof domain === 'string' ? JSON.stringify(domain) : `A value of the type ${typeof domain}`;
+  return `${shown} cannot be a JetStream domain: use the name in the configuration of the NATS servers, without dots, spaces or wildcards, such as "hub".`;
 }
 
 /**
@@ -22,13 +47,13 @@ export function decisionsStreamSettings(subjects: Pick<Subjects, 'prefix' | 'dec
     max_msgs_per_subject: 1,
     discard: 'new',
     discard_new_per_subject: true,
-    // No message is ever deleted, so the sequences have no gaps.
+    // Only the decisions of retired registers are ever removed: the members purge them.
     retention: 'limits',
     max_age: 0,
     max_msgs: -1,
     max_bytes: -1,
     deny_delete: true,
-    deny_purge: true,
+    deny_purge: false,
     allow_rollup_hdrs: false,
     // Members read single registers.
     allow_direct: true,
@@ -46,6 +71,16 @@ export interface StreamCheckRequest {
   readonly repairs: boolean;
 }
 
+/** How far a member has removed retired decisions from the stream. Only the one that takes the writes does that. */
+export interface StreamErasure {
+  /** Whether the stream forbids it, as those do that releases before 0.2.0 have created. */
+  readonly deniesPurge: boolean;
+  /** The stream has no decision that the first so many entries of the log of retirement cover. */
+  readonly erasedEntries: number;
+  /** Why the last attempt failed, as a sentence. */
+  readonly problem?: string | undefined;
+}
+
 export interface StreamCheck {
   /** The last commit that was compared, and the last one of the journal. */
   readonly upTo: number;
@@ -55,4 +90,6 @@ export interface StreamCheck {
   readonly names: readonly string[];
   /** The reason why JetStream rejects decisions at present, in its words. Earlier releases do not report it. */
   readonly refusal?: string;
+  /** Whether JetStream rejected a missing decision as a duplicate. If that lasts, its files are damaged. */
+  readonly isBlocked?: boolean;
 }

@@ -74,11 +74,17 @@ export class ValueError extends SteleError {
   }
 }
 
-/** The service refused the request and started nothing. Send it again later. */
+/**
+ * The service or NATS refused the call, and it started nothing. `isRetryable` says whether to send it again later. A
+ * write with the same `opId` that another call has sent may still take effect.
+ */
 export class RefusedError extends SteleError {
   static override readonly code = 'STELE_REFUSED';
   readonly code = RefusedError.code;
-  /** As in HTTP: 400, 403 (NATS permissions), 404 (no stream of decisions), 413, 429 or 503. */
+  /**
+   * As in HTTP: 400, 403 (NATS permissions), 404 (no stream of decisions), 409 (`retire` during an upgrade), 413, 429
+   * (overload) or 503 (no member serves, or the connection is closed).
+   */
   readonly status: number;
   override readonly isRetryable: boolean;
 
@@ -89,16 +95,36 @@ export class RefusedError extends SteleError {
   }
 }
 
-/** No quorum answered a write in time. It may or may not take effect. Repeat it with `opId` to settle it. */
+/**
+ * The name is retired: it can never be written or read again, and any value that it had is gone. This is not a
+ * `RefusedError`, because it does not say that the register was never written.
+ */
+export class RetiredError extends SteleError {
+  static override readonly code = 'STELE_RETIRED';
+  readonly code = RetiredError.code;
+  readonly register: string;
+
+  constructor(register: string) {
+    super(`Register ${register} is retired: it can never be written or read again, and any value that it had is gone.`);
+    this.register = register;
+  }
+}
+
+/**
+ * No quorum answered a write in time. It may or may not take effect. Repeat it with `opId` to settle it, unless
+ * `isRetryable` is false: then the name was retired meanwhile, and `cause` is a `RetiredError`.
+ */
 export class UnknownOutcomeError extends SteleError {
   static override readonly code = 'STELE_UNKNOWN';
   readonly code = UnknownOutcomeError.code;
-  override readonly isRetryable = true;
+  override readonly isRetryable: boolean;
+  /** The id of the write. Empty for `retire`, which needs none. */
   readonly opId: string;
 
-  constructor(opId: string, message: string, cause?: unknown) {
+  constructor(opId: string, message: string, cause?: unknown, isRetryable = true) {
     super(message, cause);
     this.opId = opId;
+    this.isRetryable = isRetryable;
   }
 }
 

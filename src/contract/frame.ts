@@ -1,5 +1,5 @@
+import { asciiReader, putAscii } from './ascii.ts';
 import { BadInputError } from './errors.ts';
-import { asciiReader, putAscii } from './names.ts';
 
 /* The binary form of a batch. docs/SERVICE.md describes it for authors of clients. Numbers are big-endian. */
 

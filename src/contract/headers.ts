@@ -13,7 +13,7 @@ export const MESSAGE_ID_HEADER = 'Nats-Msg-Id';
 export const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence';
 
 /*
- * This is the only file that relies on internals of the NATS library. The library builds, reads and checks headers
+ * The code below relies on internals of the NATS library, as `nats-libraries/` does. The library handles headers
  * one by one, which costs more than everything else that the service does with a request. If a later version changes
  * these internals, tests for sent headers fail, and received headers are read in the slower way of the library.
  */
@@ -169,13 +169,19 @@ function linesOf(fields: Map<string, string[]>): string {
 
 /** Returns the bytes of a message's headers. Undefined if it has none, or if the library keeps them elsewhere. */
 export function headerBytesOf(message: ServiceMsg): Uint8Array | undefined {
-  const { _msg, _rdata } = (message as Inside).msg ?? {};
+  const { _msg, _rdata } = (message as Wrapped).msg ?? (message as Inside);
   const length = _msg?.hdr;
   if (typeof length !== 'number' || length < 0 || !(_rdata instanceof Uint8Array)) return undefined;
   return _rdata.subarray(0, length);
 }
 
-/** The library's record of a message to a service: headers and payload in one piece, and the length of the headers. */
+/** The library's record of a message: headers and payload in one piece, and the length of the headers. */
 interface Inside {
-  readonly msg?: { readonly _msg?: { readonly hdr?: unknown }; readonly _rdata?: unknown };
+  readonly _msg?: { readonly hdr?: unknown };
+  readonly _rdata?: unknown;
+}
+
+/** A service of the package `nats` wraps its messages. */
+interface Wrapped {
+  readonly msg?: Inside;
 }

@@ -43,3 +43,7 @@ export function decodeUtf8(bytes: Uint8Array): string {
 
 /** RFC 8259 §2, §3: white space, or the first character of a value. */
 const BEGINS_JSON = new Set(new TextEncoder().encode(' \t\n\r{["-0123456789tfn'));
+
+export function base64Of(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
+}

@@ -1,27 +1,4 @@
-import { encodingsOf, firstNotAllowed } from '../characters.ts';
-
-/**
- * Writes ASCII text.
- * @returns the position after it.
- */
-export function putAscii(bytes: Uint8Array, at: number, text: string): number {
-  for (let index = 0; index < text.length; index += 1) bytes[at + index] = text.charCodeAt(index);
-  return at + text.length;
-}
-
-/** Creates a function that reads the bytes from `start` up to, not including, `end`, as one character each. */
-export function asciiReader(bytes: Uint8Array): (start: number, end: number) => string {
-  // Buffer is the fastest way. Browsers have none for short texts.
-  if (typeof Buffer === 'function') {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    return (start, end) => buffer.toString('latin1', start, end);
-  }
-  return (start, end) => {
-    let text = '';
-    for (let at = start; at < end; at += 1) text += String.fromCharCode(bytes[at] ?? 0);
-    return text;
-  };
-}
+import { encodingsOf, firstNotAllowed } from './characters.ts';
 
 /** The longest name of a register, in bytes (every legal character is one byte). */
 export const NAME_BYTES_MAX = 255;
@@ -62,20 +39,6 @@ export function problemWithName(name: unknown): string | undefined {
 /** Returns whether a valid name is the scope itself or below it: `orders` covers `orders` and `orders.17`. */
 export function isWithin(scope: string, name: string): boolean {
   return name.startsWith(scope) && (name.length === scope.length || name[scope.length] === '.');
-}
-
-/**
- * Creates a generator of operation ids that are unique everywhere: 128 random bits and a counter. Random bits for each
- * id would add a third to the service's cost of a register in batches of 100.
- */
-export function createOpIds(): () => string {
-  const random = crypto.getRandomValues(new Uint32Array(4));
-  const session = Array.from(random, (bits) => bits.toString(36)).join('');
-  let last = 0;
-  return () => {
-    last += 1;
-    return `${session}.${last.toString(36)}`;
-  };
 }
 
 /** Describes the problem with an operation id. Returns undefined for a valid one. */
@@ -141,63 +104,4 @@ function problemWithVerb(prefix: string): string | undefined {
   const verb = prefix.split('.').find((token) => VERBS.has(token));
   if (verb === undefined) return undefined;
   return `${JSON.stringify(prefix)} cannot be the subject prefix: "${verb}" is an operation of the service, so its subjects would be confused with those of another prefix. Choose one without write, read, decided or batch, such as "register.eu".`;
-}
-
-const TOKEN = /^(?:\*|[A-Za-z0-9_=/-]+)$/;
-
-/** Describes the problem with a pattern. Returns undefined for a valid one. */
-export function problemWithPattern(pattern: unknown): string | undefined {
-  const rule =
-    'use the name of a register, with * for any one token and > at the end for all further ones, such as "orders.>".';
-  if (typeof pattern !== 'string' || pattern === '') return `The pattern is empty: ${rule}`;
-  if (pattern.length > NAME_BYTES_MAX) return `The pattern is longer than ${NAME_BYTES_MAX} characters: ${rule}`;
-  const tokens = pattern.split('.');
-  if (tokens.at(-1) === '>') tokens.pop();
-  if (!tokens.every((token) => TOKEN.test(token))) return `The pattern is ill-formed: ${rule}`;
-  if (pattern.startsWith('_')) return `Names that start with _ are reserved and never decided: ${rule}`;
-  return undefined;
-}
-
-/** Returns the tokens before the first wildcard of a valid pattern, as a name. Undefined if there are none. */
-export function literalIn(pattern: string): string | undefined {
-  const [literal = ''] = pattern.split(/\.?[*>]/, 1);
-  return literal === '' ? undefined : literal;
-}
-
-/** Returns a function that matches names with a valid pattern, as NATS matches subjects. */
-export function matcherOf(pattern: string): (name: string) => boolean {
-  const tokens = pattern.split('.').map((token) => (token === '*' ? '[^.]+' : token === '>' ? '.+' : token));
-  const matching = new RegExp(`^${tokens.join('\\.')}$`);
-  return (name) => matching.test(name);
-}
-
-/** A set of bounded size. It remembers at least the latest `kept` names, and at most twice as many. */
-export class RecentNames {
-  readonly #kept: number;
-  #newer = new Set<string>();
-  #older: ReadonlySet<string> = new Set();
-
-  constructor(kept = 256) {
-    this.#kept = kept;
-  }
-
-  has(name: string): boolean {
-    return this.#newer.has(name) || this.#older.has(name);
-  }
-
-  /** Adds a name, and returns whether it is new. */
-  add(name: string): boolean {
-    if (this.has(name)) return false;
-    if (this.#newer.size >= this.#kept) {
-      this.#older = this.#newer;
-      this.#newer = new Set();
-    }
-    this.#newer.add(name);
-    return true;
-  }
-
-  clear(): void {
-    this.#newer = new Set();
-    this.#older = new Set();
-  }
 }

@@ -1,7 +1,7 @@
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberStatus } from './status.ts';
 
-/** Nothing was started. `code` is as in HTTP (400, 413, 429 or 503), and `error` says what was wrong and what to do. */
+/** Nothing was started. `code` is as in HTTP (400, 410, 413, 429 or 503), and `error` says what was wrong and what to do. */
 export interface Refused {
   readonly outcome: 'refused';
   readonly code: number;
@@ -35,8 +35,10 @@ export interface ListRequest {
   readonly pattern: string;
   /** Whether to include the decisions. */
   readonly withValues: boolean;
-  /** The `after` of the previous page. Undefined for the first one. */
+  /** The name to continue after, or the `after` of the previous page. Undefined or empty for the beginning. */
   readonly after?: string | undefined;
+  /** The most registers in the page. */
+  readonly limit?: number | undefined;
   /** The approximate size of the page. It has at least one register, however large. */
   readonly bytesMax: number;
 }

@@ -28,6 +28,8 @@ export const RUNBOOK = {
 
   'no-quorum': 'RUNBOOK.md#no-quorum',
   'peer-down': 'RUNBOOK.md#one-member-is-down',
+  'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',
+  'mark-stuck': 'RUNBOOK.md#a-mark-is-stuck',
   'nats-lost': 'RUNBOOK.md#a-member-has-lost-nats',
   'nats-denies': 'RUNBOOK.md#nats-refuses-a-user',
   'stream-refuses': 'RUNBOOK.md#the-stream-is-behind-lost-or-short',

@@ -23,6 +23,25 @@ export interface LearnerStatus {
   readonly storeId: string;
 }
 
+/** How far a store has erased its retired registers. */
+export interface Erasure {
+  /** No file of the store has a value that the first so many entries of the log of retirement cover. */
+  readonly erasedEntries: number;
+  /** The number of registers that it has erased. */
+  readonly erasedRegisters: number;
+  /** The bytes that erasing has freed in its journal. */
+  readonly freedBytes: number;
+}
+
+/** The rules of retirement at a member. */
+export interface RetirementStatus extends Erasure {
+  /** The number of entries of the log of retirement that it has applied. */
+  readonly entries: number;
+  readonly rules: number;
+  /** How far the slowest mark with a `keep` is overdue, by this member's clock. Absent if there is none. */
+  readonly markLagMs?: number | undefined;
+}
+
 /**
  * A member's description of itself. Fields of later releases are optional, because earlier members and test doubles
  * lack them.
@@ -37,6 +56,10 @@ export interface MemberStatus {
   readonly state: MemberState;
   /** Whether it takes the clients' writes. One member at a time does, except while that changes. */
   readonly takesWrites: boolean;
+  /** Whether it decides writes in one round trip, as the home or at a floor. Absent unless it takes the writes. */
+  readonly oneRoundTrip?: boolean | undefined;
+  /** The highest floor that it knows in its epoch, such as `2/n2/1`. Absent if it knows none. */
+  readonly floor?: string | undefined;
   readonly incarnation: number;
   readonly storeId: string;
   /** The registers with a state at this member. */
@@ -49,8 +72,8 @@ export interface MemberStatus {
   /** The reason for refusing all requests if another cluster uses the prefix; otherwise null. */
   readonly clash: string | null;
   /**
-   * The time since it last had every decision that the reachable members know. Null if it never had since it began to
-   * serve.
+   * The time since it last had every decision that the reachable members know. Null if that is not known: it
+   * hears too few members, or has not had every decision since it began to serve.
    */
   readonly behindMs: number | null;
   /** The time for which it has been waiting for its disk. 0 if it is not. */
@@ -58,6 +81,8 @@ export interface MemberStatus {
   readonly peers: readonly PeerStatus[];
   /** The learners and observers that it is in contact with. They have no vote. */
   readonly learners?: readonly LearnerStatus[];
+  /** Absent until it has applied a rule of retirement. */
+  readonly retirement?: RetirementStatus | undefined;
 }
 
 /** The `data` of the service's statistics (`$SRV.STATS.register`). */

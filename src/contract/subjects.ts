@@ -64,6 +64,11 @@ export interface Subjects {
   streamCheckOf(member: MemberId): string;
   /** The subject that asks a member to choose the members of the next epoch. */
   changeOf(member: MemberId): string;
+  /**
+   * The subject that asks to retire a name, or registers below it; `>` for all. It is outside the prefix, so that no
+   * permission for the prefix includes it.
+   */
+  retireOf(name: string): string;
   /** The subject that asks all members to report events, for a few seconds: see `trace.ts`. */
   readonly watch: string;
   /** The subject of the answer to one question that a member asks JetStream. */
@@ -140,6 +145,7 @@ export function subjectsOf(prefix: string = DEFAULT_PREFIX): Subjects {
     storedOf: (name) => `${internal}@.stored.${name}`,
     streamCheckOf: (member) => `${internal}${member}.stream.check`,
     changeOf: (member) => `${internal}${member}.members.change`,
+    retireOf: (name) => `$RETIRE.${prefix}.@.${name}`,
     watch: `${internal}@.trace.watch`,
     answerTo: (member, question) => `${internal}${member}.answer.${question}`,
     passedReadOf: (from) => `${internal}@.prefix.read.${from}`,

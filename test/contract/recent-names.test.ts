@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RecentNames } from '../../src/contract/names.ts';
+import { RecentNames } from '../../src/contract/recent-names.ts';
 
 test('a name is new once, the latest ones are remembered, and at most twice as many', () => {
   const recent = new RecentNames(10);

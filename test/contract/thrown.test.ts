@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { asError } from '../../src/contract/thrown.ts';
-import { send } from '../../src/contract/way-out.ts';
+import { send } from '../../src/nats-libraries/sending.ts';
 
 const NO_TEXT = 'an error without a text';
 

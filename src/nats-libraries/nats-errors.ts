@@ -85,9 +85,10 @@ export function deniedBy(error: unknown): Denied | undefined {
 }
 
 /** Returns the denied operation in an error or in the status of a connection. Undefined if there is none. */
-export function deniedIn(told: { readonly permissionContext?: unknown }): Denied | undefined {
-  // `nats-core` has them on the error itself.
-  const { operation, subject } = (told.permissionContext ?? told) as { operation?: unknown; subject?: unknown };
+export function deniedIn(told: { readonly permissionContext?: unknown; readonly error?: unknown }): Denied | undefined {
+  // `nats-core` has them on the error itself, and a status of it has that error.
+  const context = told.permissionContext ?? told.error ?? told;
+  const { operation, subject } = context as { operation?: unknown; subject?: unknown };
   const known = OPERATIONS.get(String(operation));
   return known === undefined ? undefined : { operation: known, subject: String(subject) };
 }

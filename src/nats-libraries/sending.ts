@@ -4,7 +4,7 @@
  * anything, or reject. The limits of a message are here too.
  */
 
-import { asError } from './thrown.ts';
+import { asError } from '../contract/thrown.ts';
 
 /** The default `max_payload` of a NATS server. */
 export const PAYLOAD_BYTES_DEFAULT = 1_048_576;

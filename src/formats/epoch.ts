@@ -1,6 +1,6 @@
 import * as z from 'zod';
+import { problemWithMemberId } from '../contract/names.ts';
 import type { Choice } from '../protocol/epochs.ts';
-import { problemWithMemberId } from './names.ts';
 
 const TOKEN = z.string().regex(/^[\x20-\x7e]{1,128}$/);
 const MEMBER = z.string().refine((member) => problemWithMemberId(member) === undefined);

@@ -1,4 +1,4 @@
-import { attempt } from './way-in.ts';
+import { attempt } from './guarded-callbacks.ts';
 
 /** The fields of a NATS server's info that are used. */
 interface ServerInfo {

@@ -45,6 +45,10 @@ export interface Report {
   readonly epoch: number;
   readonly state: MemberState;
   readonly takesWrites: boolean;
+  /** Releases before 0.2.0 do not report it. */
+  readonly oneRoundTrip?: boolean | undefined;
+  /** Whether `behindCommits` covers every peer that is up. Releases before 0.2.0 do not report it. */
+  readonly isLagKnown?: boolean | undefined;
   /** The time of the report. Everything that was sampled before is in this report, or in an earlier one. */
   readonly atMs: number;
   /** Totals since the start of the member, or since its store was created. */

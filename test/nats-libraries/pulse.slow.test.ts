@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectCore } from '@nats-io/transport-node';
 import { type ConnectionOptions, connect, type NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { type Beating, Pulse } from '../../src/contract/pulse.ts';
+import { type Beating, Pulse } from '../../src/nats-libraries/pulse.ts';
 import { type Link, openLink } from '../support/link.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';

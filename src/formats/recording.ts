@@ -77,8 +77,13 @@ export type RecordedEvent = { readonly atMs: number } & (
     }
   | { readonly type: 'returned'; readonly id: string; readonly outcome: string; readonly value?: string }
   | { readonly type: 'state'; readonly member: string; readonly state: MemberStage; readonly reason?: string }
-  /** The member started or stopped taking writes. */
-  | { readonly type: 'charge'; readonly member: string; readonly takesWrites: boolean }
+  /** The member started or stopped taking writes, or deciding them in one round trip. */
+  | {
+      readonly type: 'charge';
+      readonly member: string;
+      readonly takesWrites: boolean;
+      readonly oneRoundTrip?: boolean | undefined;
+    }
   /** No message passes between the two groups until they are healed. */
   | { readonly type: 'cut'; readonly between: readonly [readonly string[], readonly string[]] }
   | { readonly type: 'healed' }
@@ -98,8 +103,16 @@ export interface MemberCounts {
   readonly readsPerSecond: number;
   readonly commitsPerSecond: number;
   readonly registers: number;
-  /** The number of commits of its peers that it has not looked through yet. */
-  readonly behindCommits: number;
+  /** The number of commits of its peers that it has not looked through yet; null if that is not known. */
+  readonly behindCommits: number | null;
+}
+
+/** The first registers, by name, that were decided before a page of a running cluster was opened. */
+export interface EarlierRegisters {
+  readonly registers: readonly { readonly register: string; readonly value: string }[];
+  readonly hasMore: boolean;
+  /** Why they could not be listed. */
+  readonly problem?: string;
 }
 
 export interface Recording {

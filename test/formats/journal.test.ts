@@ -2,7 +2,7 @@ import { crc32 as zlibCrc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BadInputError } from '../../src/contract/errors.ts';
-import { crc32, decodePull, decodePulled, encodePulled, type Pulled, pulledBytes } from '../../src/contract/journal.ts';
+import { crc32, decodePull, decodePulled, encodePulled, type Pulled, pulledBytes } from '../../src/formats/journal.ts';
 import { accepted } from '../support/paxos.ts';
 
 const PAGE: Pulled = {
@@ -53,7 +53,9 @@ test('a page is as large as its registers say', () => {
 
 test('a pull is a position as JSON, and nothing else', () => {
   const pull = (text: string) => decodePull(new TextEncoder().encode(text));
-  expect(pull('{"commit":17}')).toEqual({ type: 'pull', after: { commit: 17, skip: 0 }, withProposals: true });
+  const plain = { type: 'pull', after: { commit: 17, skip: 0 }, withProposals: true };
+  expect(pull('{"commit":17,"retirements":true}')).toEqual(plain);
+  expect(pull('{"commit":17}')).toEqual({ ...plain, overlooksRetirement: true });
   for (const text of ['', '{}', '{"commit":-1}', '{"commit":1.5}', '{"commit":"1"}', '17'])
     expect(() => pull(text)).toThrow(BadInputError);
 });

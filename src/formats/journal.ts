@@ -1,12 +1,13 @@
 import * as z from 'zod';
+import { putAscii } from '../contract/ascii.ts';
+import { BadInputError } from '../contract/errors.ts';
+import { assertFrameVersion, FRAME, FrameReader } from '../contract/frame.ts';
+import { NAME_BYTES_MAX, problemWithMemberId, problemWithName, problemWithOpId } from '../contract/names.ts';
 import { formatBallot, parseBallot } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
-import { type Accepted, isOfEpochs } from '../protocol/register.ts';
-import { BadInputError } from './errors.ts';
-import { assertFrameVersion, FRAME, FrameReader } from './frame.ts';
-import { NAME_BYTES_MAX, problemWithMemberId, problemWithName, problemWithOpId, putAscii } from './names.ts';
+import { type Accepted, isOfSystem } from '../protocol/register.ts';
 
 /** The reversed polynomial of CRC-32, as in zip, PNG and `node:zlib`. */
 const POLYNOMIAL = 0xedb88320;
@@ -29,7 +30,8 @@ export function crc32(bytes: Uint8Array): number {
  * big-endian.
  *
  * The request is JSON: `{"commit":0}` for the start, `"proposals":false` for names only, `"names":[…]` for certain
- * registers wherever they are.
+ * registers wherever they are. Members also send `"bytes"`, `"followed"` and `"time"`, which earlier
+ * releases ignore. A member that has retired names answers only a request with `"retirements":true`.
  *
  * A page has the byte 01, a CRC-32 of everything after it, the length of a head (2 bytes) and the head as JSON, and
  * the number of registers (2 bytes). Each register has a byte that says whether its proposal is known to be chosen,
@@ -42,6 +44,8 @@ export interface JournalPosition {
   readonly commit: number;
   /** The registers after that commit that were pulled too, because a commit may not fit into one page. */
   readonly skip: number;
+  /** A checksum of the skipped names, from a store that has retired some. Erasing moves the others forward. */
+  readonly skipped?: number | undefined;
 }
 
 export const JOURNAL_START: JournalPosition = Object.freeze({ commit: 0, skip: 0 });
@@ -52,10 +56,18 @@ export const JOURNAL_END: JournalPosition = Object.freeze({ commit: Number.MAX_S
 export interface Pull {
   readonly type: 'pull';
   readonly after: JournalPosition;
-  /** Whether to include the proposals. Without them the page has the same registers, and is small. */
+  /** Whether to include the proposals. Without them the page is small, and has the same registers unless `bytes` is given. */
   readonly withProposals: boolean;
   /** The registers to return instead, wherever they are in the journal: 4,096 at most. */
   readonly names?: readonly string[] | undefined;
+  /** Asks for a page of about this size at most, because the link is slow. */
+  readonly bytes?: number | undefined;
+  /** The id of a store. Asks how far the member has followed its journal: see `Pulled.end`. */
+  readonly followed?: string | undefined;
+  /** Asks for the time of the member's clock: see `Pulled.end`. */
+  readonly withTime?: boolean | undefined;
+  /** Set if the sender would take a retired register for one that was never written, as releases before 0.2.0 do. */
+  readonly overlooksRetirement?: true | undefined;
 }
 
 /** A register of a journal, with its latest state, which may be later than the page. */
@@ -65,6 +77,13 @@ export interface PulledRegister {
   readonly accepted: Accepted | null;
   /** Whether the member knows that this proposal was chosen. If not, it may or may not have been. */
   readonly decided: boolean;
+}
+
+interface EndOfPage {
+  readonly registers: number;
+  readonly followed?: number | undefined;
+  /** The member's clock, in milliseconds since 1970, if the pull asked for it. */
+  readonly timeMs?: number | undefined;
 }
 
 /** One page of a member's journal. */
@@ -77,8 +96,17 @@ export interface Pulled {
    * requested names has the number of answered ones in `skip`.
    */
   readonly next: JournalPosition;
-  /** The state of the end of the journal, which peers need. Only an empty page has it. */
-  readonly end?: (JournalEnd & { readonly registers: number }) | undefined;
+  /**
+   * The state of the end of the journal, which peers need. Only a page after the end has it. Every vote up to the
+   * commit `followed`, in the journal that the pull named, is on a register whose decision the member holds, or on one
+   * that this page lists. Without `followed`, the page is empty.
+   */
+  readonly end?: (JournalEnd & EndOfPage) | undefined;
+  /**
+   * The number of entries in the log of retirement that the member had applied when the page was complete; none if absent.
+   * The page leaves out the registers that they cover, so its reader needs those entries too.
+   */
+  readonly retirements?: number | undefined;
   readonly registers: readonly PulledRegister[];
 }
 
@@ -89,9 +117,16 @@ export const PULLED_AROUND_BYTES = 1_024;
 
 const WHOLE = z.int().nonnegative();
 const TOKEN = z.string().regex(/^[\x20-\x7e]{1,128}$/);
-const POSITION = z.object({ commit: WHOLE, skip: WHOLE.default(0) });
+const POSITION = z.object({ commit: WHOLE, skip: WHOLE.default(0), skipped: WHOLE.optional() });
 const NAMES = z.array(z.string().max(NAME_BYTES_MAX)).max(PULLED_REGISTERS_MAX);
-const PULL = POSITION.extend({ proposals: z.boolean().default(true), names: NAMES.optional() });
+const PULL = POSITION.extend({
+  proposals: z.boolean().default(true),
+  names: NAMES.optional(),
+  bytes: WHOLE.optional(),
+  followed: TOKEN.optional(),
+  time: z.boolean().optional(),
+  retirements: z.boolean().optional(),
+});
 const HEAD = z.object({
   sender: z.object({
     cluster: TOKEN,
@@ -105,8 +140,17 @@ const HEAD = z.object({
   }),
   next: POSITION,
   end: z
-    .object({ commit: WHOLE, openingsAfter: WHOLE, incarnation: WHOLE, opening: WHOLE, registers: WHOLE })
+    .object({
+      commit: WHOLE,
+      openingsAfter: WHOLE,
+      incarnation: WHOLE,
+      opening: WHOLE,
+      registers: WHOLE,
+      followed: WHOLE.optional(),
+      timeMs: z.number().optional(),
+    })
     .optional(),
+  retirements: WHOLE.optional(),
 });
 
 /** The first byte, and the checksum of everything after it. */
@@ -114,8 +158,9 @@ const CHECKED_AT = 5;
 const REGISTER_HEAD_BYTES = 8;
 const NO_VALUE = new Uint8Array(0);
 
-export function encodePull({ after, withProposals, names }: Pull): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ ...after, proposals: withProposals, names }));
+export function encodePull({ after, withProposals, names, bytes, followed, withTime }: Pull): Uint8Array {
+  const fields = { ...after, proposals: withProposals, names, bytes, followed, time: withTime, retirements: true };
+  return new TextEncoder().encode(JSON.stringify(fields));
 }
 
 /**
@@ -123,8 +168,13 @@ export function encodePull({ after, withProposals, names }: Pull): Uint8Array {
  * @throws BadInputError unless the payload is a position as JSON.
  */
 export function decodePull(payload: Uint8Array): Pull {
-  const { proposals, names, ...after } = parsed(PULL, payload, 'The position in a journal');
-  return { type: 'pull', after, withProposals: proposals, names };
+  const { proposals, names, bytes, followed, time, retirements, ...after } = parsed(
+    PULL,
+    payload,
+    'The position in a journal',
+  );
+  const overlooksRetirement = retirements ? undefined : true;
+  return { type: 'pull', after, withProposals: proposals, names, bytes, followed, withTime: time, overlooksRetirement };
 }
 
 /** Returns the size of a register in a page. */
@@ -138,8 +188,8 @@ function partsOf(accepted: Accepted | null) {
   return { ballot: formatBallot(accepted.ballot), ...accepted.proposal };
 }
 
-export function encodePulled({ sender, next, end, registers }: Pulled): Uint8Array {
-  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end }));
+export function encodePulled({ sender, next, end, retirements, registers }: Pulled): Uint8Array {
+  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements }));
   const registersAt = CHECKED_AT + 2 + head.length + 2;
   const bytes = new Uint8Array(registers.reduce((sum, register) => sum + pulledBytes(register), registersAt));
   const view = new DataView(bytes.buffer);
@@ -189,7 +239,7 @@ function readRegister(from: FrameReader): PulledRegister {
   const value = from.bytes(valueLength);
   const isNameOnly = ballotLength + opIdLength + valueLength === 0;
   const problem =
-    (isOfEpochs(name) ? undefined : problemWithName(name)) ?? (isNameOnly ? undefined : problemWithOpId(opId));
+    (isOfSystem(name) ? undefined : problemWithName(name)) ?? (isNameOnly ? undefined : problemWithOpId(opId));
   if (problem !== undefined) throw new BadInputError(`A page of a journal is malformed. ${problem}`);
   if (isNameOnly) return { name, accepted: null, decided };
   if (ballot === undefined) throw new BadInputError('A page of a journal is malformed: a ballot is ill-formed.');

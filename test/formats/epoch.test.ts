@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { decodeChoice, encodeChoice } from '../../src/contract/epoch.ts';
+import { decodeChoice, encodeChoice } from '../../src/formats/epoch.ts';
 
 test('the register of an epoch keeps its form: members of every release read it', () => {
   const value =
