@@ -1,10 +1,13 @@
-import type { Pull, Pulled } from './contract/journal.ts';
 import type { ReadResult, WriteResult } from './contract/outcomes.ts';
-import type { MemberId } from './protocol/ballot.ts';
+import type { Erasure } from './contract/status.ts';
+import type { Pull, Pulled } from './formats/journal.ts';
+import type { Ballot, MemberId } from './protocol/ballot.ts';
 import type { Epoch } from './protocol/epochs.ts';
+import type { FloorReport } from './protocol/floor.ts';
 import type { Credentials, Hello, PeerRecord, Refusal } from './protocol/membership.ts';
 import type { Opened, Opening, Reply, Request } from './protocol/messages.ts';
 import type { Change, Decision, Proposal, RegisterState } from './protocol/register.ts';
+import type { Retired } from './protocol/retirement.ts';
 
 /*
  * The ports of a member: a transport, a store, a clock and randomness. Production and
@@ -23,13 +26,16 @@ export type PeerMessage =
       readonly awaited: readonly MemberId[];
     }
   | { readonly type: 'opened'; readonly sender: Credentials; readonly opened: Opened }
+  /** Asks the members to raise their floors to a ballot. A `floor` answers it. */
+  | { readonly type: 'raise'; readonly sender: Credentials; readonly ballot: Ballot }
+  | { readonly type: 'floor'; readonly sender: Credentials; readonly report: FloorReport }
   /** Asks one member whether the clients' writes are taken. A `charge` answers it. */
   | { readonly type: 'probe'; readonly sender: Credentials }
   /**
    * Reports whether the sender, or a member ahead of it, takes the writes. When a member stops taking
    * them, its successor answers.
    */
-  | { readonly type: 'charge'; readonly sender: Credentials; readonly lookedAfter: boolean }
+  | { readonly type: 'charge'; readonly sender: Credentials; readonly hasWriter: boolean }
   /** Asks the members of an epoch to seal their stores, because the next epoch is about to be chosen. */
   | { readonly type: 'seal'; readonly sender: Credentials; readonly epoch: number }
   /** Reports that the sender's store is sealed, and how far it had followed the others. */
@@ -115,17 +121,38 @@ export interface JournalPage {
   readonly names: readonly string[];
 }
 
+/** A request for the next names in a store that match a pattern. */
+export interface NameRange {
+  readonly pattern: string;
+  /** The name to continue after, or the empty string for the beginning. */
+  readonly after: string;
+  /** The most names to return: 1 or more. */
+  readonly count: number;
+}
+
+/** All names of a range up to and including `next`, in the order of their bytes and each once. */
+export interface NamePage {
+  /** `isDecided` is true only for a decided register. False tells nothing. */
+  readonly names: readonly { readonly name: string; readonly isDecided: boolean }[];
+  /** The `after` of the next page: the same one while the store builds its index. Undefined at the end. */
+  readonly next: string | undefined;
+  /** Why the store cannot build its index at present, if it cannot. */
+  readonly problem?: string | undefined;
+}
+
 /** How far a store has followed the journal of a peer: it has every decision of the commits up to this one. */
 export interface Followed {
   /** The peer's store. Another one has another journal. */
   readonly storeId: string;
   readonly commit: number;
+  /** A later position, past some undecided registers. Releases before 0.2.0 ignore it, and continue at `commit`. */
+  readonly further?: Omit<Follows, 'storeId'>;
 }
 
-/** The position of a store in another one's journal. It has every decision up to there, except open registers. */
-export interface Follows extends Followed {
+/** The position of a store in another one's journal. It has every decision up to there, except undecided registers. */
+export interface Follows extends Omit<Followed, 'further'> {
   /** Registers up to that commit that were not decided when they were read. */
-  readonly open: readonly string[];
+  readonly undecided: readonly string[];
 }
 
 /**
@@ -138,6 +165,14 @@ export interface Store {
   readonly commits: number;
   /** The number of clients' registers with a saved state. Not every member holds the registers of epochs. */
   readonly registers: number;
+  /**
+   * The rules of retirement in the entries that this store has saved as decided, up to the first one that it lacks. They
+   * are applied once the entry is on disk and before its `save` resolves, and before a store is opened for use. From then
+   * on the store may erase the registers that they cover: it may or may not return those, and ignores marks for them.
+   */
+  readonly retired: Retired;
+  /** How far it has erased them. */
+  readonly erasure: Erasure;
   /** The peers that this store remembers. */
   readonly peers: ReadonlyMap<MemberId, PeerRecord>;
   /** Whether this store may vote, because enough other members remember it. See `enrolmentQuorum`. */
@@ -169,9 +204,15 @@ export interface Store {
   /**
    * Lists the registers that were saved after a commit, in the order of the journal and one page at a time.
    * `load` has their latest states. At the end of the journal, `upTo` is that commit and there are no names.
+   * Erased registers may be missing, so other pages can be empty too.
    * @param last the last commit that a page may include; the end of the journal unless given.
    */
   savedAfter(commit: number, last?: number): Promise<JournalPage>;
+  /**
+   * Lists the names of the clients' registers that were ever saved, whatever their states are now, one page at a time.
+   * A page covers all commits that were on disk at the call. It may be short or empty before the end.
+   */
+  namesAfter(range: NameRange): Promise<NamePage>;
   /** How far it has followed its peers' journals. After a start it may be less: a crash may lose the last notes. */
   readonly followed: ReadonlyMap<MemberId, Followed>;
   /** Notes how far it has followed a peer's journal. Costs no commit. */
@@ -212,27 +253,32 @@ export type Random = () => number;
 /** Passes a read to a member that serves. It answers once; with `unavailable` if no member could in time. */
 export type PassOn = (name: string, done: (result: ReadResult) => void) => void;
 
-/**
- * Finds names in the stream of decisions. They include every matching register that is decided and in this member's
- * journal up to `commit`. Undefined if the stream cannot promise that, or has more than `namesMax` of them.
- * @param isWorthIt called before JetStream is asked.
- */
-export type FindInStream = (
-  pattern: string,
-  namesMax: number,
-  isWorthIt: () => Promise<boolean>,
-) => Promise<{ readonly names: readonly string[]; readonly commit: number } | undefined>;
+/** Lets a member leave the clients' reads to the others, while it cannot reach a majority of their epoch. */
+export interface ReadRouting {
+  /** Starts or stops receiving reads. */
+  takeReads(takes: boolean): void;
+  /** Gets a read answered that has arrived already. */
+  readonly passOn: PassOn;
+}
 
 export interface Ports {
   readonly transport: Transport;
   readonly store: Store;
   readonly clock: Clock;
   readonly random: Random;
+  /** Returns the time in milliseconds since 1970. It may be wrong, and only moves marks of retirement. `Date.now` by default. */
+  readonly wallClock?: (() => number) | undefined;
   /** Only an observer has it: a learner that answers reads of decided registers, and passes on all others. */
   readonly passOn?: PassOn | undefined;
-  readonly findInStream?: FindInStream | undefined;
-  /** Called when another member has begun to stand in for this one, and may run the writes that this one gets. */
-  readonly onCovered?: (() => void) | undefined;
+  /** Undefined where clients choose their member themselves. */
+  readonly readRouting?: ReadRouting | undefined;
+  readonly tracing?: StoreTracing | undefined;
+}
+
+/** Records for the live page what a member has stored. It does nothing while nobody watches. */
+export interface StoreTracing {
+  onSaved(changes: readonly Change[]): void;
+  onMarkedDecided(names: readonly string[]): void;
 }
 
 /** Records requests and messages for the live page. Call it only while it is on. */
@@ -258,8 +304,6 @@ export interface DecisionsStream {
   readonly payloadBytesMax: number;
   /** Returns undefined if there is no stream. */
   look(): Promise<StreamExtent | undefined>;
-  /** Returns the registers that match a pattern. Undefined above `namesMax`, or if messages were deleted. */
-  find(pattern: string, namesMax: number): Promise<(StreamExtent & { readonly names: readonly string[] }) | undefined>;
   /** Returns where the stream holds the decision of a register, and a stamp of the time at which it stored it. */
   placeOf(name: string): Promise<{ readonly sequence: number; readonly stamp: string } | undefined>;
   /**
@@ -267,10 +311,37 @@ export interface DecisionsStream {
    * @returns whether it was sent; false if NATS does not carry that much.
    */
   publish(name: string, decision: Decision): boolean;
+  /** Returns whether the stream rejected the latest publication of a register because it already has one. */
+  wasDuplicate(name: string): boolean;
+  /** Tells the operators about a fault of the stream. */
+  report(fault: StreamFault): void;
 }
+
+/** The stream of decisions, as far as erasing needs it. A rejection means that it could not be asked. */
+export interface ErasableStream {
+  /** Returns undefined if there is no stream. */
+  inspect(): Promise<(StreamExtent & { readonly deniesPurge: boolean }) | undefined>;
+  /** Returns the first message at or after a sequence. */
+  nextFrom(sequence: number): Promise<{ readonly name: string; readonly sequence: number } | undefined>;
+  /**
+   * Removes the messages of the names that match a pattern, and returns their number.
+   * @param before removes only those before this sequence. At least 2: nats-server 2.9 takes 1 for no limit.
+   */
+  purge(pattern: string, before?: number): Promise<number>;
+}
+
+export type StreamFault =
+  /** The stream has lost messages, which are published again. */
+  | { readonly type: 'lost' }
+  /** The stream neither returns these decisions nor accepts them again. */
+  | { readonly type: 'blocked'; readonly names: readonly string[] }
+  /** The stream has not stored decisions that were published several times. */
+  | { readonly type: 'ignored' };
 
 /** How far a stream has come. Without a loss it stays the same stream, and its last sequence only grows. */
 export interface StreamExtent {
   readonly created: string;
   readonly lastSequence: number;
+  /** The number of sequences whose message is lost. Undefined for a stream that drops messages on purpose. */
+  readonly holes?: number | undefined;
 }

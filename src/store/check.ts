@@ -1,6 +1,7 @@
 import type { OpenProgress } from '../contract/status.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { setBack } from './environment.ts';
+import { type Progress, readProgress } from './erase/progress.ts';
 import { exists, indexFileOf, logOf, rollbackOf } from './files.ts';
 import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/saved-index.ts';
 import { Journal, readJournalEnd } from './journal/journal.ts';
@@ -20,6 +21,8 @@ export interface Checked {
   readonly stored: IdentityRow;
   readonly peers: Map<MemberId, PeerRow>;
   readonly lastCommit: number;
+  /** Undefined for a store that has never saved anything about retirement. */
+  readonly progress: Progress | undefined;
   /** Undefined if it has to be rebuilt. */
   readonly index: SavedIndex | undefined;
 }
@@ -40,6 +43,7 @@ export async function checkStore(
     const schema = await checkSchema(database, file);
     const stored = await readIdentity(database, file);
     const peers = await readPeers(database, file);
+    const progress = await readProgress(database, file);
     const lastCommit = await readJournalEnd(database, file, stored.commits);
     const journal = await Journal.open(database, file);
     const index = await readIndex(indexFileOf(file), stored.storeId);
@@ -50,7 +54,7 @@ export async function checkStore(
     for await (const { commit } of journal.after(isShort ? 0 : completeUpTo(index), lastCommit)) {
       onProgress({ step: 'check', commit, lastCommit });
     }
-    return { schema, stored, peers, lastCommit, index };
+    return { schema, stored, peers, lastCommit, progress, index };
   } finally {
     // The file was only read, so a failing close says nothing about the store.
     await database.close().catch(() => undefined);
@@ -59,7 +63,7 @@ export async function checkStore(
 
 /** Makes SQLite roll back an interrupted change. The first start makes one, when it turns the write-ahead log on. */
 async function rollBack(file: string, lock: StoreLock): Promise<void> {
-  await lock.leaveToSqlite();
+  await lock.handOverToSqlite();
   const database = await Database.open(file);
   try {
     await database.all('PRAGMA user_version');
@@ -80,6 +84,6 @@ async function checkLastKnown(
 ): Promise<void> {
   const { commit, checksum } = lastKnownTo(index);
   if (commit === 0) return;
-  if (commit <= lastCommit && (await journal.block(commit))?.checksum === checksum) return;
+  if (commit <= lastCommit && (await journal.block(commit))?.wasWrittenAs({ commit, checksum })) return;
   throw setBack(file, commit);
 }

@@ -1,17 +1,19 @@
-import type { SteleError } from '../contract/errors.ts';
 import type { Followed } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import { type Accepted, type Change, type Decision, type RegisterState, sameProposal } from '../protocol/register.ts';
-import { saveFailure } from './environment.ts';
+import type { AppliedRules } from './erase/applied-rules.ts';
+import type { Progress } from './erase/progress.ts';
 import type { Keydir, Location } from './index/keydir.ts';
 import type { IndexFile } from './index/saved-index.ts';
 import { type Block, blockOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
 import type { Journal } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
+import { PeerBook } from './peer-book.ts';
 import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
 import { writePeers } from './sqlite/peers.ts';
+import type { Turns } from './turns.ts';
 
 /** The parts of an open store: its files are locked and checked, and its incarnation is saved. */
 export interface StoreParts {
@@ -25,6 +27,10 @@ export interface StoreParts {
   readonly peers: ReadonlyMap<MemberId, PeerRecord>;
   readonly followed: ReadonlyMap<MemberId, Followed>;
   readonly last: Extent;
+  /** The rules of the latest snapshot. Later entries of the log are still to be applied. */
+  readonly rules: AppliedRules;
+  /** Undefined for a store that has never saved anything about retirement. */
+  readonly progress: Progress | undefined;
   /** The part of the journal that the start replayed, because the index file lacked it. */
   readonly replayed: { readonly registers: number; readonly commits: number };
 }
@@ -48,6 +54,7 @@ export class Commits {
   readonly #journal: Journal;
   readonly #keydir: Keydir;
   readonly #turns: Turns;
+  readonly #rules: AppliedRules;
   /**
    * The places of the proposals of loaded states. The next state of a register refers to its proposal there instead
    * of repeating it.
@@ -64,6 +71,7 @@ export class Commits {
     this.#journal = parts.journal;
     this.#keydir = parts.keydir;
     this.#turns = turns;
+    this.#rules = parts.rules;
     this.#finished = parts.last;
     this.#begun = parts.last;
   }
@@ -147,6 +155,7 @@ export class Commits {
       const block = commit <= this.#finished.commit ? this.#journal.inMemory(commit) : undefined;
       const index = block?.find(name);
       if (block === undefined || index === undefined) continue;
+      if (this.#rules.isErasable(name)) return undefined;
       const { decided, accepted } = block.saved(index);
       if (accepted === null || !(decided || isDecided)) return undefined;
       const holder = accepted.at.commit === commit ? block : this.#journal.inMemory(accepted.at.commit);
@@ -160,7 +169,7 @@ export class Commits {
     const wanted: Wanted[] = [];
     for (const name of names) {
       const locations = this.#keydir.find(name);
-      if (locations.length > 0) wanted.push({ name, locations });
+      if (locations.length > 0 && !this.#rules.isErasable(name)) wanted.push({ name, locations });
     }
     return wanted;
   }
@@ -174,6 +183,8 @@ export class Commits {
     const blocks = await this.#journal.read([...found.values()].flatMap(({ accepted }) => accepted?.at.commit ?? []));
     const states = new Map<string, RegisterState>();
     for (const [name, { promised, decided, accepted: held }] of found) {
+      // A rule may have come during the reads, and the proposal may be erased by now.
+      if (this.#rules.isErasable(name)) continue;
       if (held === null) {
         states.set(name, { promised, accepted: null, decided: false });
         continue;
@@ -205,104 +216,5 @@ export class Commits {
       });
     }
     return found;
-  }
-}
-
-/** The records of peers that are on disk, or will be with the next commit. */
-export class PeerBook {
-  readonly #records: Map<MemberId, PeerRecord>;
-  /** The peers whose number of commits was noted since the last block. */
-  readonly #noted = new Set<MemberId>();
-  /** Whether the table of peers is current. At the start it lacks the notes of replayed blocks. */
-  #isInTable = false;
-
-  constructor(records: ReadonlyMap<MemberId, PeerRecord>) {
-    this.#records = new Map(records);
-  }
-
-  get records(): ReadonlyMap<MemberId, PeerRecord> {
-    return this.#records;
-  }
-
-  set(member: MemberId, record: PeerRecord): void {
-    this.#records.set(member, record);
-    this.#noted.delete(member);
-  }
-
-  note(member: MemberId, commits: number): void {
-    const record = this.#records.get(member);
-    // An overtaken message has an older count. A peer that was never saved has no record for it.
-    if (record === undefined || commits <= record.commits) return;
-    this.#records.set(member, { ...record, commits });
-    this.#noted.add(member);
-  }
-
-  /** Returns the counts for the next block. Until `takeForTable`, that block is their only copy on disk. */
-  takeNoted(): Block['peers'] {
-    if (this.#noted.size === 0) return [];
-    const noted = [...this.#noted].map((member) => ({ member, commits: this.#records.get(member)?.commits ?? 0 }));
-    this.#noted.clear();
-    this.#isInTable = false;
-    return noted;
-  }
-
-  /** Returns the records for the table of peers. Undefined if the table has them. */
-  takeForTable(): ReadonlyMap<MemberId, PeerRecord> | undefined {
-    if (this.#isInTable && this.#noted.size === 0) return undefined;
-    this.#isInTable = true;
-    this.#noted.clear();
-    return new Map(this.#records);
-  }
-}
-
-/**
- * Runs the writes to a store in the order in which they were requested, until one fails. The first failure is final:
- * everything after it fails with the same error.
- */
-export class Turns {
-  readonly #file: string;
-  #failure: SteleError | undefined;
-  #unfinished = 0;
-  /** Resolves when the last write has ended, successfully or not. */
-  #last: Promise<void> = Promise.resolve();
-
-  readonly #end = () => {
-    this.#unfinished -= 1;
-  };
-
-  constructor(file: string) {
-    this.#file = file;
-  }
-
-  get failure(): SteleError | undefined {
-    return this.#failure;
-  }
-
-  /** Ends the store. Returns the first failure, which is the one to report. */
-  fail(failure: SteleError): SteleError {
-    this.#failure ??= failure;
-    return this.#failure;
-  }
-
-  /** Runs a write after all others, or at once if there are none. */
-  run<T>(write: () => Promise<T>): Promise<T> {
-    this.#unfinished += 1;
-    const running = this.#unfinished === 1 ? this.#attempt(write) : this.#last.then(() => this.#attempt(write));
-    this.#last = running.then(this.#end, this.#end);
-    return running;
-  }
-
-  /** Resolves when all requested writes have ended. */
-  idle(): Promise<void> {
-    return this.#last;
-  }
-
-  async #attempt<T>(write: () => Promise<T>): Promise<T> {
-    if (this.#failure !== undefined) throw this.#failure;
-    try {
-      return await write();
-    } catch (error) {
-      throw this.fail(saveFailure(error, this.#file));
-    }
   }
 }

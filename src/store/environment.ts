@@ -175,6 +175,14 @@ export function indexFailure(error: unknown, file: string): SteleError {
   return failed(`The index of the store ${file} could not be written`, meaning, error);
 }
 
+/** Returns the error for retired registers that could not be erased. */
+export function eraseFailure(error: unknown, file: string): SteleError {
+  if (error instanceof SteleError) return error;
+  if (isDamage(error)) return damagedFile(file, error);
+  const meaning = 'Nothing else is lost, and the next start continues with it. The member stops.';
+  return failed(`Retired registers could not be erased from the store ${file}`, meaning, error);
+}
+
 function failed(what: string, meaning: string, error: unknown): StoreFailedError {
   const { cause, next } = causeOf(error);
   return new StoreFailedError(`${what}: ${cause}. ${meaning} ${next}; then start the member again.`, error);

@@ -17,6 +17,10 @@ export function indexFileOf(file: string): string {
   return join(dirname(file), 'stele-index.sqlite');
 }
 
+export function namesFileOf(file: string): string {
+  return join(dirname(file), 'stele-names.sqlite');
+}
+
 export function lockFileOf(file: string): string {
   return join(dirname(file), 'stele.lock');
 }
@@ -40,8 +44,8 @@ export function sideFilesOf(file: string): string[] {
 
 /** Returns the paths of all files that a store may have. */
 export function filesOf(file: string): string[] {
-  const index = indexFileOf(file);
-  return [file, ...sideFilesOf(file), index, ...sideFilesOf(index), lockFileOf(file)];
+  const databases = [file, indexFileOf(file), namesFileOf(file)];
+  return [...databases.flatMap((one) => [one, ...sideFilesOf(one)]), lockFileOf(file)];
 }
 
 /** Awaits a system call. Returns undefined if the file is missing. */
@@ -187,7 +191,7 @@ export async function diskUsageOf(dataDir: string): Promise<DiskUsage> {
   const { bavail, blocks, bsize } = await statfs(dataDir);
   return {
     journalBytes: bytesOf(file),
-    indexBytes: bytesOf(index),
+    indexBytes: bytesOf(index) + bytesOf(namesFileOf(file)),
     freeBytes: bavail * bsize,
     totalBytes: blocks * bsize,
   };

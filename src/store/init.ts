@@ -14,8 +14,10 @@ import { requireDrivers } from './sqlite/driver.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 import { createSchema } from './sqlite/schema.ts';
 
+const DEFAULT_CLUSTER = 'stele';
 const CLUSTER_NAME = /^[A-Za-z0-9_-]{1,64}$/;
 
+/** The options of `initStore`. */
 export interface InitStoreOptions {
   /** Created if missing. */
   readonly dataDir: string;
@@ -59,9 +61,18 @@ export async function initLearner({
  * @example await initStore({ dataDir: '.stele/n1', member: 'n1', members: ['n1', 'n2', 'n3'] });
  */
 export async function initStore(options: InitStoreOptions): Promise<{ storeId: string }> {
-  const { dataDir, member, members, cluster = 'stele' } = options;
-  checkInput(dataDir, member, members, cluster);
+  const { dataDir, member, members, cluster = DEFAULT_CLUSTER } = options;
+  checkNewStore(options);
   return await makeStore({ cluster, member, members, epoch: 0, sealed: false, enrolled: false, replicas: [] }, dataDir);
+}
+
+/**
+ * Checks that a store can be created with these options, before anything is.
+ * @throws BadInputError, DriverMissingError
+ */
+export function checkNewStore({ dataDir, member, members, cluster = DEFAULT_CLUSTER }: InitStoreOptions): void {
+  checkInput(dataDir, member, members, cluster);
+  requireDrivers();
 }
 
 async function makeStore(

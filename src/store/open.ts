@@ -9,6 +9,8 @@ import type { KnownCluster } from '../protocol/membership.ts';
 import { type Checked, checkStore } from './check.ts';
 import type { StoreParts } from './commits.ts';
 import { openFailure } from './environment.ts';
+import { AppliedRules } from './erase/applied-rules.ts';
+import { SHRINK_AT_START_BYTES, shrink } from './erase/free-pages.ts';
 import {
   closingOnFailure,
   filesOf,
@@ -21,16 +23,16 @@ import {
 } from './files.ts';
 import { Keydir } from './index/keydir.ts';
 import { NameHash } from './index/name-hash.ts';
-import { completeUpTo, IndexFile } from './index/saved-index.ts';
+import { replay } from './index/replay.ts';
+import { IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
 import { beginFreshLog, verifyLog } from './log/verify-log.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
-import { Database, prepareToRead, prepareToWrite } from './sqlite/database.ts';
+import { Database, ERASING_PRAGMAS, prepare, prepareToRead, prepareToWrite } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { writeIdentity } from './sqlite/identity.ts';
-import { applyNotes } from './sqlite/peers.ts';
 import { SCHEMA_VERSION } from './sqlite/schema.ts';
 import { SqliteStore } from './sqlite-store.ts';
 
@@ -87,7 +89,9 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
     const checked = await checkStore(file, lock, onProgress);
     await requireRoom(file, checked);
     if (checked.schema !== SCHEMA_VERSION) await beforeMigration?.(clusterIn(checked));
-    return new SqliteStore(await begin(file, lock, checked, cacheBytesMax, onProgress));
+    const store = new SqliteStore(await begin(file, lock, checked, cacheBytesMax, onProgress));
+    await closingOnFailure(store, () => store.applyRules());
+    return store;
   } catch (error) {
     const failure = await openFailure(error, file);
     await lock?.release().catch(() => undefined);
@@ -119,7 +123,7 @@ export async function begin(
   cacheBytesMax: number,
   onProgress: (progress: OpenProgress) => void,
 ): Promise<StoreParts> {
-  await lock.leaveToSqlite();
+  await lock.handOverToSqlite();
   const database = await Database.open(file);
   return await closingOnFailure(database, async () => {
     await prepareToRead(database);
@@ -129,9 +133,14 @@ export async function begin(
     await lock.claim();
     await makePrivate(filesOf(file));
     await prepareToWrite(database);
-    const { stored, index, lastCommit } = checked;
+    const { stored, index, lastCommit, progress } = checked;
     await beginFreshLog(database, file);
     await migrate(database, file, checked, onProgress);
+    if (progress !== undefined) {
+      await prepare(database, ERASING_PRAGMAS);
+      await shrink(database, file, SHRINK_AT_START_BYTES);
+    }
+    const rules = progress === undefined ? new AppliedRules() : await AppliedRules.fromSnapshot(database);
     const indexFile = await IndexFile.open(indexFileOf(file), stored.storeId, index?.state);
     return await closingOnFailure(indexFile, async () => {
       const journal = await Journal.open(database, file, cacheBytesMax);
@@ -143,32 +152,23 @@ export async function begin(
       await writeIdentity(database, identity);
       const records = new Map([...checked.peers].map(([member, { record }]) => [member, record]));
       const peers = identity.epoch === 0 ? records : peersIn(identity, identity.member, records);
-      return { file, lock, database, journal, keydir, indexFile, identity, peers, followed, last, replayed };
+      return {
+        file,
+        lock,
+        database,
+        journal,
+        keydir,
+        indexFile,
+        identity,
+        peers,
+        followed,
+        last,
+        rules,
+        progress,
+        replayed,
+      };
     });
   });
-}
-
-/** Reads the commits that a saved segment lacks, and adds them to the keydir and to the records of peers. */
-async function replay(
-  journal: Journal,
-  keydir: Keydir,
-  { index, peers, lastCommit }: Checked,
-  onProgress: (progress: OpenProgress) => void,
-): Promise<StoreParts['replayed']> {
-  let registers = 0;
-  let commits = 0;
-  for await (const block of journal.after(completeUpTo(index), lastCommit)) {
-    applyNotes(peers, block);
-    journal.keepInMemory(block);
-    for (const [at, name] of block.names.entries()) {
-      const savedUpTo = index?.segments.get(keydir.segmentOf(name))?.last.commit ?? 0;
-      if (savedUpTo < block.commit) keydir.set(name, block.commit, block.isNew(at), journal);
-      registers += 1;
-    }
-    commits += 1;
-    onProgress({ step: 'index', commit: block.commit, lastCommit });
-  }
-  return { registers, commits };
 }
 
 /** Resolves links to the file of a store, because SQLite keeps its log beside the real file. */

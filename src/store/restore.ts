@@ -1,15 +1,14 @@
 import { rmdirSync, rmSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { BadInputError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
-import type { Store } from '../ports.ts';
-import { compareBallots } from '../protocol/ballot.ts';
-import { type Accepted, type Change, type RegisterState, sameProposal, UNTOUCHED } from '../protocol/register.ts';
-import { makeFailure } from './environment.ts';
-import { filesOf, ifThere, indexFileOf, sideFilesOf, storeFileOf } from './files.ts';
-import { type InitStoreOptions, initStore } from './init.ts';
+import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
+import { findCause, makeFailure } from './environment.ts';
+import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';
+import { checkNewStore, type InitStoreOptions, initStore } from './init.ts';
+import { type JobLock, lockForJob } from './lock/job-lock.ts';
 import { openStore } from './open.ts';
 import { publish } from './publish.ts';
+import { fillStore, type SavedContents } from './restored-registers.ts';
 import { isErrno } from './sqlite/codes.ts';
 
 /**
@@ -17,6 +16,8 @@ import { isErrno } from './sqlite/codes.ts';
  * write to.
  */
 const DRAFT = 'stele.restoring';
+/** The file in the draft that its process keeps locked. */
+const LOCK = 'restore.lock';
 /** A directory in the root of some file systems. */
 const LOST_AND_FOUND = 'lost+found';
 
@@ -25,6 +26,9 @@ class StoreDraft {
   readonly #directory: string;
   readonly #isNew: boolean;
   #isPublished = false;
+  #lock: JobLock | undefined;
+  /** Whether this process made the draft, or has its lock. Any other draft is left alone. */
+  #isOwn = false;
   registers = 0;
 
   private constructor(directory: string, isNew: boolean) {
@@ -45,14 +49,40 @@ class StoreDraft {
     return new StoreDraft(directory, names === undefined);
   }
 
-  async fill({ options, registers }: NewStore): Promise<void> {
+  /**
+   * Takes the draft for this process, and empties it: a killed process leaves its draft, which no member has used.
+   * @throws StoreExistsError if another process is filling it.
+   */
+  async claim(): Promise<void> {
+    this.#isOwn = !(await exists(this.#draft));
+    try {
+      await makeDirectory(this.#draft, []);
+      this.#lock = await lockForJob(join(this.#draft, LOCK), 'w');
+    } catch (error) {
+      if (error instanceof SteleError) throw error;
+      throw makeFailure(error, this.#directory, await findCause(error, this.#directory, []));
+    }
+    this.#isOwn = this.#lock !== undefined;
+    if (!this.#isOwn) {
+      throw new StoreExistsError(
+        `Another "stele restore" or "stele members rewrite" is creating a store in ${this.#directory}. It was left unchanged. Wait for that command, or choose a new directory.`,
+      );
+    }
+    const left = (await readdir(this.#draft)).filter((name) => name !== LOCK).map((name) => join(this.#draft, name));
+    // Earlier releases had the draft beside the directory.
+    for (const path of [...left, `${this.#directory}.restoring`]) await rm(path, { recursive: true, force: true });
+  }
+
+  async release(): Promise<void> {
+    await this.#lock?.release();
+  }
+
+  async fill({ options, ...contents }: NewStore): Promise<void> {
     const dataDir = this.#draft;
-    // A killed process leaves its draft, which no member has used. Earlier releases had it beside the directory.
-    for (const left of [dataDir, `${this.#directory}.restoring`]) await rm(left, { recursive: true, force: true });
     await initStore({ ...options, dataDir });
     const store = await openStore({ dataDir });
     try {
-      await addAll(store, registers).finally(() => store.close());
+      await fillStore(store, contents).finally(() => store.close());
     } catch (error) {
       if (!(error instanceof StoreFailedError) || error.cause === undefined) throw error;
       // The disk is full or fails. The sentences of a store are about a running member.
@@ -84,6 +114,7 @@ class StoreDraft {
    * process.
    */
   discard(): void {
+    if (!this.#isOwn) return;
     rmSync(this.#draft, { recursive: true, force: true });
     if (this.#isPublished) for (const file of filesOf(storeFileOf(this.#directory))) rmSync(file, { force: true });
     try {
@@ -102,19 +133,9 @@ function notEmpty(directory: string): StoreExistsError {
   return new StoreExistsError(`${directory} is not empty, and was left unchanged. Choose a new directory.`);
 }
 
-/** A register as a backup or another store has it. */
-export interface SavedRegister {
-  readonly name: string;
-  /** The epoch in which the member of the backup votes. */
-  readonly epoch: number;
-  readonly accepted: Accepted;
-  readonly decided: boolean;
-}
-
-/** A store to create, and its registers, in any order and with repetitions. */
-export interface NewStore {
+/** A store to create, and its contents. */
+export interface NewStore extends SavedContents {
   readonly options: InitStoreOptions;
-  readonly registers: AsyncIterable<readonly SavedRegister[]>;
 }
 
 /** Runs `work`, and calls `discard` if the process has to end meanwhile. */
@@ -128,13 +149,14 @@ export type Guard = <Result>(discard: () => void, work: () => Promise<Result>) =
  * proposal, and the first read finishes it. If it was chosen in the old cluster, it stays the value.
  * @returns the number of registers in each store.
  * @throws BadInputError if two registers contradict each other.
- * @throws StoreExistsError if a directory is not empty.
+ * @throws StoreExistsError if a directory is not empty, or another process is creating a store there.
  * @throws DriverMissingError, StoreFailedError as `initStore`.
  */
 export async function restoreStores(
   stores: readonly NewStore[],
   guard: Guard = (_, work) => work(),
 ): Promise<{ readonly registers: number }> {
+  for (const { options } of stores) checkNewStore(options);
   // All directories are checked before the first store is filled, which may take long.
   const drafts = await Promise.all(stores.map(({ options }) => StoreDraft.in(options.dataDir)));
   const discard = () => {
@@ -142,59 +164,15 @@ export async function restoreStores(
   };
   return await guard(discard, async () => {
     try {
+      for (const draft of drafts) await draft.claim();
       for (const [at, store] of stores.entries()) await drafts[at]?.fill(store);
       for (const draft of drafts) await draft.publish();
       return { registers: drafts[0]?.registers ?? 0 };
     } catch (error) {
       discard();
       throw error;
+    } finally {
+      for (const draft of drafts) await draft.release();
     }
   });
-}
-
-async function addAll(store: Store, registers: NewStore['registers']): Promise<void> {
-  const epochs = new Map<string, number>();
-  for await (const some of registers) await add(store, epochs, some);
-}
-
-/**
- * Adds registers to a store.
- * @param epochs the epochs of the undecided proposals.
- */
-async function add(store: Store, epochs: Map<string, number>, registers: readonly SavedRegister[]): Promise<void> {
-  const states = new Map(await store.load(registers.map(({ name }) => name)));
-  const changes = new Map<string, Change>();
-  for (const register of registers) {
-    const { name } = register;
-    const known = states.get(name) ?? UNTOUCHED;
-    const after = merged(known, epochs.get(name), register);
-    if (after === known) continue;
-    if (after.decided) epochs.delete(name);
-    else epochs.set(name, register.epoch);
-    states.set(name, after);
-    changes.set(name, { name, before: changes.get(name)?.before ?? known, after });
-  }
-  if (changes.size > 0) await store.save([...changes.values()]);
-}
-
-/**
- * Chooses between two states of a register. A decision comes first, then the proposal with the highest ballot of the
- * latest epoch: ballots of different epochs do not compare.
- */
-function merged(
-  known: RegisterState,
-  knownEpoch = Number.NEGATIVE_INFINITY,
-  { name, epoch, accepted, decided }: SavedRegister,
-): RegisterState {
-  if (known.decided && decided && known.accepted && !sameProposal(known.accepted.proposal, accepted.proposal)) {
-    throw new BadInputError(
-      `These registers contradict each other: register ${name} has two values. They are not from one cluster, so nothing was created.`,
-    );
-  }
-  const isLater =
-    known.accepted === null ||
-    epoch > knownEpoch ||
-    (epoch === knownEpoch && compareBallots(accepted.ballot, known.accepted.ballot) > 0);
-  const isBetter = decided || isLater;
-  return known.decided || !isBetter ? known : { promised: accepted.ballot, accepted, decided };
 }

@@ -1,21 +1,32 @@
 import { StoreFailedError } from '../contract/errors.ts';
-import type { Followed, Identity, JournalPage, Store } from '../ports.ts';
+import type { Erasure } from '../contract/status.ts';
+import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
 import { type MemberId, nextIncarnation } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import type { Change, Decision, RegisterState } from '../protocol/register.ts';
+import {
+  type Change,
+  type Decision,
+  isFloorRegister,
+  isRetirementEntry,
+  type RegisterState,
+} from '../protocol/register.ts';
+import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
 import { succession } from '../protocol/round-zero.ts';
-import { Commits, type StoreParts, Turns } from './commits.ts';
+import { Commits, type StoreParts } from './commits.ts';
 import { indexFailure, loadFailure } from './environment.ts';
+import type { AppliedRules } from './erase/applied-rules.ts';
+import { Eraser } from './erase/eraser.ts';
+import { Ledger, requireRules } from './erase/progress.ts';
+import { namesFileOf } from './files.ts';
 import { Snapshots } from './index/saved-index.ts';
+import { pageAfter } from './journal/page.ts';
+import { Indexer } from './names/indexer.ts';
+import { NameFile } from './names/name-file.ts';
+import { NameIndex } from './names/name-index.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
-
-/** The most commits in one page of the journal. A page also ends at this number of names, or bytes of blocks. */
-const PAGE_COMMITS = 1_024;
-const PAGE_NAMES = 4_096;
-const PAGE_BYTES = 262_144;
-/** The number of commits that are read at once. */
-const PAGE_STEP = 8;
+import { markFloor } from './sqlite/schema.ts';
+import { Turns } from './turns.ts';
 
 const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
 
@@ -24,28 +35,49 @@ const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
  * final: everything after it fails too.
  */
 export class SqliteStore implements Store {
+  readonly retired: AppliedRules;
   readonly #followed: Map<MemberId, Followed>;
   readonly #parts: StoreParts;
   readonly #turns: Turns;
   readonly #commits: Commits;
   readonly #snapshots: Snapshots;
+  readonly #names: NameIndex;
+  readonly #indexer: Indexer;
+  readonly #ledger: Ledger;
+  readonly #eraser: Eraser;
   readonly #loads = new Set<Promise<unknown>>();
   #identity: IdentityRow;
   #shown: Identity;
   #closed: Promise<void> | undefined;
 
   constructor(parts: StoreParts) {
-    const { file, keydir, indexFile, replayed } = parts;
+    const { file, journal, keydir, indexFile, rules, replayed } = parts;
+    this.retired = rules;
+    rules.epoch = parts.identity.epoch;
     this.#identity = parts.identity;
     this.#shown = shown(parts.identity);
     this.#followed = new Map(parts.followed);
     this.#parts = parts;
     this.#turns = new Turns(file);
     this.#commits = new Commits(parts, this.#turns);
-    this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, (error) => {
+    this.#ledger = new Ledger(parts, this.#turns);
+    this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, this.#ledger, (error) => {
       this.#turns.fail(indexFailure(error, file));
     });
     this.#snapshots.count(replayed.registers, replayed.commits);
+    const names = new NameFile(namesFileOf(file), parts.identity.storeId);
+    this.#names = new NameIndex({ file: names, journal, keydir, rules, commits: this.#commits });
+    this.#indexer = new Indexer(this.#names, this.#commits);
+    this.#indexer.start();
+    this.#eraser = new Eraser({
+      ...parts,
+      turns: this.#turns,
+      commits: this.#commits,
+      ledger: this.#ledger,
+      snapshots: this.#snapshots,
+      names: this.#names,
+      indexer: this.#indexer,
+    });
   }
 
   get identity(): Identity {
@@ -61,7 +93,12 @@ export class SqliteStore implements Store {
   }
 
   get registers(): number {
-    return this.#commits.finished.registers;
+    return this.#commits.finished.registers - this.#ledger.erasedRegisters;
+  }
+
+  get erasure(): Erasure {
+    const { erasedEntries, erasedRegisters, freedBytes } = this.#ledger.progress;
+    return { erasedEntries, erasedRegisters, freedBytes };
   }
 
   get enrolled(): boolean {
@@ -87,7 +124,10 @@ export class SqliteStore implements Store {
     const members = replicas.map(({ member }) => member);
     await this.#turns.run(async () => {
       const incarnation = nextIncarnation(this.#identity.incarnation);
-      await this.#writeIdentity({
+      const { database } = this.#parts;
+      await database.exec('BEGIN');
+      await markFloor(database, false);
+      const identity = await this.#putIdentity({
         epoch: number,
         members,
         replicas,
@@ -95,7 +135,10 @@ export class SqliteStore implements Store {
         enrolled: true,
         sealed: number === NO_EPOCH,
       });
+      await database.exec('COMMIT');
+      this.#showIdentity(identity);
     });
+    this.#eraser.wake();
     const peers = peersIn({ replicas }, this.#identity.member, this.peers);
     // All are saved together, so that notes that arrive meanwhile are not lost.
     await Promise.all(Array.from(peers, ([member, record]) => this.savePeer(member, record)));
@@ -124,21 +167,14 @@ export class SqliteStore implements Store {
 
   async savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     this.#requireUsable();
-    const end = Math.min(this.commits, last, commit + PAGE_COMMITS);
-    return await this.#read(async () => {
-      const names: string[] = [];
-      let upTo = commit;
-      for (let bytes = 0; upTo < end && names.length < PAGE_NAMES && bytes < PAGE_BYTES; ) {
-        const step = Array.from({ length: Math.min(PAGE_STEP, end - upTo) }, (_, index) => upTo + 1 + index);
-        // This fills the cache of blocks, because the caller loads the states of these names next.
-        for (const block of (await this.#parts.journal.read(step)).values()) {
-          names.push(...block.names);
-          bytes += block.bytes.length;
-        }
-        upTo += step.length;
-      }
-      return { upTo, names };
-    });
+    return await this.#read(() => pageAfter(this.#parts.journal, commit, Math.min(this.commits, last)));
+  }
+
+  async namesAfter(range: NameRange): Promise<NamePage> {
+    this.#requireUsable();
+    const page = await this.#read(() => this.#names.page(range));
+    this.#indexer.wake();
+    return page;
   }
 
   get followed(): ReadonlyMap<MemberId, Followed> {
@@ -156,15 +192,44 @@ export class SqliteStore implements Store {
       .finally(() => this.#loads.delete(writing));
   }
 
-  async save(changes: readonly Change[]): Promise<void> {
+  async save(all: readonly Change[]): Promise<void> {
     this.#requireUsable();
+    const changes = this.retired.size === 0 ? all : all.filter(({ name }) => !this.retired.covers(name));
+    // A mark reaches the disk first. If that fails, so does the save.
+    if (!this.#ledger.isBegun && changes.some(({ name }) => isRetirementEntry(name))) this.#ledger.begin();
+    if (changes.some(({ name }) => isFloorRegister(name))) {
+      this.#turns.run(() => markFloor(this.#parts.database, true)).catch(() => undefined);
+    }
     const saving = this.#commits.save(changes);
     this.#snapshots.count(changes.length);
     await saving;
+    if (decidesEntry(changes)) await this.applyRules();
+    this.#indexer.wake();
+  }
+
+  /**
+   * Applies the rules of retirement that are on disk, and begins to erase.
+   * @throws StoreCorruptError if registers were erased by a rule that is missing.
+   */
+  async applyRules(): Promise<void> {
+    await applySaved(this.retired, (names) => this.load(names));
+    requireRules(this.#ledger.progress, this.retired.entries, this.#parts.file);
+    if (!this.#isUsable) return;
+    if (this.retired.isSnapshotDue) this.#saveRules();
+    this.#eraser.wake();
+  }
+
+  /** Saves a snapshot of the rules. A failure is reported by the next call. */
+  #saveRules(): void {
+    const sql = this.retired.takeSnapshot();
+    this.#turns.run(() => this.#parts.database.exec(sql)).catch(() => undefined);
   }
 
   markDecided(names: readonly string[]): void {
-    for (const name of names) this.#parts.keydir.markDecided(name);
+    for (const name of names) {
+      // A crash may lose a mark, so no rule of retirement may rest on one.
+      if (!this.retired.covers(name) && !isRetirementEntry(name)) this.#parts.keydir.markDecided(name);
+    }
     if (names.length > 0) this.#snapshots.noteMarks();
   }
 
@@ -211,8 +276,12 @@ export class SqliteStore implements Store {
   }
 
   async #close(): Promise<void> {
+    this.#indexer.stop();
+    await this.#eraser.stop();
+    if (this.retired.isSnapshotDueAtClose) this.#saveRules();
     await this.#turns.idle();
     await Promise.allSettled(this.#loads);
+    await this.#names.close();
     await this.#snapshots.end();
     const { database, lock, indexFile } = this.#parts;
     try {
@@ -227,15 +296,26 @@ export class SqliteStore implements Store {
       await indexFile
         .close()
         .finally(() => database.close())
+        .finally(() => this.#eraser.close())
         .finally(() => lock.release());
     }
   }
 
   async #writeIdentity(changed: Partial<IdentityRow>): Promise<void> {
+    this.#showIdentity(await this.#putIdentity(changed));
+  }
+
+  async #putIdentity(changed: Partial<IdentityRow>): Promise<IdentityRow> {
     const identity = { ...this.#identity, ...changed, commits: this.commits };
     await writeIdentity(this.#parts.database, identity);
+    return identity;
+  }
+
+  /** Takes on an identity that is on disk. */
+  #showIdentity(identity: IdentityRow): void {
     this.#identity = identity;
     this.#shown = shown(identity);
+    this.retired.epoch = identity.epoch;
   }
 }
 

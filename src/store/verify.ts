@@ -1,6 +1,8 @@
 import { type Ballot, compareBallots, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import { checkStore } from './check.ts';
 import { damaged, openFailure } from './environment.ts';
+import { ErasureAudit, isErasedAt } from './erase/audit.ts';
+import { readProgress } from './erase/progress.ts';
 import { type DiskUsage, diskUsageOf, logOf } from './files.ts';
 import type { Block, Saved } from './journal/block.ts';
 import { Journal } from './journal/journal.ts';
@@ -39,17 +41,20 @@ export async function verifyStore(
   try {
     lock = await StoreLock.take(file);
     await verifyLog(logOf(file), file);
-    const { stored, lastCommit } = await checkStore(file, lock);
+    const { stored, lastCommit, progress } = await checkStore(file, lock);
     database = await Database.openToRead(file);
     await prepareToRead(database);
     const journal = await Journal.open(database, file, CACHE_BYTES_MAX);
+    const audit = new ErasureAudit(journal, file);
     let registers = 0;
     for await (const block of journal.after(0, lastCommit)) {
       journal.keepInMemory(block);
       await checkStates(journal, block, file);
-      registers = block.registers;
+      if (progress !== undefined) await audit.add(block);
+      registers = Math.max(0, block.registers - (progress?.erasedRegisters ?? 0));
       onProgress({ commit: block.commit, lastCommit }, registers);
     }
+    if (progress !== undefined) audit.end(progress, registers);
     return { identity: stored, commits: lastCommit, registers };
   } catch (error) {
     throw await openFailure(error, file);
@@ -61,6 +66,7 @@ export async function verifyStore(
 
 async function checkStates(journal: Journal, block: Block, file: string): Promise<void> {
   for (const [index, name] of block.names.entries()) {
+    if (name === '') continue;
     const { promised, decided, accepted } = block.saved(index);
     if (
       accepted === null
@@ -82,7 +88,9 @@ async function isHeld(
 ): Promise<boolean> {
   if (compareBallots(ballot, promised) > 0) return false;
   if (at.commit === block.commit) return true;
-  return (await journal.block(at.commit))?.names[at.index] === name;
+  const holder = await journal.block(at.commit);
+  // `ErasureAudit` checks the references to erased proposals.
+  return holder !== undefined && (holder.names[at.index] === name || isErasedAt(holder, at.index));
 }
 
 /** The facts about a store, without its registers. */
@@ -113,12 +121,13 @@ export async function factsOf(dataDir: string): Promise<StoreFacts> {
     const commits = Number(row?.last);
     const journal = await Journal.open(database, file);
     const last = await journal.block(commits);
+    const progress = await readProgress(database, file);
     return {
       usedBy: (await holderOf(file)) ?? null,
       disk: await diskUsageOf(dataDir),
       identity,
       commits,
-      registers: last?.registers ?? 0,
+      registers: (last?.registers ?? 0) - (progress?.erasedRegisters ?? 0),
       peers: Array.from(peers, ([member, { record }]) => {
         const { session: _, ...known } = record;
         return { member, ...known };

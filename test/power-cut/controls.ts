@@ -1,5 +1,14 @@
 import type { Edit } from '../support/edited-source.ts';
-import { cutAfterEveryWord, cutEverywhere, cutMigration, cutNextStart, type Explore, tearHeaders } from './explore.ts';
+import {
+  cutAfterEveryWord,
+  cutEverywhere,
+  cutMigration,
+  cutNextStart,
+  type Explore,
+  endAtSyncs,
+  retiring,
+  tearHeaders,
+} from './explore.ts';
 
 /** A mistake planted on purpose: a tool that does not notice it tests nothing. */
 export interface Control {
@@ -20,7 +29,43 @@ export const HURRIED: readonly Edit[] = [
   { file: 'store/index/keydir.ts', from: 'SEGMENT_BITS = 8', to: 'SEGMENT_BITS = 2' },
 ];
 
+/** For lives that retire: erasing makes no pauses and shrinks small files, and two names make a run in the file. */
+export const HURRIED_ERASING: readonly Edit[] = [
+  { file: 'store/erase/eraser.ts', from: 'GATHER_MS = 500', to: 'GATHER_MS = 0' },
+  { file: 'store/erase/pace.ts', from: 'performance.now() - beganMs < 1)', to: 'true)' },
+  { file: 'store/erase/free-pages.ts', from: 'FREE_BYTES_MIN = 1_048_576', to: 'FREE_BYTES_MIN = 0' },
+  { file: 'store/names/runs.ts', from: 'SORTED_NAMES = 4_096', to: 'SORTED_NAMES = 1' },
+  { file: 'store/names/runs.ts', from: 'MERGED_RUNS = 8', to: 'MERGED_RUNS = 2' },
+];
+
 export const CONTROLS: readonly Control[] = [
+  {
+    name: 'a state that is dropped before the rule is saved',
+    edits: [
+      ...HURRIED_ERASING,
+      {
+        file: 'store/sqlite-store.ts',
+        from: 'const saving = this.#commits.save(changes);',
+        to: `if (decidesEntry(changes)) {
+          this.retired.apply(JSON.parse(Buffer.from(changes[0].after.accepted.proposal.value).toString()));
+          this.#eraser.wake();
+          while (this.erasure.erasedEntries < this.retired.entries) await new Promise((done) => setTimeout(done, 1));
+        }
+        const saving = this.#commits.save(changes);`,
+      },
+      // Without the check of the start, so that the loss itself has to be noticed.
+      { file: 'store/erase/progress.ts', from: 'if (entries >= usedEntries) return;', to: 'return;' },
+    ],
+    explore: (lab, _, ...others) => retiring(endAtSyncs)(lab, 1, ...others),
+  },
+  {
+    name: 'old copies of rows that are left in the pages of SQLite',
+    edits: [
+      ...HURRIED_ERASING,
+      { file: 'store/sqlite/scrubber.ts', from: 'await handle.write(ZEROS, 0, to - from, at + from);', to: ';' },
+    ],
+    explore: (lab, _, ...others) => retiring(cutAfterEveryWord)(lab, 1, ...others),
+  },
   {
     name: 'a commit that is not synced',
     edits: [

@@ -98,6 +98,20 @@ export const tearHeaders: Explore = async (lab, saves, dice, tally) => {
   return undefined;
 };
 
+/** Makes all lives list their registers, retire some and wait until those are erased. */
+export function retiring(explore: Explore): Explore {
+  return (lab, ...others) => explore({ ...lab, retires: true }, ...others);
+}
+
+/** Kills a store's first process before every sync from its last save on, or cuts the power there. */
+export const endAtSyncs: Explore = async (lab, saves, dice, tally) => {
+  const operations = await lifeOf(lab, BEGINNING, saves, tally);
+  if ('problem' in operations) return operations;
+  const first = operations.findLastIndex((one) => one.type === 'say' && one.said.type === 'saved');
+  const places = [...syncsOf(operations).filter((at) => at > first), operations.length];
+  return await cutAt({ lab, moment: BEGINNING, operations, dice, tally }, places, ['kill', 'nothing', 'at random']);
+};
+
 /** As SQLite's file format says. */
 function isLogHeader(operation: Operation): boolean {
   return operation.type === 'write' && operation.at === 0 && operation.bytes.length === 32;
@@ -126,7 +140,7 @@ async function cutAt(
     done = at;
     for (const ending of endings) {
       const left = ended(moment, ending, dice, whereIs(operations, at));
-      tally.cuts += 1;
+      tally[ending === 'kill' ? 'kills' : 'cuts'] += 1;
       const key = keyOf(left);
       if (seen.has(key)) continue;
       seen.add(key);

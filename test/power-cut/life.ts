@@ -5,6 +5,7 @@ import type { InitStoreOptions } from '../../src/store/init.ts';
 import type { OpenStoreOptions } from '../../src/store/open.ts';
 import type { Said } from './operations.ts';
 import type { Promises } from './promises.ts';
+import { problemWithRetiring, writeAndRetire } from './retiring-life.ts';
 import { changesOf, NEVER_SAVED, SHARED, sharedState } from './saves.ts';
 
 /** The shipped code, or a copy of it with a planted mistake. */
@@ -18,6 +19,8 @@ export interface LifeOrder {
   readonly promises: Promises;
   /** Numbers of the saves to make, none of which was begun before. */
   readonly saves: readonly number[];
+  /** Whether it lists and retires too. All lives of a store are of one kind. */
+  readonly retires?: boolean | undefined;
 }
 
 /** Makes the store where there is none yet, opens it, looks whether it keeps its promises, saves, and closes it. */
@@ -27,7 +30,7 @@ export async function live(
   order: LifeOrder,
   say: (said: Said) => void,
 ): Promise<void> {
-  const { promises, saves } = order;
+  const { promises, saves, retires } = order;
   if (!promises.made) {
     try {
       await source.initStore({ dataDir, member: 'n1', members: ['n1', 'n2', 'n3'] });
@@ -40,9 +43,9 @@ export async function live(
   const store = await source.openStore({ dataDir });
   try {
     say({ type: 'opened', incarnation: store.identity.incarnation, commits: store.commits });
-    const problem = await problemWith(store, promises);
+    const problem = await (retires ? problemWithRetiring(store, promises, dataDir) : problemWith(store, promises));
     if (problem !== undefined) throw new Error(problem);
-    await write(store, saves, say);
+    await (retires ? writeAndRetire : write)(store, saves, say);
   } finally {
     await store.close();
   }

@@ -36,12 +36,12 @@ export const BEGINNING: Moment = { disk: new Disk(), promises: NO_PROMISES, stor
 
 /** Lets a process live on from a moment. @returns what it did, or what it found wrong. */
 export async function liveOn(
-  { recorder, source }: Lab,
+  { recorder, source, retires }: Lab,
   { disk, promises, story }: Moment,
   saves: number,
 ): Promise<readonly Operation[] | Violation> {
   const first = promises.begun.length;
-  const order = { promises, saves: Array.from({ length: saves }, (_, at) => first + at) };
+  const order = { promises, retires, saves: Array.from({ length: saves }, (_, at) => first + at) };
   const { problem, operations } = await recorder.live(disk, order, source);
   return problem === undefined ? operations : { problem, story };
 }
@@ -50,6 +50,7 @@ export async function liveOn(
 export interface Lab {
   readonly recorder: Recorder;
   readonly source: string;
+  readonly retires?: boolean;
 }
 
 /** The moment after these operations more. */
@@ -67,7 +68,7 @@ export function movedOn({ disk: before, promises: earlier, story }: Moment, oper
 export function ended({ disk, promises, story }: Moment, ending: Ending, dice: Dice, where: string): Moment {
   const step = ending === 'kill' ? `killed ${where}` : `power cut, ${ending} kept, ${where}`;
   return {
-    disk: ending === 'kill' ? disk : disk.cut(survivalOf(ending, dice)),
+    disk: ending === 'kill' ? disk.clone() : disk.cut(survivalOf(ending, dice)),
     promises,
     story: [...story, step],
   };

@@ -1,12 +1,14 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { CONTROLS, HURRIED } from './controls.ts';
+import { CONTROLS, HURRIED, HURRIED_ERASING } from './controls.ts';
 import {
   cutAfterEveryWord,
   cutEverywhere,
   cutMigration,
   cutNextStart,
+  endAtSyncs,
   liveAndDie,
   newTally,
+  retiring,
   type Tally,
   tearHeaders,
 } from './explore.ts';
@@ -26,7 +28,8 @@ disk may hold after a power cut before any operation: what was not synced is los
 or at any byte, or in another order, names of files among it. Each is opened again: nothing that was acknowledged may be
 missing, no incarnation may come back, and no store may refuse to start. Processes are also killed, which loses nothing by
 itself, and then the power is cut; several times over. Two rounds of three use a copy of the source in which the log
-begins again after a few pages.
+begins again after a few pages. Some stores list their names, retire some and erase them: no other register may be lost,
+and no file may keep what was reported as erased.
 
 Examples:
   npm run power-cut -- --minutes 10 --seed 1
@@ -57,18 +60,9 @@ if (missing === undefined) {
 async function runRounds(recorder: Recorder, { minutes, seed }: Flags): Promise<boolean> {
   const endMs = performance.now() + minutes * 60_000;
   const tally = newTally();
-  const ways = [
-    cutEverywhere,
-    cutNextStart,
-    cutMigration,
-    cutAfterEveryWord,
-    tearHeaders,
-    ...Array.from({ length: 30 }, () => liveAndDie),
-  ];
   let round = seed;
   do {
-    const edits = round % 3 === 0 ? [] : HURRIED;
-    for (const explore of ways) {
+    for (const { explore, edits } of waysOf(round)) {
       const violation = await exploreWith(
         recorder,
         { name: 'hurried', edits, explore, saves: 1 + (round % 6), seed: round },
@@ -86,6 +80,22 @@ async function runRounds(recorder: Recorder, { minutes, seed }: Flags): Promise<
   } while (performance.now() < endMs);
   console.log(`no violation: ${textOf(tally)}`);
   return true;
+}
+
+function waysOf(round: number) {
+  const ways = [
+    cutEverywhere,
+    cutNextStart,
+    cutMigration,
+    cutAfterEveryWord,
+    tearHeaders,
+    ...Array.from({ length: 30 }, () => liveAndDie),
+  ];
+  const erasingWays = [cutEverywhere, endAtSyncs, ...Array.from({ length: 15 }, () => liveAndDie)].map(retiring);
+  return [
+    ...ways.map((explore) => ({ explore, edits: round % 3 === 0 ? [] : HURRIED })),
+    ...erasingWays.map((explore) => ({ explore, edits: [...HURRIED, ...HURRIED_ERASING] })),
+  ];
 }
 
 async function runControls(recorder: Recorder): Promise<boolean> {

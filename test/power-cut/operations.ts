@@ -3,7 +3,8 @@ export type Said =
   | { readonly type: 'made' }
   | { readonly type: 'opened'; readonly incarnation: number; readonly commits: number }
   | { readonly type: 'enrolled' }
-  | { readonly type: 'begins' | 'saved'; readonly save: number };
+  | { readonly type: 'begins' | 'saved'; readonly save: number }
+  | { readonly type: 'retired' | 'erased'; readonly before: number };
 
 /** One thing that a process did to the files of a directory. Paths are relative to it. */
 export type Operation =

@@ -11,6 +11,9 @@ export interface Promises {
   readonly saved: readonly number[];
   /** Begun, and perhaps saved: there as a whole or not at all. */
   readonly begun: readonly number[];
+  /** The rounds before these are retired, and erased: see `retiring-life.ts`. */
+  readonly retiredBefore: number;
+  readonly erasedBefore: number;
 }
 
 export const NO_PROMISES: Promises = {
@@ -20,6 +23,8 @@ export const NO_PROMISES: Promises = {
   enrolled: false,
   saved: [],
   begun: [],
+  retiredBefore: 0,
+  erasedBefore: 0,
 };
 
 export function withSaid(promises: Promises, said: Said): Promises {
@@ -34,5 +39,9 @@ export function withSaid(promises: Promises, said: Said): Promises {
       return { ...promises, begun: [...promises.begun, said.save] };
     case 'saved':
       return { ...promises, saved: [...promises.saved, said.save] };
+    case 'retired':
+      return { ...promises, retiredBefore: said.before };
+    case 'erased':
+      return { ...promises, erasedBefore: said.before };
   }
 }

@@ -34,7 +34,7 @@ test('a start that SQLite refuses at the last moment has written nothing', async
   onTestFinished(() => lock.release());
   const checked = await checkStore(file, lock);
   // Somebody who knows of SQLite's lock only reads since the check.
-  await lock.leaveToSqlite();
+  await lock.handOverToSqlite();
   const other = await Database.open(file);
   onTestFinished(() => other.close());
   await other.exec('BEGIN; SELECT count(*) FROM journal');

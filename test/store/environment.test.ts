@@ -32,6 +32,8 @@ const canTrace =
 /** Any user but root. */
 const STRANGER = 61_234;
 const AS_STRANGER = `exec setpriv --reuid=${STRANGER} --regid=${STRANGER} --clear-groups "$@"`;
+/** Another user cannot run a Node that is installed in the home of root. */
+const canBeStranger = isRoot && spawnSync('sh', ['-c', AS_STRANGER, 'sh', process.execPath, '--eval', '']).status === 0;
 
 interface Outcome {
   readonly code: string;
@@ -63,7 +65,7 @@ async function savedStore(): Promise<string> {
 }
 
 describe.runIf(isRoot)('a start is told whose the store is, and who runs:', () => {
-  test.each([
+  test.runIf(canBeStranger).each([
     ['a directory of another user', async () => undefined, (dataDir: string) => dataDir],
     ['files of another user', (dataDir: string) => chmod(dataDir, 0o755), (dataDir: string) => dataDir],
     [
@@ -95,7 +97,7 @@ describe.runIf(isRoot)('a start is told whose the store is, and who runs:', () =
     expect(await snapshotOf(dataDir)).toEqual(before);
   });
 
-  test('and so is an init', async () => {
+  test.runIf(canBeStranger)('and so is an init', async () => {
     const above = await freshDirectory();
     await chmod(above, 0o755);
     const before = await snapshotOf(above);
@@ -105,7 +107,7 @@ describe.runIf(isRoot)('a start is told whose the store is, and who runs:', () =
     expect(await snapshotOf(above)).toEqual(before);
   });
 
-  test('and who has the store, though it may send that process no signal', async () => {
+  test.runIf(canBeStranger)('and who has the store, though it may send that process no signal', async () => {
     const dataDir = await savedStore();
     await withStore(dataDir, async () => {
       await chmod(dataDir, 0o777);
@@ -118,16 +120,19 @@ describe.runIf(isRoot)('a start is told whose the store is, and who runs:', () =
     });
   });
 
-  test('a store whose file is of another user, who lets everybody write to it, starts', async () => {
-    const dataDir = await savedStore();
-    expect(spawnSync('chown', ['-R', `${STRANGER}:${STRANGER}`, dataDir]).status).toBe(0);
-    await chown(fileOf(dataDir), 0, 0);
-    await chmod(fileOf(dataDir), 0o666);
-    expect(await tryIn('try-open', dataDir, AS_STRANGER)).toMatchObject({ code: 'opened' });
-    expect((await stat(fileOf(dataDir))).mode & 0o777).toBe(0o666);
-  });
+  test.runIf(canBeStranger)(
+    'a store whose file is of another user, who lets everybody write to it, starts',
+    async () => {
+      const dataDir = await savedStore();
+      expect(spawnSync('chown', ['-R', `${STRANGER}:${STRANGER}`, dataDir]).status).toBe(0);
+      await chown(fileOf(dataDir), 0, 0);
+      await chmod(fileOf(dataDir), 0o666);
+      expect(await tryIn('try-open', dataDir, AS_STRANGER)).toMatchObject({ code: 'opened' });
+      expect((await stat(fileOf(dataDir))).mode & 0o777).toBe(0o666);
+    },
+  );
 
-  test('an init works below a directory of which it may not see the names', async () => {
+  test.runIf(canBeStranger)('an init works below a directory of which it may not see the names', async () => {
     const above = await freshDirectory();
     await chmod(above, 0o711);
     const dataDir = join(above, 'store');
@@ -136,7 +141,7 @@ describe.runIf(isRoot)('a start is told whose the store is, and who runs:', () =
     expect(await tryIn('try-init', dataDir, AS_STRANGER)).toEqual({ code: 'made' });
   });
 
-  test('a store that was handed over starts', async () => {
+  test.runIf(canBeStranger)('a store that was handed over starts', async () => {
     const dataDir = await savedStore();
     expect(spawnSync('chown', ['-R', `${STRANGER}:${STRANGER}`, dataDir]).status).toBe(0);
     expect(await tryIn('try-open', dataDir, AS_STRANGER)).toMatchObject({ code: 'opened' });

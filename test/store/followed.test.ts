@@ -18,3 +18,14 @@ test('a store that is opened again knows how far it followed the journals of its
   });
   await again.close();
 });
+
+test('a store that is opened again knows the undecided registers that it has passed in a journal', async () => {
+  const dataDir = await freshStore();
+  const store = await openStore({ dataDir });
+  const followed = { storeId: 'of-n2', commit: 5, further: { commit: 900, undecided: ['abandoned'] } };
+  store.noteFollowed('n2', followed);
+  await store.close();
+  const again = await openStore({ dataDir });
+  expect(again.followed.get('n2')).toEqual(followed);
+  await again.close();
+});

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sqliteDriver } from '../../src/store/sqlite/driver.ts';
-import { accepted, change, DISK_TIMEOUT_MS, freshStore, openWithParts, withStore } from './world.ts';
+import { accepted, change, DISK_TIMEOUT_MS, fileOf, freshStore, openWithParts, withStore } from './world.ts';
 
 vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
 
@@ -30,8 +30,11 @@ test('a journal is gone through up to the commit that is asked for, and no furth
 });
 
 test('what appends so many commits at once is prepared once, and appends as many each time', async () => {
-  const { store } = await openWithParts(await freshStore());
-  const prepare = vi.spyOn(sqliteDriver().Database.prototype, 'prepare');
+  const dataDir = await freshStore();
+  const connection = await sqliteDriver().open({ file: fileOf(dataDir) });
+  await connection.close();
+  const { store } = await openWithParts(dataDir);
+  const prepare = vi.spyOn(Object.getPrototypeOf(connection), 'prepare');
   onTestFinished(() => prepare.mockRestore());
   for (const commits of [3, 1, 3, 1, 2, 1]) {
     const before = store.commits;

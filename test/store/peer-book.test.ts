@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { PeerBook } from '../../src/store/commits.ts';
 import { blockOf } from '../../src/store/journal/block.ts';
+import { PeerBook } from '../../src/store/peer-book.ts';
 import { applyNotes } from '../../src/store/sqlite/peers.ts';
 import { accepted, change } from './world.ts';
 

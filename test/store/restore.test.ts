@@ -1,7 +1,8 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type NewStore, restoreStores, type SavedRegister } from '../../src/store/restore.ts';
+import { type NewStore, restoreStores } from '../../src/store/restore.ts';
+import type { SavedRegister } from '../../src/store/restored-registers.ts';
 import { verifyStore } from '../../src/store/verify.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { freshDirectory, MEMBERS, withStore } from './world.ts';
@@ -77,4 +78,16 @@ test('what a restore that was killed has left is replaced', async () => {
   await writeFile(join(`${dataDir}.restoring`, 'stele.sqlite'), 'half');
   await restoreStore({ dataDir, member: 'n1', members: MEMBERS }, (async function* () {})());
   expect(await readdir(join(dataDir, '..'))).toEqual(['store']);
+});
+
+test('a second restore into the same directory is refused, and leaves the first one whole', async () => {
+  const options = { dataDir: join(await freshDirectory(), 'restored'), member: 'n1', members: MEMBERS };
+  async function* none() {}
+  async function* interrupted() {
+    yield [register('a', '1', 1, true)];
+    await expect(restoreStore(options, none())).rejects.toThrow(/Another "stele restore"/);
+    yield [register('b', '2', 1, true)];
+  }
+  expect(await restoreStore(options, interrupted())).toEqual({ registers: 2 });
+  expect(await verifyStore(options.dataDir)).toMatchObject({ registers: 2 });
 });

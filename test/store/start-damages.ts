@@ -174,7 +174,7 @@ const OF_THE_FILE: readonly StartCheck[] = [
   {
     name: 'a later version',
     without: without('sqlite/schema.ts', 'if (version > SCHEMA_VERSION)', 'if (false)'),
-    damaged: edited('PRAGMA user_version = 5'),
+    damaged: edited('PRAGMA user_version = 7'),
     right: 'STELE_STORE_VERSION',
   },
   {
@@ -275,7 +275,11 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
   },
   {
     name: "a block's own number",
-    without: without('journal/block.ts', 'if (block.commit === commit) return block;', 'return block;'),
+    without: without(
+      'journal/block.ts',
+      'if (block.first <= commit && commit <= block.commit) return block;',
+      'return block;',
+    ),
     damaged: withAnothersBlock,
     right: 'STELE_STORE_CORRUPT',
   },
@@ -283,7 +287,7 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
     name: 'the last commit that the index knows of',
     without: without(
       'check.ts',
-      'if (commit <= lastCommit && (await journal.block(commit))?.checksum === checksum) return;',
+      'if (commit <= lastCommit && (await journal.block(commit))?.wasWrittenAs({ commit, checksum })) return;',
       'return;',
     ),
     damaged: async () => {
@@ -298,7 +302,7 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
   },
   {
     name: 'the checksum of that commit',
-    without: without('check.ts', '(await journal.block(commit))?.checksum === checksum', 'checksum >= 0'),
+    without: without('check.ts', '(await journal.block(commit))?.wasWrittenAs({ commit, checksum })', 'checksum >= 0'),
     damaged: async () => {
       const dataDir = await freshStore();
       await withStore(dataDir, (store) => store.save([change('a', accepted('1'))]));

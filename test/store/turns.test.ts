@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { StoreCorruptError, StoreFailedError } from '../../src/contract/errors.ts';
-import { type StoreParts, Turns } from '../../src/store/commits.ts';
+import type { StoreParts } from '../../src/store/commits.ts';
+import { Turns } from '../../src/store/turns.ts';
 import { accepted, change, DISK_TIMEOUT_MS, edit, freshStore, openWithParts, peek, withStore } from './world.ts';
 
 vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });

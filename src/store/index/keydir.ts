@@ -1,5 +1,5 @@
 import type { NameHash } from './name-hash.ts';
-import { PRINT_BITS, Segment } from './segment.ts';
+import { PRINT_BITS, PRINTS, Segment } from './segment.ts';
 
 const SEGMENT_BITS = 8;
 export const SEGMENTS = 2 ** SEGMENT_BITS;
@@ -54,6 +54,21 @@ export class Keydir {
     return this.#number;
   }
 
+  /** Returns the bits of a name's hash that the keydir has: those of its segment, then its print. */
+  keyOf(name: string): number {
+    return this.segmentOf(name) * PRINTS + this.#print;
+  }
+
+  /** Removes the entries of a key for a commit. No register that is left in that commit may have the key. */
+  remove(key: number, commit: number): void {
+    this.segment(Math.floor(key / PRINTS)).remove(key % PRINTS, commit);
+  }
+
+  /** Removes the entries of one segment that fit a condition. */
+  removeWhere(number: number, isStale: (key: number, commit: number) => boolean): void {
+    this.segment(number).removeWhere((print, commit) => isStale(number * PRINTS + print, commit));
+  }
+
   /** Returns whether a register may have a state. `false` is certain. */
   mayHave(name: string): boolean {
     return this.segment(this.segmentOf(name)).find(this.#print) !== -1;
@@ -85,8 +100,19 @@ export class Keydir {
   }
 
   /**
+   * Records a commit like `set`, for a register whose earlier states may be erased. Then it has no entry, and the only
+   * one that looks like it is another register's. So an entry is replaced only if `blocks` proves whose it is.
+   */
+  setWithProof(name: string, commit: number, blocks: BlocksInMemory): void {
+    const owned = this.find(name).find((one) => blocks.inMemory(one.commit)?.find(name) !== undefined);
+    const key = this.keyOf(name);
+    if (owned !== undefined) this.remove(key, owned.commit);
+    this.set(name, commit, true, blocks);
+  }
+
+  /**
    * Marks the latest state of a register as decided, if only one entry looks like the register. Another entry could
-   * be of an older state, whose proposal was not chosen.
+   * be of an older state, whose proposal was not chosen. The register must not be retired: it may have no entry.
    */
   markDecided(name: string): void {
     const segment = this.segment(this.segmentOf(name));
@@ -94,15 +120,26 @@ export class Keydir {
     if (slot !== -1 && segment.find(this.#print, slot) === -1) segment.markDecided(slot);
   }
 
+  /** Returns whether a register that has a state is marked as decided. `false` tells nothing. */
+  isMarked(name: string): boolean {
+    const segment = this.segment(this.segmentOf(name));
+    const slot = segment.find(this.#print);
+    return slot !== -1 && segment.isDecidedAt(slot) && segment.find(this.#print, slot) === -1;
+  }
+
   /**
-   * Finds the entry of a register that has one: the only one that looks like it, or one whose block names the
-   * register.
+   * Finds the entry of a register that has one: the only one that looks like it, or the latest whose block names the
+   * register. An earlier one may be that of another register in the same block. -1 if that is not certain.
    */
   #ownSlot(segment: Segment, name: string, blocks: BlocksInMemory): number {
     const first = segment.find(this.#print);
     if (first === -1 || segment.find(this.#print, first) === -1) return first;
-    for (let slot = first; slot !== -1; slot = segment.find(this.#print, slot)) {
-      if (blocks.inMemory(segment.commitAt(slot))?.find(name) !== undefined) return slot;
+    const slots: number[] = [];
+    for (let slot = first; slot !== -1; slot = segment.find(this.#print, slot)) slots.push(slot);
+    for (const slot of slots.sort((a, b) => segment.commitAt(b) - segment.commitAt(a))) {
+      const block = blocks.inMemory(segment.commitAt(slot));
+      if (block === undefined) break;
+      if (block.find(name) !== undefined) return slot;
     }
     return -1;
   }

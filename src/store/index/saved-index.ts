@@ -3,10 +3,12 @@ import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { crc32 } from 'node:zlib';
+import type { Erasure } from '../../contract/status.ts';
 import type { Followed } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { closingOnFailure, createPrivate, exists, sideFilesOf } from '../files.ts';
 import type { Extent } from '../journal/block.ts';
+import { beginFreshLog } from '../log/verify-log.ts';
 import { RESULT, resultCode } from '../sqlite/codes.ts';
 import { Database, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
@@ -54,9 +56,11 @@ export interface Watermark {
 export class IndexFile {
   readonly state: IndexState;
   readonly #database: Database;
+  readonly #path: string;
 
-  private constructor(state: IndexState, database: Database) {
+  private constructor(state: IndexState, database: Database, path: string) {
     this.state = state;
+    this.#path = path;
     this.#database = database;
   }
 
@@ -74,7 +78,7 @@ export class IndexFile {
       await prepare(database, INDEX_PRAGMAS);
       const [version] = await database.all('PRAGMA user_version');
       if (version?.user_version === VERSION_BEFORE_FOLLOWED) await database.exec(`BEGIN;${FOLLOWED}; COMMIT`);
-      return new IndexFile(found ?? (await createTables(database, storeId)), database);
+      return new IndexFile(found ?? (await createTables(database, storeId)), database, path);
     });
   }
 
@@ -107,10 +111,15 @@ export class IndexFile {
     const rows = await this.#database.all('SELECT * FROM followed').catch(() => []);
     for (const { member, mark, checksum } of rows) {
       if (checksumOf(['followed', this.state.storeId, member, mark]) !== checksum) continue;
-      const { storeId, commit, last } = JSON.parse(String(mark));
-      if (last <= lastCommit) marks.set(String(member), { storeId, commit });
+      const { storeId, commit, further, last } = JSON.parse(String(mark));
+      if (last <= lastCommit) marks.set(String(member), { storeId, commit, ...(further && { further }) });
     }
     return marks;
+  }
+
+  /** Resolves once a power failure cannot undo anything that was written so far. */
+  async sync(): Promise<void> {
+    await beginFreshLog(this.#database, this.#path);
   }
 
   async close(): Promise<void> {
@@ -251,6 +260,7 @@ export class Snapshots {
   readonly #keydir: Keydir;
   readonly #file: IndexFile;
   readonly #commits: IndexedCommits;
+  readonly #erased: Pick<Erasure, 'erasedRegisters'>;
   readonly #onFailed: (error: unknown) => void;
   /** The growth of the journal since the start, in registers, and its value when each group was last saved. */
   #grown = 0;
@@ -263,7 +273,14 @@ export class Snapshots {
   #isEnding = false;
   #work: Promise<void> | undefined;
 
-  constructor(keydir: Keydir, file: IndexFile, commits: IndexedCommits, onFailed: (error: unknown) => void) {
+  constructor(
+    keydir: Keydir,
+    file: IndexFile,
+    commits: IndexedCommits,
+    erased: Pick<Erasure, 'erasedRegisters'>,
+    onFailed: (error: unknown) => void,
+  ) {
+    this.#erased = erased;
     this.#keydir = keydir;
     this.#file = file;
     this.#commits = commits;
@@ -283,6 +300,15 @@ export class Snapshots {
     this.#hasMarks = true;
   }
 
+  /** Saves all segments for good, because entries were removed. Pauses after each group. */
+  async *saveAll(): AsyncGenerator<void, void> {
+    for (let group = 0; group < GROUPS; group += 1) {
+      await this.#save(group);
+      yield;
+    }
+    await this.#file.sync();
+  }
+
   /** Stops after the group that is being saved. */
   async end(): Promise<void> {
     this.#isEnding = true;
@@ -297,7 +323,8 @@ export class Snapshots {
   }
 
   get #stepRegisters(): number {
-    return Math.max(REPLAY_REGISTERS, this.#commits.begun.registers / REPLAY_SHARE) / GROUPS;
+    const registers = this.#commits.begun.registers - this.#erased.erasedRegisters;
+    return Math.max(REPLAY_REGISTERS, registers / REPLAY_SHARE) / GROUPS;
   }
 
   async #run(): Promise<void> {

@@ -4,12 +4,15 @@
  */
 const ENTRY_WORDS = 2;
 export const PRINT_BITS = 24;
+export const PRINTS = 2 ** PRINT_BITS;
 const COMMIT_HIGH_BITS = 8;
 const COMMIT_LOW = 2 ** 31;
 
 /** The load at which a segment grows by a quarter. Probes stay short, and little memory is unused. */
 const LOAD_MAX = 0.85;
 const GROWTH = 1.25;
+/** The load at which a segment shrinks to the load that it has after growing. */
+const LOAD_MIN = 0.5;
 const SLOTS_MIN = 16;
 
 /** A part of the keydir: a hash table with open addressing, in one typed array. Entries can share a print. */
@@ -38,9 +41,32 @@ export class Segment {
 
   /** Adds an entry, even if others have its print. */
   add(print: number, commit: number): void {
-    if (this.#entries + 1 > this.#slots * LOAD_MAX) this.#grow();
+    if (this.#entries + 1 > this.#slots * LOAD_MAX) this.#resize(this.#slots * GROWTH);
     this.#entries += 1;
     this.put(this.#freeSlot(print), print, commit);
+  }
+
+  /** Removes all entries with a print and a commit. */
+  remove(print: number, commit: number): void {
+    for (let slot = this.find(print); slot !== -1; ) {
+      const isIt = this.commitAt(slot) === commit;
+      if (isIt) this.#free(slot);
+      slot = this.find(print, isIt ? undefined : slot);
+    }
+    if (this.#slots > SLOTS_MIN && this.#entries < this.#slots * LOAD_MIN) {
+      this.#resize((this.#entries * GROWTH) / LOAD_MAX);
+    }
+  }
+
+  /** Removes the entries that fit a condition. */
+  removeWhere(isStale: (print: number, commit: number) => boolean): void {
+    const stale: [print: number, commit: number][] = [];
+    for (let slot = 0; slot < this.#slots; slot += 1) {
+      if (!this.#isFree(slot) && isStale(this.#printAt(slot), this.commitAt(slot))) {
+        stale.push([this.#printAt(slot), this.commitAt(slot)]);
+      }
+    }
+    for (const [print, commit] of stale) this.remove(print, commit);
   }
 
   /** Finds the first slot with an entry of this print, or the next one after a slot. -1 if there is none. */
@@ -80,9 +106,30 @@ export class Segment {
     return slot;
   }
 
-  #grow(): void {
+  /** Frees a slot, and moves later entries back, so that no free slot is between an entry and its home. */
+  #free(slot: number): void {
+    const words = this.#words;
+    let free = slot;
+    for (let at = this.#next(slot); !this.#isFree(at); at = this.#next(at)) {
+      const home = this.#home(this.#printAt(at));
+      const mustStay = free < at ? free < home && home <= at : free < home || home <= at;
+      if (mustStay) continue;
+      words[free * ENTRY_WORDS] = words[at * ENTRY_WORDS] as number;
+      words[free * ENTRY_WORDS + 1] = words[at * ENTRY_WORDS + 1] as number;
+      free = at;
+    }
+    words[free * ENTRY_WORDS] = 0;
+    words[free * ENTRY_WORDS + 1] = 0;
+    this.#entries -= 1;
+  }
+
+  #printAt(slot: number): number {
+    return (this.#words[slot * ENTRY_WORDS] as number) >>> COMMIT_HIGH_BITS;
+  }
+
+  #resize(slots: number): void {
     const old = this.#words;
-    this.#slots = toInteger(Math.ceil(this.#slots * GROWTH));
+    this.#slots = toInteger(Math.max(SLOTS_MIN, Math.ceil(slots)));
     this.#words = new Uint32Array(this.#slots * ENTRY_WORDS);
     for (let at = 0; at < old.length; at += ENTRY_WORDS) {
       const high = old[at] as number;
@@ -95,7 +142,7 @@ export class Segment {
   }
 
   #home(print: number): number {
-    return toInteger((print * this.#slots) / 2 ** PRINT_BITS);
+    return toInteger((print * this.#slots) / PRINTS);
   }
 
   /** Returns whether a slot is free. Commits are numbered from 1, so no entry is all zeros. */

@@ -5,11 +5,15 @@ import { list, struct, whole } from '../../codec/schema.ts';
 import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
-import { type Change, isOfEpochs, type Proposal } from '../../protocol/register.ts';
+import { type Change, isOfSystem, type Proposal } from '../../protocol/register.ts';
 import { damaged } from '../environment.ts';
 
 /*
  * A block is the bytes of one commit: a CRC-32 of the rest, then one record with a head and the registers.
+ *
+ * Erasing replaces blocks. A replacement begins with the number 0, which is no commit, and with its origin. A thinned
+ * block has an empty slot for each erased register, so the others keep their positions. A hole has no registers, and
+ * stands for a range of commits.
  */
 const CRC_BYTES = 4;
 
@@ -21,7 +25,7 @@ export interface Written {
 
 interface BlockHead {
   readonly commit: number;
-  /** The number of registers in the store with this commit. */
+  /** The number of registers that the store has saved up to this commit, including those erased since. */
   readonly registers: number;
   /** The number of registers without an earlier state. */
   readonly newRegisters: number;
@@ -29,15 +33,38 @@ interface BlockHead {
   readonly peers: readonly { readonly member: MemberId; readonly commits: number }[];
 }
 
+/** What a replacement keeps of the blocks that it stands for. */
+interface Origin {
+  /** The first commit. The head has the last one. */
+  readonly first: number;
+  /** The checksum that the block of the last commit was written with. Indexes refer to it. */
+  readonly checksum: number;
+}
+
 const commit = whole(1, 'a commit');
 const count = whole(0, 'a count');
 
-const HEAD = struct<BlockHead>({
-  commit,
+const ORIGIN = struct<Origin>({ first: commit, checksum: count });
+const AFTER_COMMIT = struct<Omit<BlockHead, 'commit'>>({
   registers: count,
   newRegisters: count,
   peers: list(struct<BlockHead['peers'][number]>({ member, commits: count }), 'peers'),
 });
+
+function putHead(out: Writer, head: BlockHead, origin?: Origin): void {
+  if (origin !== undefined) {
+    out.number(0);
+    ORIGIN.put(out, origin);
+  }
+  commit.put(out, head.commit);
+  AFTER_COMMIT.put(out, head);
+}
+
+function readHead(from: Reader): BlockHead & { readonly origin?: Origin } {
+  const first = from.number();
+  if (first > 0) return { commit: first, ...AFTER_COMMIT.read(from) };
+  return { origin: ORIGIN.read(from), commit: commit.read(from), ...AFTER_COMMIT.read(from) };
+}
 
 /** The bits of the first number of a register. */
 const IS_NEW = 1;
@@ -46,6 +73,8 @@ const IS_DECIDED = 2;
 const HAS_PROPOSAL = 4;
 /** The register has accepted a proposal, which an earlier block has. */
 const HAS_REFERENCE = 8;
+/** The whole of an empty slot. */
+const ERASED = 16;
 
 const written = struct<Written>({ commit, index: count });
 
@@ -82,14 +111,15 @@ class BlockRegisters {
     const from = new Reader(bytes, CRC_BYTES, true);
     this.#bytes = bytes;
     this.#reader = from;
-    HEAD.read(from);
+    readHead(from);
     for (let left = count.read(from); left > 0; left -= 1) {
       const kind = from.number();
+      const isErased = kind === ERASED;
       const hasProposal = (kind & HAS_PROPOSAL) !== 0;
       this.kinds.push(kind);
-      this.names.push(from.skipText());
-      this.promised.push(from.ballot());
-      this.acceptedAt.push(kind < HAS_PROPOSAL ? null : from.ballot());
+      this.names.push(isErased ? 0 : from.skipText());
+      this.promised.push(isErased ? NO_BALLOT : from.ballot());
+      this.acceptedAt.push(kind < HAS_PROPOSAL || isErased ? null : from.ballot());
       this.opIds.push(hasProposal ? from.skipText() : 0);
       this.values.push(hasProposal ? from.skipValue() : from.valueAt);
       this.references.push((kind & HAS_REFERENCE) === 0 ? undefined : written.read(from));
@@ -99,14 +129,14 @@ class BlockRegisters {
   }
 
   name(index: number): string {
-    return this.#text(this.names[index] as number);
+    return this.kinds[index] === ERASED ? '' : this.#text(this.names[index] as number);
   }
 
   /** Compares the name of a register without creating a string: from its end, because most names begin alike. */
   isNamed(index: number, name: string): boolean {
     const start = this.names[index] as number;
     for (let at = name.length - 1; at >= 0; at -= 1) if (this.#bytes[start + at] !== name.charCodeAt(at)) return false;
-    return this.#endOf(start) === start + name.length;
+    return this.#endOf(start) === start + name.length && this.kinds[index] !== ERASED;
   }
 
   proposal(index: number): Proposal {
@@ -135,27 +165,50 @@ export interface Saved {
 /** The extent of a journal. */
 export type Extent = Pick<Block, 'commit' | 'checksum' | 'registers'>;
 
-/** The block of one commit. Most blocks are written and never read, so the registers are parsed on demand. */
+/** The block of one commit, or a hole. Most blocks are written and never read, so the registers are parsed on demand. */
 export class Block implements BlockHead {
   readonly bytes: Buffer;
   readonly commit: number;
   readonly registers: number;
   readonly newRegisters: number;
   readonly peers: BlockHead['peers'];
+  readonly #origin: Origin | undefined;
   #read: BlockRegisters | undefined;
 
-  constructor(bytes: Buffer, head = HEAD.read(new Reader(bytes, CRC_BYTES))) {
+  constructor(bytes: Buffer, head = readHead(new Reader(bytes, CRC_BYTES, true))) {
     this.bytes = bytes;
     this.commit = head.commit;
     this.registers = head.registers;
     this.newRegisters = head.newRegisters;
     this.peers = head.peers;
+    this.#origin = head.origin;
   }
 
+  /** The first commit that the block stands for. Only a hole stands for several. */
+  get first(): number {
+    return this.#origin?.first ?? this.commit;
+  }
+
+  /** The checksum that the commit was written with. Erasing does not change it. */
   get checksum(): number {
-    return this.bytes.readUInt32LE(0);
+    return this.#origin?.checksum ?? this.bytes.readUInt32LE(0);
   }
 
+  /** Whether registers were erased from it: it is thinned, or a hole. */
+  get isReplacement(): boolean {
+    return this.#origin !== undefined;
+  }
+
+  get isHole(): boolean {
+    return this.isReplacement && this.#registers.kinds.length === 0;
+  }
+
+  /** Returns whether one of its commits was written with a checksum. A hole can tell only for its last commit. */
+  wasWrittenAs(mark: Pick<Block, 'commit' | 'checksum'>): boolean {
+    return mark.commit < this.commit || mark.checksum === this.checksum;
+  }
+
+  /** The name of each slot; the empty string for an erased register. */
   get names(): string[] {
     return this.#registers.kinds.map((_, index) => this.#registers.name(index));
   }
@@ -173,8 +226,13 @@ export class Block implements BlockHead {
     return (this.#kind(index) & IS_NEW) !== 0;
   }
 
+  /** Returns whether the register was saved as decided. */
+  isDecided(index: number): boolean {
+    return (this.#kind(index) & IS_DECIDED) !== 0;
+  }
+
   saved(index: number): Saved {
-    const decided = (this.#kind(index) & IS_DECIDED) !== 0;
+    const decided = this.isDecided(index);
     const { promised, acceptedAt, references } = this.#registers;
     const ballot = acceptedAt[index] as Ballot | null;
     const at = references[index] ?? { commit: this.commit, index };
@@ -212,15 +270,55 @@ export function blockOf(
   changes: readonly Change[],
   writtenBefore: (change: Change) => Written | undefined = () => undefined,
 ): Block {
-  const newRegisters = changes.filter(({ name, before }) => isNew(before) && !isOfEpochs(name)).length;
+  const newRegisters = changes.filter(({ name, before }) => isNew(before) && !isOfSystem(name)).length;
   const head = { commit: last.commit + 1, registers: last.registers + newRegisters, newRegisters, peers };
   writer.clear();
-  HEAD.put(writer, head);
+  putHead(writer, head);
   count.put(writer, changes.length);
   for (const change of changes) putRegister(writer, change, writtenBefore(change));
+  return new Block(finished(), head);
+}
+
+/** Builds the replacement of a block that keeps only the registers at some positions. */
+export function thinnedBlockOf(block: Block, isKept: (index: number) => boolean): Block {
+  const { names } = block;
+  writer.clear();
+  putHead(writer, block, block);
+  count.put(writer, names.length);
+  for (const [index, name] of names.entries()) {
+    if (name !== '' && isKept(index)) copyRegister(writer, block, index, name);
+    else writer.number(ERASED);
+  }
+  return new Block(finished());
+}
+
+function copyRegister(out: Writer, block: Block, index: number, name: string): void {
+  const { promised, decided, accepted } = block.saved(index);
+  const held = accepted === null ? 0 : accepted.at.commit === block.commit ? HAS_PROPOSAL : HAS_REFERENCE;
+  out.number((block.isNew(index) ? IS_NEW : 0) | (decided ? IS_DECIDED : 0) | held);
+  out.text(name);
+  out.ballot(promised);
+  if (accepted === null) return;
+  out.ballot(accepted.ballot);
+  if (held === HAS_PROPOSAL) proposal.put(out, block.proposal(accepted.at.index));
+  else written.put(out, accepted.at);
+}
+
+/** Builds the hole that replaces one or more consecutive blocks. Their notes about peers are dropped. */
+export function holeOf(blocks: readonly Block[]): Block {
+  const last = blocks.at(-1) as Block;
+  const newRegisters = blocks.reduce((sum, block) => sum + block.newRegisters, 0);
+  const head = { commit: last.commit, registers: last.registers, newRegisters, peers: [] };
+  writer.clear();
+  putHead(writer, head, { first: (blocks[0] as Block).first, checksum: last.checksum });
+  count.put(writer, 0);
+  return new Block(finished());
+}
+
+function finished(): Buffer {
   const bytes = writer.finish(CRC_BYTES);
   bytes.writeUInt32LE(crc32(bytes.subarray(CRC_BYTES)), 0);
-  return new Block(bytes, head);
+  return bytes;
 }
 
 /** Returns whether a register has no state. */
@@ -229,7 +327,7 @@ export function isNew({ promised }: Change['before']): boolean {
 }
 
 /**
- * Reads the block of a commit.
+ * Reads the block of a commit, or the hole that stands for it.
  * @param parse reads the bytes once their checksum is verified, which all schemas have in the same place.
  * @throws StoreCorruptError if the bytes have changed since they were written.
  */
@@ -245,7 +343,7 @@ export function readBlock(
     bytes.readUInt32LE(0) === crc32(bytes.subarray(CRC_BYTES))
   ) {
     const block = parse(bytes);
-    if (block.commit === commit) return block;
+    if (block.first <= commit && commit <= block.commit) return block;
   }
   throw damaged(`Commit ${commit} in ${file} is damaged: the disk no longer has the bytes that were written.`);
 }

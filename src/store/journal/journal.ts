@@ -2,7 +2,7 @@ import { LRUCache } from 'lru-cache';
 import { damaged } from '../environment.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
-import { schemaOf } from '../sqlite/schema.ts';
+import { isRetiring, schemaOf } from '../sqlite/schema.ts';
 import { type Block, type ParseBlock, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
@@ -17,13 +17,18 @@ const STEP_BLOCKS_MAX = 1_024;
 /** The memory for a block beside its bytes. Parsed fields take about as much as the bytes. */
 const BLOCK_BYTES = 1_024;
 
-/** The journal: one row for each commit, written once and never changed. Recent blocks are kept in memory. */
+/**
+ * The journal: one row for each commit, which only erasing changes. A hole has the row of its last commit. Recent
+ * blocks are kept in memory.
+ */
 export class Journal {
   readonly #database: Database;
   readonly #file: string;
   readonly #recent: LRUCache<number, Block>;
   /** Parses the blocks of an earlier schema. Undefined for the present one. */
   readonly #parse: ParseBlock | undefined;
+  /** Counts the calls of `forget`, so that a read which overlaps one keeps no erased register in memory. */
+  #version = 0;
 
   /**
    * Opens the journal of a store of this release or of an earlier one.
@@ -53,6 +58,12 @@ export class Journal {
     this.#recent.set(block.commit, block);
   }
 
+  /** Drops blocks from memory that were replaced on disk. */
+  forget(blocks: readonly Block[]): void {
+    this.#version += 1;
+    for (const { commit } of blocks) this.#recent.delete(commit);
+  }
+
   /** Appends blocks, all or none: one statement is atomic without a transaction. Resolves once they are on disk. */
   async append(blocks: readonly Block[]): Promise<void> {
     const rows: Parameter[] = [];
@@ -61,8 +72,7 @@ export class Journal {
   }
 
   /**
-   * Reads the blocks of commits, in the order given, whichever are in memory: a page of the journal continues at a
-   * place among its names.
+   * Reads the blocks of commits, or the holes that stand for them.
    * @throws StoreCorruptError if one is missing or damaged.
    */
   async read(commits: Iterable<number>): Promise<ReadonlyMap<number, Block>> {
@@ -75,12 +85,15 @@ export class Journal {
     }
     for (let from = 0; from < missing.length; from += READ_BLOCKS) {
       const wanted = missing.slice(from, from + READ_BLOCKS);
+      const version = this.#version;
       const rows = await this.#database.read(READ, JSON.stringify(wanted));
       const found = new Map(rows.map((row) => [row.id, row.block]));
       for (const commit of wanted) {
-        const block = readBlock(this.#file, commit, found.get(commit), this.#parse);
+        // Without a row of its own, the commit must be in a hole.
+        const bytes = found.get(commit) ?? (await this.#database.read(STEP, commit - 1, 1))[0]?.block;
+        const block = readBlock(this.#file, commit, bytes, this.#parse);
         blocks.set(commit, block);
-        this.keepInMemory(block);
+        if (version === this.#version) this.keepInMemory(block);
       }
     }
     return blocks as ReadonlyMap<number, Block>;
@@ -92,7 +105,7 @@ export class Journal {
   }
 
   /**
-   * Reads the blocks after a commit, up to another, in order.
+   * Reads the blocks after a commit, up to another, in order. A hole may begin earlier, and end later.
    * @throws StoreCorruptError if one is missing or damaged, or if their numbers of registers do not add up.
    */
   async *after(commit: number, to: number): AsyncGenerator<Block> {
@@ -100,20 +113,43 @@ export class Journal {
     let limit = 1;
     let registers = commit === 0 ? 0 : undefined;
     while (last < to) {
-      const rows = await this.#database.read(STEP, last, Math.min(limit, to - last));
-      // The last commit exists. Without this check, a file that changes meanwhile would be read endlessly.
-      if (rows.length === 0) throw this.#missing(last + 1);
-      let bytes = 0;
-      for (const row of rows) {
-        const block = readBlock(this.#file, last + 1, row.block, this.#parse);
+      const blocks = await this.next(last, to, limit);
+      for (const block of blocks) {
+        // The blocks before it may have become part of this hole since they were read.
+        if (block.first <= last) registers = undefined;
         if (registers !== undefined && block.registers !== registers + block.newRegisters)
           throw this.#missing(last + 1);
         ({ commit: last, registers } = block);
-        bytes += block.bytes.length;
         yield block;
       }
-      limit = Math.min(STEP_BLOCKS_MAX, 2 * limit, Math.max(1, Math.floor((STEP_BYTES * rows.length) / bytes)));
+      limit = limitAfter(blocks, limit, STEP_BYTES);
     }
+  }
+
+  /**
+   * Reads the next blocks after a commit from disk: at least one, and at most `limit`. None begins after `to`.
+   * @throws StoreCorruptError if one is missing or damaged.
+   */
+  async next(commit: number, to: number, limit: number): Promise<Block[]> {
+    const rows = await this.#database.read(STEP, commit, Math.min(limit, to - commit));
+    // The last commit exists. Without this check, a file that changes meanwhile would be read endlessly.
+    if (rows.length === 0) throw this.#missing(commit + 1);
+    const blocks: Block[] = [];
+    for (const row of rows) {
+      const last = blocks.at(-1)?.commit ?? commit;
+      if (last < to) blocks.push(readBlock(this.#file, last + 1, row.block, this.#parse));
+    }
+    return blocks;
+  }
+
+  /** Returns the next blocks like `next`, but from memory if possible, and keeps them there. */
+  async nextInMemory(commit: number, to: number, limit: number): Promise<Block[]> {
+    const known = this.inMemory(commit + 1);
+    if (known !== undefined) return [known];
+    const version = this.#version;
+    const blocks = await this.next(commit, to, limit);
+    if (version === this.#version) for (const block of blocks) this.keepInMemory(block);
+    return blocks;
   }
 
   #missing(commit: number): Error {
@@ -121,16 +157,42 @@ export class Journal {
   }
 }
 
+/** Returns how many blocks to read next for about a number of bytes, given those that the last limit brought. */
+export function limitAfter(blocks: readonly Block[], limit: number, bytesWanted: number): number {
+  const bytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0);
+  return Math.min(STEP_BLOCKS_MAX, 2 * limit, Math.max(1, Math.floor((bytesWanted * blocks.length) / bytes)));
+}
+
+/**
+ * Returns the statements that replace blocks. Rows are deleted and not updated, because SQLite joins pages that have
+ * become nearly empty only after a deletion.
+ */
+export function sqlToReplace(old: readonly Block[], replacements: readonly Block[]): string {
+  const rows = replacements.map(({ commit, bytes }) => `(${commit}, x'${bytes.toString('hex')}')`);
+  const ids = old.map(({ commit }) => commit);
+  return `DELETE FROM journal WHERE id IN (${ids.join()}); INSERT INTO journal (id, block) VALUES ${rows.join()}`;
+}
+
 /**
  * Finds the last commit.
  * @throws StoreCorruptError if the first one is missing, or there are fewer than `commitsMin`.
  */
 export async function readJournalEnd(database: Database, file: string, commitsMin: number): Promise<number> {
-  const [row] = await database.all('SELECT min(id) AS first, max(id) AS last FROM journal');
-  const first = row?.first ?? null;
+  // Together in one SELECT, they would read the whole table.
+  const [row] = await database.all(
+    'SELECT (SELECT min(id) FROM journal) AS first, (SELECT max(id) FROM journal) AS last',
+  );
+  const first = await firstCommitIn(database, file, row?.first ?? null);
   const last = row?.last ?? 0;
   if (typeof last === 'number' && last >= commitsMin && (first === 1 || last === 0)) return last;
   throw damaged(
     `${file} is damaged: its journal goes from commit ${String(first)} to ${String(last)}, but had at least ${commitsMin} commits.`,
   );
+}
+
+/** Returns the first commit that a row stands for. */
+async function firstCommitIn(database: Database, file: string, id: unknown): Promise<unknown> {
+  if (typeof id !== 'number' || id <= 1 || !(await isRetiring(database))) return id;
+  const [row] = await database.read(STEP, 0, 1);
+  return readBlock(file, id, row?.block).first;
 }

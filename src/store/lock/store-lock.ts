@@ -55,7 +55,7 @@ export class StoreLock {
    * Unlocks the bytes that SQLite locks itself. If that unlocks the whole store, the lock file has to keep others
    * out, so it is created first.
    */
-  async leaveToSqlite(): Promise<void> {
+  async handOverToSqlite(): Promise<void> {
     if (this.#store.isLockedAsWhole) this.#own ??= await this.#make();
     this.#store.unlock(SQLITE_BYTES);
   }

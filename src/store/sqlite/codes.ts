@@ -9,8 +9,18 @@ export const RESULT = Object.freeze({
   CORRUPT: 11,
   FULL: 13,
   CANTOPEN: 14,
+  CONSTRAINT: 19,
+  MISUSE: 21,
   NOTADB: 26,
 });
+
+/** Builds an error of SQLite in the form that the package `sqlite3` gives it. */
+export function errorOfSqlite(extendedCode: number, message: string): Error {
+  const errno = extendedCode & 0xff;
+  const [name = errno] = Object.entries(RESULT).find(([, value]) => value === errno) ?? [];
+  const code = `SQLITE_${name}`;
+  return Object.assign(new Error(`${code}: ${message}`), { errno, code });
+}
 
 /** Returns SQLite's primary result code, which is the lowest byte. Undefined for other errors. */
 export function resultCode(error: unknown): number | undefined {

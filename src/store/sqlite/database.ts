@@ -1,27 +1,23 @@
-import { pathToFileURL } from 'node:url';
-import type sqlite3 from 'sqlite3';
 import { StoreFailedError } from '../../contract/errors.ts';
 import { closingOnFailure, logOf } from '../files.ts';
 import { holdsCommit } from '../log/log-frames.ts';
+import type { Connection, Parameter, Row, Statement } from './connection.ts';
 import { sqliteDriver } from './driver.ts';
 
-/** A value for a `?`. Numbers are whole, because the tables are STRICT and have no column for others. */
-export type Parameter = string | number | Uint8Array | null;
-/** A row as SQLite returns it, before it is validated. */
-export type Row = Readonly<Record<string, unknown>>;
+export type { Parameter, Row };
 
-/** A connection to SQLite with promises instead of callbacks. The caller orders the calls. */
+/** A connection to SQLite, over either driver. The caller orders the calls. */
 export class Database {
-  readonly #handle: sqlite3.Database;
-  readonly #statements = new Map<string, Promise<sqlite3.Statement>>();
+  readonly #connection: Connection;
+  readonly #statements = new Map<string, Promise<Statement>>();
 
-  private constructor(handle: sqlite3.Database) {
-    this.#handle = handle;
+  private constructor(connection: Connection) {
+    this.#connection = connection;
   }
 
   /** Opens an existing file. It never creates one: a lost store must not come back as an empty one. */
-  static open(file: string): Promise<Database> {
-    return Database.#open(file, sqliteDriver().OPEN_READWRITE);
+  static async open(file: string): Promise<Database> {
+    return new Database(await sqliteDriver().open({ file }));
   }
 
   /**
@@ -29,11 +25,10 @@ export class Database {
    * when it closes, and delete the log. The caller has the lock of the store, because SQLite takes none here.
    */
   static async openToRead(file: string): Promise<Database> {
-    const { OPEN_READONLY, OPEN_URI } = sqliteDriver();
     // `immutable` ignores the log, which is right if the log holds no commit. Otherwise SQLite has to read the log, and
     // cannot copy it into a file that is open for reading only.
-    const how = (await holdsCommit(logOf(file))) ? `vfs=${unlockedSystem()}` : 'immutable=1';
-    const database = await Database.#open(`${pathToFileURL(file).href}?mode=ro&${how}`, OPEN_READONLY | OPEN_URI);
+    const readOnly = (await holdsCommit(logOf(file))) ? `vfs=${unlockedSystem()}` : 'immutable=1';
+    const database = new Database(await sqliteDriver().open({ file, readOnly }));
     return await closingOnFailure(database, async () => {
       // Keeps the index of the log in memory instead of in another file.
       await database.exec('PRAGMA locking_mode = EXCLUSIVE');
@@ -45,32 +40,18 @@ export class Database {
    * Opens a file for reading without its log and without a lock, although a member may use it. The result may be half
    * written.
    */
-  static openBeside(file: string): Promise<Database> {
-    const { OPEN_READONLY, OPEN_URI } = sqliteDriver();
-    return Database.#open(`${pathToFileURL(file).href}?mode=ro&immutable=1`, OPEN_READONLY | OPEN_URI);
-  }
-
-  static #open(name: string, flags: number): Promise<Database> {
-    const driver = sqliteDriver();
-    return new Promise((resolve, reject) => {
-      const handle = new driver.Database(name, flags, (error) =>
-        error === null ? resolve(new Database(handle)) : reject(error),
-      );
-    });
+  static async openBeside(file: string): Promise<Database> {
+    return new Database(await sqliteDriver().open({ file, readOnly: 'immutable=1' }));
   }
 
   /** Runs statements that return nothing. */
   exec(sql: string): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#handle.exec(sql, (error) => (error === null ? resolve() : reject(error)));
-    });
+    return this.#connection.exec(sql);
   }
 
   /** Reads rows. Use `read` for statements that are run often or have parameters. */
   all(sql: string): Promise<Row[]> {
-    return new Promise((resolve, reject) => {
-      this.#handle.all<Row>(sql, (error, rows) => (error === null ? resolve(rows) : reject(error)));
-    });
+    return this.#connection.all(sql);
   }
 
   /** Reads a setting, or a number in the header of the file. */
@@ -80,11 +61,7 @@ export class Database {
   }
 
   async read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
-    const statement = await this.#prepare(sql);
-    return await new Promise((resolve, reject) => {
-      // This uses `all` because `get` leaves its statement open, which delays checkpoints.
-      statement.all<Row>(parameters, (error, rows) => (error === null ? resolve(rows) : reject(error)));
-    });
+    return await (await this.#prepare(sql)).all(parameters);
   }
 
   /**
@@ -92,35 +69,19 @@ export class Database {
    * @throws StoreFailedError unless SQLite wrote exactly this number of rows.
    */
   async write(sql: string, rows: number, parameters: readonly Parameter[]): Promise<void> {
-    const statement = await this.#prepare(sql);
-    await new Promise<void>((resolve, reject) => {
-      statement.run(parameters, function (error) {
-        if (error !== null) reject(error);
-        else if (this.changes === rows) resolve();
-        else reject(new StoreFailedError(`SQLite wrote ${this.changes} rows instead of ${rows}`));
-      });
-    });
+    const written = await (await this.#prepare(sql)).run(parameters);
+    if (written !== rows) throw new StoreFailedError(`SQLite wrote ${written} rows instead of ${rows}`);
   }
 
-  /** Closes all prepared statements, then the file: SQLite stays open while a statement is left. */
   async close(): Promise<void> {
-    for (const preparing of this.#statements.values()) {
-      const statement = await preparing.catch(() => undefined);
-      await new Promise<void>((resolve) => (statement === undefined ? resolve() : statement.finalize(() => resolve())));
-    }
+    await Promise.allSettled(this.#statements.values());
     this.#statements.clear();
-    await new Promise<void>((resolve, reject) => {
-      this.#handle.close((error) => (error === null ? resolve() : reject(error)));
-    });
+    await this.#connection.close();
   }
 
   /** Prepares a statement once, and keeps it until the file is closed. */
-  #prepare(sql: string): Promise<sqlite3.Statement> {
-    const known = this.#statements.get(sql);
-    if (known !== undefined) return known;
-    const preparing = new Promise<sqlite3.Statement>((resolve, reject) => {
-      const statement = this.#handle.prepare(sql, (error) => (error === null ? resolve(statement) : reject(error)));
-    });
+  #prepare(sql: string): Promise<Statement> {
+    const preparing = this.#statements.get(sql) ?? this.#connection.prepare(sql);
     this.#statements.set(sql, preparing);
     return preparing;
   }
@@ -164,6 +125,9 @@ const TO_WRITE: Pragmas = {
   // for longer.
   wal_autocheckpoint: 1_000,
 };
+
+/** Makes SQLite overwrite deleted rows and freed pages with zeros. */
+export const ERASING_PRAGMAS: Pragmas = { secure_delete: 'ON' };
 
 /** The settings for the index, which can be rebuilt from the journal. */
 export const INDEX_PRAGMAS: Pragmas = {

@@ -14,6 +14,16 @@ export function checksumOf(fields: readonly unknown[]): number {
 const APPLICATION_ID = 0x5354454c;
 /** The version of the tables. */
 export const SCHEMA_VERSION = 4;
+/**
+ * The version of a store that has a floor. Its tables are the same, but releases before 0.2.0 would overlook the floor,
+ * and so must refuse the store.
+ */
+const FLOOR_VERSION = 5;
+/**
+ * The version of a store that has saved anything about retirement, with or without a floor. It has one more table, and
+ * may have holes. Releases before 0.2.0 would take erased registers for empty ones, so the mark is never taken back.
+ */
+const RETIRING_VERSION = 6;
 /** The first released schema. Its stores are migrated when a member starts. */
 const FIRST_VERSION = 2;
 /** The first schema with epochs. */
@@ -70,6 +80,20 @@ const TABLES = [
 ) STRICT, WITHOUT ROWID`,
 ];
 
+/** The further table of a store that retires: see `erase/records.ts`. */
+const RETIREMENT = `CREATE TABLE retirement (
+  id INTEGER PRIMARY KEY,
+  record TEXT NOT NULL,
+  checksum INTEGER NOT NULL
+) STRICT`;
+
+/** The statements that mark a store as one that retires, for the transaction of the caller. */
+export const MARK_RETIRING = `${RETIREMENT}; PRAGMA user_version = ${RETIRING_VERSION}`;
+
+export async function isRetiring(database: Database): Promise<boolean> {
+  return (await database.pragma('user_version')) === RETIRING_VERSION;
+}
+
 /** Creates the tables in an empty database, within the transaction of the caller. */
 export async function createSchema(database: Database): Promise<void> {
   for (const table of TABLES) await database.exec(table);
@@ -81,9 +105,16 @@ export async function renewSchema(database: Database): Promise<void> {
   await database.exec(`DROP TABLE identity; ${IDENTITY}; PRAGMA user_version = ${SCHEMA_VERSION}`);
 }
 
-/** Returns the schema version of a store. */
+/** Marks a store as one that has a floor, or as one that has none. */
+export async function markFloor(database: Database, hasFloor: boolean): Promise<void> {
+  if (await isRetiring(database)) return;
+  await database.exec(`PRAGMA user_version = ${hasFloor ? FLOOR_VERSION : SCHEMA_VERSION}`);
+}
+
+/** Returns the version of the tables of a store, apart from its marks. */
 export async function schemaOf(database: Database): Promise<number> {
-  return Number(await database.pragma('user_version'));
+  const version = Number(await database.pragma('user_version'));
+  return version === FLOOR_VERSION || version === RETIRING_VERSION ? SCHEMA_VERSION : version;
 }
 
 /**
@@ -100,7 +131,7 @@ export async function checkSchema(database: Database, file: string): Promise<num
   const version = await schemaOf(database);
   if (version > SCHEMA_VERSION) {
     throw new StoreVersionError(
-      `${file} was written by a later version of stele (schema ${version}; this one knows up to ${SCHEMA_VERSION}). Nothing was changed in it. Start the member with that later version.`,
+      `${file} was written by a later version of stele (schema ${version}; this one knows up to ${RETIRING_VERSION}). Nothing was changed in it. Start the member with that later version.`,
     );
   }
   if (version > 0 && version < FIRST_VERSION) {
@@ -112,7 +143,8 @@ export async function checkSchema(database: Database, file: string): Promise<num
     "SELECT sql FROM sqlite_schema WHERE name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name",
   );
   const isBeforeEpochs = version >= FIRST_VERSION && version < EPOCHS_VERSION;
-  const tables = isBeforeEpochs ? [IDENTITY_BEFORE, ...TABLES.slice(1)] : TABLES;
+  const present = (await isRetiring(database)) ? [...TABLES, RETIREMENT] : TABLES;
+  const tables = isBeforeEpochs ? [IDENTITY_BEFORE, ...TABLES.slice(1)] : present;
   if (version < FIRST_VERSION || found.length !== tables.length || found.some(({ sql }, at) => sql !== tables[at])) {
     throw new StoreCorruptError(
       `The tables of ${file} are not those of a stele store of schema ${version}: something else changed the file. The member does not start on it. Keep it stopped while the others serve, and find out what wrote to the file.`,

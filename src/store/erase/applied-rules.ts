@@ -1,0 +1,72 @@
+import { epochOfCarryover } from '../../protocol/register.ts';
+import { type Retirement, Retirements } from '../../protocol/retirement.ts';
+import type { Database } from '../sqlite/database.ts';
+import { RECORD, readRecord, sqlToWrite } from './records.ts';
+
+/** The most entries that a start reads beside the snapshot: this many, or an eighth of the number of rules. */
+const BEHIND_ENTRIES = 1_024;
+const BEHIND_SHARE = 8;
+/** The same after the store was closed. */
+const BEHIND_AT_CLOSE_ENTRIES = 64;
+
+interface Snapshot {
+  readonly entries: number;
+  readonly rules: readonly Retirement[];
+}
+
+/** The rules of a store. A snapshot of them only saves time at a start: the log is never erased. */
+export class AppliedRules extends Retirements {
+  /** The epoch in which the store votes. */
+  epoch = 0;
+  #generation = 0;
+  #snapshotEntries = 0;
+
+  /** Reads the snapshot. If it is missing or damaged, no entry is applied yet. */
+  static async fromSnapshot(database: Database): Promise<AppliedRules> {
+    const applied = new AppliedRules();
+    const { entries, rules } = (await readRecord<Snapshot>(database, RECORD.rules)) ?? { entries: 0, rules: [] };
+    applied.apply(rules, entries);
+    applied.#snapshotEntries = entries;
+    return applied;
+  }
+
+  /**
+   * Returns whether a register is erased, or will be. A carryover has copies of clients' values, so a store with rules
+   * erases it once it has entered that epoch. Only members of the epoch before ask for it, and they ask each other.
+   */
+  isErasable(name: string): boolean {
+    return (
+      this.covers(name) || (this.entries > 0 && (epochOfCarryover(name) ?? Number.POSITIVE_INFINITY) <= this.epoch)
+    );
+  }
+
+  /** Changes with every new rule, but not when a mark moves. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  get isSnapshotDue(): boolean {
+    return this.entries - this.#snapshotEntries >= Math.max(BEHIND_ENTRIES, this.size / BEHIND_SHARE);
+  }
+
+  get isSnapshotDueAtClose(): boolean {
+    return this.entries - this.#snapshotEntries >= BEHIND_AT_CLOSE_ENTRIES;
+  }
+
+  override apply(rules: Iterable<Retirement>, entries = 1): void {
+    const all = [...rules];
+    if (all.some((rule) => this.#isNew(rule))) this.#generation += 1;
+    super.apply(all, entries);
+  }
+
+  /** Returns the statement that saves the present rules. */
+  takeSnapshot(): string {
+    this.#snapshotEntries = this.entries;
+    return sqlToWrite(RECORD.rules, { entries: this.entries, rules: [...this.rules()] } satisfies Snapshot);
+  }
+
+  #isNew(rule: Retirement): boolean {
+    if (rule.kind === 'keep') return false;
+    return rule.kind === 'name' || this.markOf(rule.name, rule.kind === 'number' ? rule.stem : undefined) === undefined;
+  }
+}

@@ -1,0 +1,21 @@
+import type { Database } from '../sqlite/database.ts';
+import { checksumOf } from '../sqlite/schema.ts';
+
+/** The rows of the table `retirement`. Each has JSON with a checksum. Rows with higher ids are temporary. */
+export const RECORD = { progress: 1, rules: 2 } as const;
+
+type RecordId = (typeof RECORD)[keyof typeof RECORD];
+
+/** Returns the statement that writes a record, so that it can be part of a transaction. */
+export function sqlToWrite(id: RecordId, record: unknown): string {
+  const text = JSON.stringify(record);
+  const checksum = checksumOf(['retirement', id, text]);
+  return `INSERT OR REPLACE INTO retirement VALUES (${id}, '${text.replaceAll("'", "''")}', ${checksum})`;
+}
+
+/** Reads a record. Undefined if it is missing or damaged. */
+export async function readRecord<Content>(database: Database, id: RecordId): Promise<Content | undefined> {
+  const [row] = await database.all(`SELECT record, checksum FROM retirement WHERE id = ${id}`);
+  if (row === undefined || row.checksum !== checksumOf(['retirement', id, row.record])) return undefined;
+  return JSON.parse(String(row.record));
+}

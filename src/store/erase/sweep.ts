@@ -1,0 +1,94 @@
+import type { StoreParts } from '../commits.ts';
+import type { Block } from '../journal/block.ts';
+import { limitAfter, sqlToReplace } from '../journal/journal.ts';
+import { endsInUnusedBytes } from './free-pages.ts';
+import type { Work } from './pace.ts';
+import { Plan } from './plan.ts';
+import type { Ledger, Pass } from './progress.ts';
+import { Witnesses } from './witnesses.ts';
+import { Zones } from './zones.ts';
+
+/** The bytes of the journal that one step reads. It takes a few milliseconds, and at most one commit. */
+const STEP_BYTES = 262_144;
+/** The number of bytes whose reading costs as much as one register. */
+const BYTES_PER_REGISTER = 512;
+const STEP_ZONES = 256;
+/** The most steps that a restart repeats, if they have erased nothing. */
+const UNSAVED_STEPS_MAX = 64;
+
+type SweepParts = Pick<StoreParts, 'database' | 'journal' | 'keydir' | 'rules'> & { readonly ledger: Ledger };
+
+/** Erases retired registers from the journal, the keydir and the cache of blocks. */
+export class Sweep {
+  readonly #parts: SweepParts;
+  readonly #zones = new Zones();
+
+  constructor(parts: SweepParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Reads the commits of a pass. It erases by all rules that are applied by then, which may be more than those of the
+   * pass. The commits must be on disk, and their notes about peers in the table of peers.
+   */
+  async *run(pass: Pass): Work {
+    const { database, journal, rules, ledger } = this.#parts;
+    const zones = this.#zones;
+    const pageBytes = Number(await database.pragma('page_size'));
+    const isFirst = ledger.progress.erasedEntries === 0;
+    const mustRewrite = ({ bytes }: Block) => isFirst && endsInUnusedBytes(bytes.length, pageBytes);
+    zones.beginAfter(pass.after);
+    for (let { after } = pass, limit = 8, unsaved = 0; after < pass.upTo; unsaved += 1) {
+      after = zones.skip(after, STEP_ZONES);
+      if (after >= pass.upTo) break;
+      const end = Math.min(zones.endAfter(after) ?? pass.upTo, pass.upTo);
+      const blocks = await journal.next(after, end, limit);
+      const upTo = Math.min(end, (blocks.at(-1) as Block).commit);
+      const witnesses = new Witnesses(rules);
+      const plan = await this.#plan(blocks, pass, (name) => witnesses.admit(name), mustRewrite);
+      const rest = { ...pass, after: upTo };
+      if (plan.old.length > 0 || unsaved >= UNSAVED_STEPS_MAX) {
+        await (plan.old.length > 0 ? this.#carryOut(plan, rest) : ledger.save({ pass: rest }));
+        unsaved = 0;
+      }
+      zones.note(after, upTo, witnesses);
+      after = upTo;
+      limit = limitAfter(blocks, limit, STEP_BYTES);
+      yield plan.states + blocks.reduce((sum, { bytes }) => sum + bytes.length, 0) / BYTES_PER_REGISTER;
+    }
+  }
+
+  /** Plans the erasure of blocks, together with the holes before and after them, which new holes join. */
+  async #plan(
+    blocks: readonly Block[],
+    pass: Pass,
+    isLive: (name: string) => boolean,
+    mustRewrite: (block: Block) => boolean,
+  ): Promise<Plan> {
+    const { journal, keydir } = this.#parts;
+    const plan = new Plan(keydir);
+    const [{ first }, { commit: last }] = [blocks[0] as Block, blocks.at(-1) as Block];
+    const [before] = first > 1 ? await journal.next(first - 2, first - 1, 1) : [];
+    if (before?.isHole) plan.add(before, isLive);
+    for (const block of blocks) plan.add(block, isLive, mustRewrite(block));
+    const [behind] = plan.endsInHole && last < pass.upTo ? await journal.next(last, last + 1, 1) : [];
+    if (behind?.isHole) plan.add(behind, isLive);
+    plan.end();
+    return plan;
+  }
+
+  async #carryOut(plan: Plan, rest: Pass): Promise<void> {
+    const { journal, keydir, rules, ledger } = this.#parts;
+    const { erasedRegisters, freedBytes, changed } = ledger.progress;
+    const progress = {
+      pass: rest,
+      usedEntries: rules.entries,
+      erasedRegisters: erasedRegisters + plan.registers,
+      freedBytes: freedBytes + plan.freedBytes,
+      changed: { after: changed?.after ?? (plan.old[0] as Block).first - 1, upTo: rest.after },
+    };
+    await ledger.save(progress, sqlToReplace(plan.old, plan.replacements));
+    journal.forget(plan.old);
+    for (const { commit, keys } of plan.entries) for (const key of keys) keydir.remove(key, commit);
+  }
+}

@@ -1,0 +1,144 @@
+import type { NamePage, NameRange } from '../../ports.ts';
+import type { AppliedRules } from '../erase/applied-rules.ts';
+import type { Keydir } from '../index/keydir.ts';
+import type { Extent } from '../journal/block.ts';
+import type { Journal } from '../journal/journal.ts';
+import { merge } from './merge.ts';
+import { type NameFile, NameFileError } from './name-file.ts';
+import { END, isDecidedEntry, nameOf } from './run.ts';
+import { Runs } from './runs.ts';
+
+/** The most steps of building, and the most entries to look at, for one page. */
+const PAGE_STEPS = 8;
+const PAGE_SCANNED = 65_536;
+/** The time in which a second failure of the file is taken for a lasting one, and the pause after that. */
+const FAILURE_MS = 5_000;
+
+interface NameIndexParts {
+  readonly file: NameFile;
+  readonly journal: Journal;
+  readonly rules: AppliedRules;
+  readonly keydir: Pick<Keydir, 'isMarked'>;
+  /** Has the last commit on disk. The index never reads a later one, which a crash could lose. */
+  readonly commits: { readonly finished: Extent };
+}
+
+/**
+ * The index of a store's names in order. It only reads the journal, so no write waits for it. If its file fails in any
+ * way, it deletes the file and starts over; the store is not affected.
+ */
+export class NameIndex {
+  readonly #parts: NameIndexParts;
+  #runs: Runs | undefined;
+  #lastTurn: Promise<unknown> = Promise.resolve();
+  #failedMs = Number.NEGATIVE_INFINITY;
+  /** The cause of the last failure, if it came soon after another. */
+  #problem: string | undefined;
+
+  constructor(parts: NameIndexParts) {
+    this.#parts = parts;
+  }
+
+  /** The number of registers that the store has and the index does not. Undefined until the index is opened. */
+  get backlog(): number | undefined {
+    return this.#runs && this.#parts.commits.finished.registers - this.#runs.covered.registers;
+  }
+
+  /**
+   * See `Store.namesAfter`. If the index is behind, this does a part of the building.
+   * @throws the errors of the journal.
+   */
+  async page(range: NameRange): Promise<NamePage> {
+    const { commit } = this.#parts.commits.finished;
+    const page = await this.#inTurn(async (runs) => {
+      for (let step = 0; step < PAGE_STEPS && runs.covered.commit < commit; step += 1) await runs.add(commit);
+      return runs.covered.commit < commit ? undefined : await this.#read(runs, range);
+    });
+    return page ?? { names: [], next: range.after, problem: this.#lastingProblem };
+  }
+
+  /**
+   * Takes one step in adding names, and one in merging runs.
+   * @returns whether there was anything to do.
+   * @throws the errors of the journal.
+   */
+  async work(): Promise<boolean> {
+    const { commit } = this.#parts.commits.finished;
+    return (await this.#inTurn(async (runs) => [await runs.add(commit), await runs.compact()].includes(true))) ?? false;
+  }
+
+  /**
+   * Removes the retired names that the journal no longer has, and pauses after each step.
+   * @returns false if it has to be tried again, because the file failed and is still there.
+   * @throws the errors of the journal.
+   */
+  async *purge(): AsyncGenerator<void, boolean> {
+    const { file, rules } = this.#parts;
+    let purging: { readonly runs: Runs; readonly steps: AsyncGenerator<void, void> } | undefined;
+    for (;;) {
+      const step = await this.#inTurn((runs) => {
+        if (purging?.runs !== runs) purging = { runs, steps: runs.purge(rules) };
+        return purging.steps.next();
+      });
+      if (step === undefined) return !(await file.exists());
+      if (step.done) return true;
+      yield;
+    }
+  }
+
+  /** Closes the file after the present step. The caller takes no further ones. */
+  async close(): Promise<void> {
+    await this.#lastTurn;
+    await this.#parts.file.close();
+  }
+
+  async #read(runs: Runs, { pattern, after, count }: NameRange): Promise<NamePage> {
+    let entries: string[] = [];
+    let next: string | undefined;
+    let scanned = 0;
+    for await (const step of merge(runs.all, pattern, after)) {
+      entries = entries.concat(step.entries);
+      next = step.last === END ? undefined : step.last;
+      scanned += step.scanned;
+      if (entries.length > count || scanned >= PAGE_SCANNED) break;
+    }
+    const taken = entries.slice(0, count);
+    if (entries.length > count) next = nameOf(taken.at(-1) as string);
+    // A retired register may have no entry in the keydir, and would show the mark of another.
+    const names = taken
+      .filter((entry) => !this.#parts.rules.covers(nameOf(entry)))
+      .map((entry) => {
+        const name = nameOf(entry);
+        return { name, isDecided: isDecidedEntry(entry) || this.#parts.keydir.isMarked(name) };
+      });
+    return { names, next };
+  }
+
+  get #lastingProblem(): string | undefined {
+    return performance.now() - this.#failedMs < FAILURE_MS ? this.#problem : undefined;
+  }
+
+  /** Uses the runs after all earlier users. Returns undefined if the file failed. */
+  #inTurn<Result>(use: (runs: Runs) => Promise<Result>): Promise<Result | undefined> {
+    const turn = this.#lastTurn.then(() => (this.#lastingProblem === undefined ? this.#attempt(use) : undefined));
+    this.#lastTurn = turn.catch(() => undefined);
+    return turn;
+  }
+
+  async #attempt<Result>(use: (runs: Runs) => Promise<Result>): Promise<Result | undefined> {
+    const { file, journal, commits } = this.#parts;
+    try {
+      this.#runs ??= await Runs.open(file, journal, commits.finished.commit);
+      return await use(this.#runs);
+    } catch (error) {
+      this.#runs = undefined;
+      await file.close();
+      if (!(error instanceof NameFileError)) throw error;
+      this.#problem = performance.now() - this.#failedMs < 2 * FAILURE_MS ? error.message : undefined;
+      this.#failedMs = performance.now();
+      // A file that cannot be deleted fails again at the next attempt.
+      await file.remove().catch(() => undefined);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,54 @@
+import type { SteleError } from '../contract/errors.ts';
+import { saveFailure } from './environment.ts';
+
+/**
+ * Runs the writes to a store in the order in which they were requested, until one fails. The first failure is final:
+ * everything after it fails with the same error.
+ */
+export class Turns {
+  readonly #file: string;
+  #failure: SteleError | undefined;
+  #unfinished = 0;
+  /** Resolves when the last write has ended, successfully or not. */
+  #last: Promise<void> = Promise.resolve();
+
+  readonly #end = () => {
+    this.#unfinished -= 1;
+  };
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  get failure(): SteleError | undefined {
+    return this.#failure;
+  }
+
+  /** Ends the store. Returns the first failure, which is the one to report. */
+  fail(failure: SteleError): SteleError {
+    this.#failure ??= failure;
+    return this.#failure;
+  }
+
+  /** Runs a write after all others, or at once if there are none. */
+  run<T>(write: () => Promise<T>): Promise<T> {
+    this.#unfinished += 1;
+    const running = this.#unfinished === 1 ? this.#attempt(write) : this.#last.then(() => this.#attempt(write));
+    this.#last = running.then(this.#end, this.#end);
+    return running;
+  }
+
+  /** Resolves when all requested writes have ended. */
+  idle(): Promise<void> {
+    return this.#last;
+  }
+
+  async #attempt<T>(write: () => Promise<T>): Promise<T> {
+    if (this.#failure !== undefined) throw this.#failure;
+    try {
+      return await write();
+    } catch (error) {
+      throw this.fail(saveFailure(error, this.#file));
+    }
+  }
+}
