@@ -7,6 +7,9 @@ import type { Decision } from './protocol/register.ts';
 /** The life cycle of a member. */
 export type MemberState = 'joining' | 'serving' | 'draining' | 'stopped' | 'failed';
 
+/** Events leave out replies and rounds about retired names, because programs of earlier releases do not expect them. */
+export type NotRetired<One> = Exclude<One, { readonly type: 'retired' } | { readonly phase: 'retired' }>;
+
 /**
  * Everything that a member reports about itself. Logs, metrics and published decisions are listeners of it. The bytes
  * of values are the member's own: do not change them.
@@ -19,7 +22,7 @@ export type MemberEvent =
   /** The home asked all members to accept a batch in round 0. */
   | { readonly type: 'opening'; readonly opening: Opening }
   /** The acceptor replied. Everything that the replies depend on is on disk. */
-  | { readonly type: 'answered'; readonly to: MemberId; readonly replies: readonly Reply[] }
+  | { readonly type: 'answered'; readonly to: MemberId; readonly replies: readonly NotRetired<Reply>[] }
   /** The acceptor finished a commit. */
   | { readonly type: 'committed'; readonly registers: number; readonly tookMs: number }
   /** The acceptor dropped requests, because its queue is full. */
@@ -27,7 +30,7 @@ export type MemberEvent =
   /** The proposer got a register decided. */
   | { readonly type: 'decided'; readonly name: string; readonly decision: Decision }
   /** The proposer finished an opening, or rounds with both phases. A round that timed out is unsettled. */
-  | { readonly type: 'proposed'; readonly isOpening: boolean; readonly outcomes: readonly Round[] }
+  | { readonly type: 'proposed'; readonly isOpening: boolean; readonly outcomes: readonly NotRetired<Round>[] }
   /** The member started or stopped taking writes. */
   | { readonly type: 'charge'; readonly takesWrites: boolean }
   /** A peer sent its first message, or the first after a silence. */

@@ -14,16 +14,16 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   /** The time after which a write is `unknown` and a read `unavailable`. */
   readonly operationTimeoutMs: number;
   /**
-   * The time that one phase of a round waits for a majority. Eight round trips at least, where the other members are
-   * far.
+   * The time that one phase of a round waits for a majority. It is raised to eight round trips
+   * if the members are far apart.
    */
   readonly phaseTimeoutMs: number;
-  /** The pause before a member asks again whether a member ahead of it takes the writes. */
+  /** The interval at which a member asks the one before it in the list of members whether writes are taken. */
   readonly probeDelayMs: number;
-  /** The silence of the members ahead after which a member stands in for them. */
+  /** How long the members before this one in the list may be silent until it takes the writes. */
   readonly chargeSilentMs: number;
   /**
-   * The time that the home may be away before the member that takes its writes becomes the home. 0 switches this off.
+   * The time that the home may be away before its stand-in raises the floor, to write in one round trip. 0 for never.
    */
   readonly homeAwayMs: number;
   /** The time that the home holds back the notice that openings were chosen, if no later opening carries it. */
@@ -42,8 +42,8 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   /** The most bytes of the values in one batch. */
   readonly batchBytesMax: number;
   /**
-   * Batches of reads and of rounds that may be under way at once. Later requests gather in the next batch. Where the
-   * other members are far, further batches leave meanwhile, without any setting.
+   * Batches of reads and of rounds that may be under way at once. Later requests gather in the next batch. If the
+   * members are far apart, more are allowed automatically.
    */
   readonly batchesInFlightMax: number;
   /** The same for openings. With one at a time, later writes gather in the next opening. */
@@ -94,7 +94,7 @@ const bytes = (initial: number, max: number): Rule => ({ unit: 'bytes', initial,
 const count = (initial: number, max: number): Rule => ({ unit: 'number', initial, max });
 
 /** The bounds and the default of each setting. `npm run settings` draws them into `docs/SETTINGS.md`. */
-export const RULES: Readonly<Record<SettingName, Rule>> = {
+export const SETTING_SPECS: Readonly<Record<SettingName, Rule>> = {
   valueBytesMax: bytes(65_536, MESSAGE_BYTES_MAX),
   pendingOperationsMax: count(65_536, 16_777_216),
   pendingBytesMax: bytes(67_108_864, MEMORY_BYTES_MAX),
@@ -102,7 +102,7 @@ export const RULES: Readonly<Record<SettingName, Rule>> = {
   phaseTimeoutMs: milliseconds(400),
   probeDelayMs: milliseconds(150),
   chargeSilentMs: milliseconds(400),
-  homeAwayMs: { ...milliseconds(30_000), mayBeOff: true },
+  homeAwayMs: { ...milliseconds(3_000), mayBeOff: true },
   newsDelayMs: milliseconds(20),
   readGraceMs: milliseconds(30),
   backoffMinMs: milliseconds(8),
@@ -125,7 +125,9 @@ export const RULES: Readonly<Record<SettingName, Rule>> = {
 };
 
 export const DEFAULT_SETTINGS: Settings = Object.freeze(
-  Object.fromEntries(Object.entries(RULES).map(([name, { initial }]) => [name, initial])) as unknown as Settings,
+  Object.fromEntries(
+    Object.entries(SETTING_SPECS).map(([name, { initial }]) => [name, initial]),
+  ) as unknown as Settings,
 );
 
 interface Order {
@@ -201,7 +203,7 @@ function following(given: Partial<Settings>, { lower, upper, isEqualFine }: Orde
   const [low, high] = [given[lower], given[upper]];
   const distance = isEqualFine ? 1 : DEFAULT_SETTINGS[upper] / DEFAULT_SETTINGS[lower];
   if (low !== undefined && high === undefined && low >= DEFAULT_SETTINGS[upper]) {
-    return { [upper]: Math.min(RULES[upper].max, Math.round(low * distance)) };
+    return { [upper]: Math.min(SETTING_SPECS[upper].max, Math.round(low * distance)) };
   }
   if (high !== undefined && low === undefined && high <= DEFAULT_SETTINGS[lower]) {
     return { [lower]: Math.max(1, Math.round(high / distance)) };
@@ -211,7 +213,7 @@ function following(given: Partial<Settings>, { lower, upper, isEqualFine }: Orde
 
 /** Returns the settings that differ from their defaults. */
 export function changedSettings(settings: Settings): Readonly<Record<string, number>> {
-  const names = Object.keys(RULES) as SettingName[];
+  const names = Object.keys(SETTING_SPECS) as SettingName[];
   const changed = names.filter((name) => settings[name] !== DEFAULT_SETTINGS[name]);
   return Object.fromEntries(changed.map((name) => [name, settings[name]]));
 }
@@ -226,8 +228,9 @@ function assertInOrder(settings: Settings, { lower, upper, isEqualFine, otherwis
 }
 
 function withinBounds(name: string, value: unknown): number {
-  if (!Object.hasOwn(RULES, name)) throw new BadInputError(`There is no setting ${name}. docs/SETTINGS.md lists all.`);
-  const { unit, max, mayBeOff } = RULES[name as SettingName];
+  if (!Object.hasOwn(SETTING_SPECS, name))
+    throw new BadInputError(`There is no setting ${name}. docs/SETTINGS.md lists all.`);
+  const { unit, max, mayBeOff } = SETTING_SPECS[name as SettingName];
   if (value === 0 && mayBeOff) return 0;
   const rounded = typeof value === 'number' && value > 0 ? Math.max(1, Math.round(value)) : 0;
   if (rounded >= 1 && rounded <= max) return rounded;

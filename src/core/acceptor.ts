@@ -1,115 +1,15 @@
-import { setup } from 'xstate';
-import { onBatch, type Ready } from '../protocol/acceptor.ts';
-import type { MemberId } from '../protocol/ballot.ts';
+import { onBatch, type Ready, type Verdict } from '../protocol/acceptor.ts';
+import { type Ballot, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
 import type { Adopt } from '../protocol/epochs.ts';
+import { type FloorReport, isFloor, type Raise, type Reserve } from '../protocol/floor.ts';
 import { extended, type JournalEnd } from '../protocol/learner.ts';
-import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
-import type { RegisterState } from '../protocol/register.ts';
+import type { Decide, Opened, Opening, Reply } from '../protocol/messages.ts';
+import { floorRegisterOf, type RegisterState } from '../protocol/register.ts';
+import { type AcceptorRequest, Inbox, type Job } from './acceptor-inbox.ts';
+import { type AcceptorEvent, type AcceptorWork, acceptorMachine } from './acceptor-machine.ts';
+import { Child } from './child.ts';
 import type { MemberContext } from './context.ts';
 import type { Learner } from './learner.ts';
-import { Child } from './life.ts';
-
-/** The work behind the acceptor's machine. The machine decides the order. */
-export interface AcceptorWork {
-  readonly lingerMs: number;
-  /** Takes the next batch from the inbox, loads its states and applies the rules. `DECIDED` follows. */
-  load(): void;
-  /** Whether the replies may leave now: the changes of the batch are on disk, or there are none. */
-  readonly mayLeave: boolean;
-  /** Saves the changes of the batch in one commit. `SAVED` follows. */
-  save(): void;
-  reply(): void;
-  /** Whether a member waits for a reply, or any message is queued at all. */
-  readonly hasUrgentJobs: boolean;
-  readonly hasJobs: boolean;
-  fallSilent(cause: unknown): void;
-}
-
-export type AcceptorEvent =
-  /** A message arrived, and a member waits for the reply. */
-  | { type: 'URGENT' }
-  /** A message arrived that can wait: a decision, or an opening that other members answer first. */
-  | { type: 'DEFERRABLE' }
-  /** The states of the batch are loaded, and the rules have been applied. */
-  | { type: 'DECIDED' }
-  /** The changes of the batch are on disk. */
-  | { type: 'SAVED' }
-  /** A load or a save failed, or an invariant of the protocol broke. */
-  | { type: 'FAILED'; cause: unknown };
-
-const NEXT = [
-  { guard: 'hasUrgentJobs', target: 'loading', reenter: true, actions: 'reply' },
-  { guard: 'hasJobs', target: 'lingering', actions: 'reply' },
-  { target: 'idle', actions: 'reply' },
-] as const;
-
-/**
- * The acceptor of one member. It handles one batch at a time: load, decide, save, and only then reply. The
- * next batch gathers meanwhile. After a failure it never replies again.
- *
- * Each batch takes three steps and assigns nothing. Every write passes through here on every member, and
- * one XState step costs as much as many registers do.
- */
-export const acceptorMachine = setup({
-  types: {
-    context: {} as { readonly work: AcceptorWork },
-    events: {} as AcceptorEvent,
-    input: {} as { readonly work: AcceptorWork },
-  },
-  guards: {
-    somethingChanged: ({ context }) => !context.work.mayLeave,
-    hasUrgentJobs: ({ context }) => context.work.hasUrgentJobs,
-    hasJobs: ({ context }) => context.work.hasJobs,
-  },
-  actions: {
-    load: ({ context }) => context.work.load(),
-    save: ({ context }) => context.work.save(),
-    reply: ({ context }) => context.work.reply(),
-    fallSilent: ({ context, event }) => context.work.fallSilent(event.type === 'FAILED' ? event.cause : undefined),
-  },
-  delays: { linger: ({ context }) => context.work.lingerMs },
-}).createMachine({
-  id: 'acceptor',
-  context: ({ input }) => input,
-  initial: 'idle',
-  on: { FAILED: '.failed' },
-  states: {
-    idle: { on: { URGENT: 'loading', DEFERRABLE: 'lingering' } },
-    lingering: {
-      description: 'No member waits for a reply yet, so the batch waits for more messages to share its commit.',
-      on: { URGENT: 'loading' },
-      after: { linger: 'loading' },
-    },
-    loading: {
-      description: 'Loads the states of the registers, and applies the rules of Paxos.',
-      entry: 'load',
-      on: { DECIDED: [{ guard: 'somethingChanged', target: 'saving' }, ...NEXT] },
-    },
-    saving: {
-      description: 'Saves the changes. No reply leaves before they are on disk.',
-      entry: 'save',
-      on: { SAVED: [...NEXT] },
-    },
-    failed: {
-      description: 'The content of the disk is unknown, or an invariant broke. The acceptor never replies again.',
-      entry: 'fallSilent',
-    },
-  },
-});
-
-/** A message to the acceptor, and where its replies go. */
-export interface Job {
-  readonly from: MemberId;
-  readonly requests: readonly (Request | Adopt)[];
-  /** The opening that the requests stand for, if they do. */
-  readonly opening?: Opening;
-  /** Whether it may wait to share a commit, because other members answer first. */
-  readonly isDeferrable?: boolean;
-  /** Called once if there are replies, after everything that they depend on is on disk. Never called if that failed. */
-  readonly respond: (replies: readonly Reply[]) => unknown;
-  /** Called once everything before this message, and what it changes, is on disk. */
-  readonly onSaved?: () => void;
-}
 
 /** The batch that is being handled. */
 interface Batch {
@@ -125,23 +25,30 @@ export class Acceptor implements AcceptorWork {
   readonly child: Child<AcceptorEvent>;
   readonly #context: MemberContext;
   readonly #learner: Learner;
+  readonly #onRetired: () => void;
   readonly #inbox: Inbox<Job>;
   #batch = NO_BATCH;
   #journalEnd: JournalEnd;
+  readonly #floorRegister: string;
+  /** Undefined until the first batch has loaded it. While a batch is being saved, it is ahead of the disk. */
+  #floor: Ballot | undefined;
   #isSealed: boolean;
   #sealing: Promise<void> | undefined;
-  /** Whether its store goes on in another epoch, where another acceptor votes. */
-  #hasLeft = false;
+  /** Whether the store is entering another epoch, in which a new acceptor votes. */
+  #hasStoppedVoting = false;
   /** The time since which a batch has been waiting for the disk. */
   #savingSinceMs: number | undefined;
-  /** The same for the seal of the store. */
+  /** The time since which the seal has been waiting for the disk. */
   #sealingSinceMs: number | undefined;
 
-  constructor(context: MemberContext, learner: Learner) {
+  /** @param onRetired called when the store has applied more rules of retirement. */
+  constructor(context: MemberContext, learner: Learner, onRetired: () => void = () => undefined) {
     this.#context = context;
+    this.#onRetired = onRetired;
     this.#learner = learner;
     this.#inbox = new Inbox(context.settings.acceptorQueueMax, context.settings.acceptorBytesMax);
-    const { commits, isSealed } = context.store;
+    const { commits, isSealed, identity } = context.store;
+    this.#floorRegister = floorRegisterOf(identity.epoch);
     this.#isSealed = isSealed;
     this.#journalEnd = { commit: commits, openingsAfter: commits, incarnation: 0, opening: 0 };
     this.child = new Child('acceptor', acceptorMachine, { work: this });
@@ -154,7 +61,7 @@ export class Acceptor implements AcceptorWork {
       this.#context.emit({ type: 'overloaded', requests: job.requests.length });
       return false;
     }
-    // A step of the machine is costly, so it hears only of the first message of each kind in the inbox.
+    // A step of the machine is costly, so it is notified only of the first urgent and the first deferrable message.
     if (this.hasUrgentJobs && !hadUrgentJobs) this.child.send({ type: 'URGENT' });
     else if (!hadJobs) this.child.send({ type: 'DEFERRABLE' });
     return true;
@@ -171,7 +78,7 @@ export class Acceptor implements AcceptorWork {
       isDeferrable,
       respond: (replies) => {
         const isChosen = this.#learner.onSaved(opening, replies);
-        // The home no longer listens for the votes on an opening that it has reported as chosen.
+        // The sender no longer listens for the votes on an opening that it has reported as chosen.
         if (isChosen && isDeferrable) return;
         const opened = openedOf(opening, replies);
         if (opened !== undefined) respond(opened);
@@ -179,7 +86,19 @@ export class Acceptor implements AcceptorWork {
     });
   }
 
-  /** Ends the votes of this member in its epoch. Resolves once that is on disk, and every vote before it. */
+  /** Asks to raise the floor. `respond` is called once the floor and all earlier votes are on disk. */
+  raiseFloor(from: MemberId, ballot: Ballot, respond: (report: FloorReport) => void): void {
+    const requests: Raise[] = [{ type: 'raise', name: this.#floorRegister, ballot }];
+    const onSaved = () => respond({ floor: this.floor, commit: this.#context.store.commits });
+    this.ask({ from, requests, onSaved, respond: () => undefined });
+  }
+
+  /** The ballot that this acceptor has promised for all registers. It is `NO_BALLOT` until the first batch. */
+  get floor(): Ballot {
+    return this.#floor ?? NO_BALLOT;
+  }
+
+  /** Ends the votes of this member in its epoch. Resolves once the seal and all earlier votes are on disk. */
   seal(): Promise<void> {
     // Only once: a second seal could reach the disk after the store has entered the next epoch, and end that one.
     this.#sealing ??= this.#seal();
@@ -195,13 +114,13 @@ export class Acceptor implements AcceptorWork {
     this.#sealingSinceMs = undefined;
   }
 
-  /** Stops voting, because the store is about to enter another epoch. Votes that are being saved come before that. */
-  leave(): void {
-    this.#hasLeft = true;
+  /** Stops voting, because the store is about to enter another epoch. A save in progress still completes first. */
+  stopVoting(): void {
+    this.#hasStoppedVoting = true;
   }
 
-  /** Applies requests that need no answer. Resolves once they are on disk, and everything before them. */
-  take(requests: readonly (Decide | Adopt)[]): Promise<void> {
+  /** Applies requests that need no answer. Resolves once they and all earlier requests are on disk. */
+  take(requests: readonly (Decide | Adopt | Reserve)[]): Promise<void> {
     const { self, clock, settings } = this.#context;
     return new Promise((onSaved) => {
       const job: Job = { from: self, requests, onSaved, respond: () => undefined };
@@ -230,8 +149,8 @@ export class Acceptor implements AcceptorWork {
     return nowMs - Math.min(this.#savingSinceMs ?? nowMs, this.#sealingSinceMs ?? nowMs);
   }
 
-  get mayLeave(): boolean {
-    return this.#context.rules.mayLeave(this.#batch.ready, this.#batch.isSaved);
+  get maySend(): boolean {
+    return this.#context.rules.maySend(this.#batch.ready, this.#batch.isSaved);
   }
 
   get hasUrgentJobs(): boolean {
@@ -245,7 +164,7 @@ export class Acceptor implements AcceptorWork {
   load(): void {
     const { store, settings, clock } = this.#context;
     const jobs = this.#inbox.takeBatch(settings.batchRegistersMax);
-    const names = namesIn(jobs);
+    const names = this.#floor === undefined ? [...namesIn(jobs), this.#floorRegister] : namesIn(jobs);
     const known = store.find(names);
     if (known !== undefined) {
       this.#decide(jobs, known);
@@ -262,13 +181,16 @@ export class Acceptor implements AcceptorWork {
     const { store, clock, emit } = this.#context;
     const batch = this.#batch;
     const startedMs = clock.now();
+    const { entries } = store.retired;
     this.#savingSinceMs = startedMs;
     store.save(batch.ready.save).then(() => {
       batch.isSaved = true;
+      this.#context.tracing?.onSaved(batch.ready.save);
       this.#savingSinceMs = undefined;
       const openings = batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
       emit({ type: 'committed', registers: batch.ready.save.length, tookMs: clock.now() - startedMs });
+      if (store.retired.entries > entries) this.#onRetired();
       this.child.send({ type: 'SAVED' });
     }, this.#fail);
   }
@@ -290,19 +212,22 @@ export class Acceptor implements AcceptorWork {
   #respond(job: Job, replies: readonly Reply[]): void {
     job.onSaved?.();
     if (replies.length === 0) return;
-    this.#context.emit({ type: 'answered', to: job.from, replies });
+    this.#context.emit({
+      type: 'answered',
+      to: job.from,
+      replies: replies.filter((reply) => reply.type !== 'retired'),
+    });
     job.respond(replies);
   }
 
   #decide(jobs: readonly Job[], states: ReadonlyMap<string, RegisterState>): void {
-    if (this.#hasLeft) return;
-    const { onRequest, onSealedRequest } = this.#context.rules;
+    if (this.#hasStoppedVoting) return;
+    this.#floor ??= states.get(this.#floorRegister)?.promised ?? NO_BALLOT;
     try {
       const ready = onBatch(
         states,
         jobs.map(({ requests }) => requests),
-        // Only a sealed acceptor is asked to adopt anything.
-        this.#isSealed ? onSealedRequest : (state, request) => onRequest(state, request as Request),
+        this.#apply,
       );
       this.#batch = { jobs, ready, isSaved: false };
       this.child.send({ type: 'DECIDED' });
@@ -310,6 +235,23 @@ export class Acceptor implements AcceptorWork {
       this.#fail(cause);
     }
   }
+
+  /** Applies the rule for one request. */
+  readonly #apply = (state: RegisterState, request: AcceptorRequest): Verdict => {
+    const { rules, store } = this.#context;
+    if (store.retired.covers(request.name)) return rules.onRetiredRequest(state, request);
+    // A sealed acceptor reserves too, because a takeover that has not seen the seal yet relies on the reservation.
+    if (request.type === 'reserve') return rules.onReserve(state, request);
+    if (request.type === 'raise') {
+      const verdict = rules.onRaise(state, request);
+      this.#floor = verdict.state.promised;
+      return verdict;
+    }
+    // Only a sealed acceptor is asked to adopt anything.
+    if (this.#isSealed || request.type === 'adopt') return rules.onSealedRequest(state, request);
+    const reply = isFloor(this.floor) ? rules.rejectionByFloor(this.floor, state, request) : undefined;
+    return reply === undefined ? rules.onRequest(state, request) : { state, reply };
+  };
 
   readonly #fail = (cause: unknown): void => this.child.send({ type: 'FAILED', cause });
 }
@@ -321,88 +263,4 @@ function namesIn(jobs: readonly Job[]): readonly string[] {
   const names = new Set<string>();
   for (const { requests } of jobs) for (const { name } of requests) names.add(name);
   return [...names];
-}
-
-type QueuedJob = Pick<Job, 'requests' | 'isDeferrable' | 'onSaved'>;
-
-/** The queue of an acceptor. It is bounded, and adding a message costs the same however many wait. */
-export class Inbox<Job extends QueuedJob> {
-  readonly #requestsMax: number;
-  readonly #bytesMax: number;
-  #jobs: Job[] = [];
-  #requests = 0;
-  #bytes = 0;
-  #urgentJobs = 0;
-
-  /**
-   * @param requestsMax the most requests that may wait. Further messages are rejected.
-   * @param bytesMax the bytes of their values from which on further messages are rejected.
-   */
-  constructor(requestsMax: number, bytesMax: number) {
-    this.#requestsMax = requestsMax;
-    this.#bytesMax = bytesMax;
-  }
-
-  /** Whether a member waits for one of the replies. */
-  get hasUrgentJobs(): boolean {
-    return this.#urgentJobs > 0;
-  }
-
-  /** The number of requests that wait. */
-  get requests(): number {
-    return this.#requests;
-  }
-
-  get isEmpty(): boolean {
-    return this.#jobs.length === 0;
-  }
-
-  /**
-   * Adds a message.
-   * @returns false if there is no room for it.
-   */
-  push(job: Job): boolean {
-    const isFull = this.#requests + job.requests.length > this.#requestsMax || this.#bytes >= this.#bytesMax;
-    // A message that is larger than the whole queue would never find room.
-    if (isFull && this.#requests > 0) return false;
-    this.#jobs.push(job);
-    this.#count(job, 1);
-    return true;
-  }
-
-  /** Removes the oldest messages, as many as fit into one batch, and at least one. */
-  takeBatch(batchRequestsMax: number): readonly Job[] {
-    let jobs = 0;
-    let requests = 0;
-    for (const job of this.#jobs) {
-      if (jobs > 0 && requests + job.requests.length > batchRequestsMax) break;
-      requests += job.requests.length;
-      jobs += 1;
-    }
-    const batch = jobs === this.#jobs.length ? this.#jobs : this.#jobs.slice(0, jobs);
-    this.#jobs = jobs === this.#jobs.length ? [] : this.#jobs.slice(jobs);
-    for (const job of batch) this.#count(job, -1);
-    return batch;
-  }
-
-  #count(job: Job, by: 1 | -1): void {
-    this.#requests += by * job.requests.length;
-    for (const request of job.requests) this.#bytes += by * valueBytesOf(request);
-    if (isUrgent(job)) this.#urgentJobs += by;
-  }
-}
-
-/**
- * Returns whether a member waits for the reply. None waits after a decide, or after an opening that others
- * answer first.
- */
-function isUrgent({ requests, isDeferrable, onSaved }: QueuedJob): boolean {
-  if (onSaved !== undefined) return true;
-  return isDeferrable !== true && requests.some(({ type }) => type !== 'decide');
-}
-
-function valueBytesOf(request: Request | Adopt): number {
-  if (request.type === 'accept') return request.proposal.value.length;
-  if (request.type === 'adopt') return request.held?.accepted?.proposal.value.length ?? 0;
-  return request.type === 'decide' ? request.decision.proposal.value.length : 0;
 }

@@ -7,7 +7,7 @@ import type { Settings } from '../settings.ts';
 import { Distance } from './distance.ts';
 import type { Life } from './life.ts';
 
-/** Which other members this one listens to. */
+/** The peers that this member has admitted and can hear. */
 export interface Hearing {
   /** Returns whether a sender is the process that this member accepts for its id. Records that it was heard. */
   trusts(sender: Credentials): boolean;
@@ -21,9 +21,10 @@ export interface MemberContext extends Ports {
   /** The size of the cluster, this member included. */
   readonly members: number;
   readonly rules: Rules;
-  /** Adapted to how far the other members are. */
+  /** The settings, with timeouts adapted to the distance of the other members. */
   readonly settings: Settings;
   readonly distance: Distance;
+  readonly wallClock: () => number;
   /** Whether this is an observer: see `PassOn`. It never votes, and takes no writes. */
   readonly isObserver: boolean;
   /** Returns the identity of this process, with the current count of commits. */
@@ -46,6 +47,7 @@ export function newContext(
   const distance = new Distance(members.length, rules.isFar, settings);
   return {
     ...ports,
+    wallClock: ports.wallClock ?? Date.now,
     isObserver,
     self: member,
     members: members.length,

@@ -1,78 +1,8 @@
-import { setup } from 'xstate';
 import type { PeerMessage, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { Child } from './child.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import { Child } from './life.ts';
-
-export interface InChargeInput {
-  /** Whether this member is the home, which is in charge whenever it serves. */
-  readonly isHome: boolean;
-  /** Starts or stops taking the clients' writes. */
-  readonly takeWrites: (takes: boolean) => void;
-}
-
-export type InChargeEvent =
-  /** This member serves. */
-  | { type: 'SERVING' }
-  /** No member ahead in the succession takes the writes. */
-  | { type: 'AHEAD_GONE' }
-  /** A member ahead in the succession takes the writes again. */
-  | { type: 'AHEAD_BACK' }
-  /** This member hears no majority any more. */
-  | { type: 'CUT_OFF' }
-  /** This member hears a majority again. */
-  | { type: 'HEARING' }
-  /** This member leaves the writes to others for good. */
-  | { type: 'LEAVING' };
-
-/**
- * Decides whether this member takes the clients' writes. For speed, only one member should. Two of them are
- * safe: they are two competing proposers, and round 0 belongs to the home alone.
- */
-export const inChargeMachine = setup({
-  types: {
-    context: {} as InChargeInput,
-    events: {} as InChargeEvent,
-    input: {} as InChargeInput,
-  },
-  guards: { isHome: ({ context }) => context.isHome },
-  actions: {
-    takeWrites: ({ context }) => context.takeWrites(true),
-    leaveWrites: ({ context }) => context.takeWrites(false),
-  },
-}).createMachine({
-  id: 'inCharge',
-  context: ({ input }) => input,
-  initial: 'joining',
-  on: { LEAVING: '.left' },
-  states: {
-    joining: {
-      description: 'The member does not serve yet.',
-      on: { SERVING: [{ guard: 'isHome', target: 'leading' }, { target: 'following' }] },
-    },
-    following: {
-      description: 'A member ahead in the succession takes the writes.',
-      on: { AHEAD_GONE: 'standingIn' },
-    },
-    standingIn: {
-      description: 'No member ahead takes the writes, so this one does, in rounds with both phases.',
-      entry: 'takeWrites',
-      exit: 'leaveWrites',
-      on: { AHEAD_BACK: 'following' },
-    },
-    leading: {
-      description: 'The home takes the writes, and opens registers in round 0.',
-      entry: 'takeWrites',
-      exit: 'leaveWrites',
-      on: { CUT_OFF: 'cutOff' },
-    },
-    cutOff: {
-      description: 'The home hears no majority, so it leaves the writes to a member that does.',
-      on: { HEARING: 'leading' },
-    },
-    left: { description: 'The member has left the writes to others.' },
-  },
-});
+import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
 /** A member that is ahead of this one in the succession. */
 interface Ahead {
@@ -81,47 +11,50 @@ interface Ahead {
   state: 'unknown' | 'up' | 'gone';
   /** The time of the first probe without an answer. */
   waitingSinceMs: number | undefined;
-  /** How long it took to answer when it was slow. It fades with every answer. */
+  /** The longest time that it took to answer a probe. Each answer lets this decay. */
   slowestMs: number;
   /** Functions that each stop listening for the answer to one probe. */
   readonly stops: (() => void)[];
 }
 
-/** How long the answer to a probe is listened for, however many further probes leave meanwhile. */
+/** How long a member waits for the answer to a probe, even if it sends further probes meanwhile. */
 const PROBE_LISTEN_MS = 1_200;
-/** The least number of probes whose answers are listened for. */
+/** The least number of probes whose answers it waits for. */
 const PROBES_MIN = 8;
-/** How many times as long as its slowest answer a member may be silent before it is taken for gone. */
+/** A member counts as gone once it has been silent for this multiple of its slowest answer. */
 const PATIENCE = 2;
 /** The decay of the slowest answer with each further one. It halves in ten seconds. */
 const FADING = 0.99;
-/** The longest that a leaving member waits for another one to take the writes. */
-const HAND_OVER_TIMEOUT_MS = 600;
 
 /**
- * Keeps one member in charge of the clients' writes. Each member probes the nearest one ahead of it that
- * is up, and takes the writes when every member ahead is gone. So the second member watches the home, and
- * the third waits for the second. A member that hears no majority leaves the writes to the others.
+ * Keeps one member in charge of the clients' writes. Each member probes the nearest one ahead of it that is up, and
+ * takes the writes when every member ahead is gone. So the second member watches the home, and the third watches the
+ * second.
+ *
+ * A member that hears no majority reports itself as gone, so that one with a majority stands in. It keeps taking
+ * writes until it learns of such a member: if nobody took them, NATS would tell clients that nothing was started,
+ * while an earlier attempt of the same write may still win.
+ *
+ * A member also reports itself as gone while it stands aside: see `setLeftBehind` and `setReturning`.
  */
 export class InCharge {
   readonly child: Child<InChargeEvent>;
-  /** Returns whether this member misses the home. A stand-in ahead of it asks, before it replaces the home. */
-  missesHome: () => boolean = () => false;
   readonly #context: MemberContext;
   readonly #peers: Hearing;
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
-  #takesWrites = false;
-  /** When it last looked at the members ahead, and how long it has stood in for them by then. */
-  #watchedMs = 0;
-  #standsInMs = 0;
-  #isCutOff = false;
-  #isServing = false;
-  #isLeaving = false;
-  #hasStopped = false;
-  #handedOver: Promise<void> | undefined;
-  /** Called when another member takes the writes while this one leaves. */
-  #onSuccessor: () => void = () => undefined;
+  /** Resolves once this member has left the writes to others. */
+  readonly #left: Promise<void>;
+  readonly #resolveLeft: () => void;
+  /** Functions that each stop listening for the answers to one `#askWhoTakes`. */
+  readonly #questions: (() => void)[] = [];
+  /** The state of the machine, which alone sets it. */
+  #state: InChargeState = 'joining';
+  /** The last time at which a member with a majority answered that it takes the writes. */
+  #takenElsewhereMs = Number.NEGATIVE_INFINITY;
+  /** The time since which this member has been copying from a later epoch. */
+  #leftBehindMs: number | undefined;
+  #isReturning = false;
   #timer: unknown;
 
   /** @param succession see `protocol/round-zero.ts`. */
@@ -133,145 +66,166 @@ export class InCharge {
       .slice(0, place)
       .reverse()
       .map((member) => ({ member, state: 'unknown', waitingSinceMs: undefined, slowestMs: 0, stops: [] }));
-    this.child = new Child('inCharge', inChargeMachine, {
-      isHome: place === 0,
-      takeWrites: (takes: boolean) => this.#takeWrites(takes),
+    const onEnter = (state: InChargeState) => this.#onEnter(state);
+    this.child = new Child('inCharge', inChargeMachine, { isHome: place === 0, onEnter });
+    let resolveLeft: () => void = () => undefined;
+    this.#left = new Promise((resolve) => {
+      resolveLeft = resolve;
     });
+    this.#resolveLeft = resolveLeft;
   }
 
   get takesWrites(): boolean {
-    return this.#takesWrites;
+    return TAKING_WRITES.has(this.#state);
   }
 
-  /** How long this member has taken the writes in place of the home without a break; 0 if it does not. */
-  get standsInMs(): number {
-    return this.#standsInMs;
+  /** Whether another member stands in for this one, because it is a returning home or has been copying for a while. */
+  get isRelieved(): boolean {
+    const { clock, settings } = this.#context;
+    const copyingMs = this.#leftBehindMs === undefined ? 0 : clock.now() - this.#leftBehindMs;
+    return this.#isReturning || copyingMs >= settings.chargeSilentMs;
   }
 
-  /** Whether it stands in for a member that is silent but connected: NATS gives that one a share of the writes. */
-  get coversSilent(): boolean {
-    const { chargeSilentMs, probeDelayMs } = this.#context.settings;
-    // Of a member that is not connected, NATS says so within a round trip.
-    return this.#takesWrites && this.#ahead.some((ahead) => this.#silentMs(ahead) >= chargeSilentMs - probeDelayMs);
+  /** A member that copies keeps the writes that it has until a stand-in notices its silence. Most copies end sooner. */
+  get #standsAside(): boolean {
+    return this.isRelieved || (this.#leftBehindMs !== undefined && !this.takesWrites);
   }
 
   /** Starts to watch who takes the writes, once this member serves. */
   start(): void {
-    if (this.#isLeaving) return;
-    this.#isServing = true;
-    this.child.send({ type: 'SERVING' });
+    this.child.send({ type: this.#standsAside ? 'STAND_ASIDE' : 'SERVING' });
+    this.#watchAhead();
+  }
+
+  /** Sets whether this member copies from a later epoch. The members of that epoch ignore its probes and proposals. */
+  setLeftBehind(isLeftBehind: boolean): void {
+    this.#leftBehindMs = isLeftBehind ? (this.#leftBehindMs ?? this.#context.clock.now()) : undefined;
+  }
+
+  /** Sets whether this home leaves the writes to its stand-in for now: see `Homecoming`. */
+  setReturning(isReturning: boolean): void {
+    if (isReturning === this.#isReturning) return;
+    this.#isReturning = isReturning;
     this.#watchAhead();
   }
 
   /** Handles a message of another member about who takes the writes. */
   hear(message: Extract<PeerMessage, { readonly type: 'probe' | 'charge' }>, respond: Respond): void {
-    const isAhead = this.#ahead.some(({ member }) => member === message.sender.member);
     if (message.type === 'probe') {
-      const lookedAfter = isAhead ? !this.missesHome() : this.#isLookedAfter();
+      const hasWriter = this.#hasWriter();
       // Do not answer while this is unknown: the sender then treats this member as down.
-      if (lookedAfter !== undefined) respond(this.#chargeMessage(lookedAfter));
+      if (hasWriter !== undefined) respond(this.#chargeMessage(hasWriter));
       return;
     }
-    if (message.lookedAfter && !isAhead && this.#isServing) this.#context.onCovered?.();
-    this.#onCharge(message.sender.member, message.lookedAfter);
-    if (message.lookedAfter) this.#onSuccessor();
-    else if (this.#takesWrites) respond(this.#chargeMessage());
+    this.#onCharge(message.sender.member, message.hasWriter);
+    if (message.hasWriter && this.#state === 'handingOver') this.child.send({ type: 'TAKEN_OVER' });
+    if (!message.hasWriter && this.takesWrites) respond(this.#chargeMessage());
   }
 
   /** Hands the writes over. Resolves once another member takes them, or after a timeout. */
-  leave(): Promise<void> {
-    this.#handedOver ??= this.#handOver().then(() => this.stop());
-    return this.#handedOver;
+  handOver(): Promise<void> {
+    const { transport, members } = this.#context;
+    if (this.#state === 'joining') this.stop();
+    if (!this.#isWatching) return this.#left;
+    this.#stopWatching();
+    if (this.takesWrites && members > 1 && this.#peers.hearsMajority) {
+      this.child.send({ type: 'HAND_OVER' });
+      this.#askWhoTakes();
+    } else {
+      this.stop();
+      transport.tell(this.#chargeMessage());
+    }
+    return this.#left;
   }
 
   stop(): void {
-    if (this.#hasStopped) return;
-    this.#hasStopped = true;
-    this.#isLeaving = true;
-    this.#isServing = false;
     this.#stopWatching();
     this.child.send({ type: 'LEAVING' });
+    // At the end of an epoch the machine has already stopped, and the service keeps its subscription to writes.
+    this.#resolveLeft();
   }
 
-  #handOver(): Promise<void> {
-    const { transport, clock, members } = this.#context;
-    this.#isLeaving = true;
-    this.#stopWatching();
-    if (!this.#isServing) return Promise.resolve();
-    if (!this.#takesWrites || members === 1) {
-      transport.tell(this.#chargeMessage());
-      return Promise.resolve();
-    }
-    return new Promise((resolve) => {
-      const timer = clock.setTimeout(resolve, HAND_OVER_TIMEOUT_MS);
-      this.#onSuccessor = () => {
-        stop();
-        clock.clearTimeout(timer);
-        resolve();
-      };
-      const stop = transport.ask(this.#chargeMessage(), (answer) => {
-        if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender)) return;
-        if (answer.lookedAfter) this.#onSuccessor();
-      });
-    });
+  get #isWatching(): boolean {
+    return !this.#context.life.hasEnded && !['joining', 'handingOver', 'left'].includes(this.#state);
   }
 
-  #takeWrites(takes: boolean): void {
-    this.#takesWrites = takes;
-    this.#context.emit({ type: 'charge', takesWrites: takes });
+  #onEnter(state: InChargeState): void {
+    const tookWrites = this.takesWrites;
+    this.#state = state;
+    const { takesWrites } = this;
+    if (takesWrites !== tookWrites) this.#context.emit({ type: 'charge', takesWrites });
     // Tell the others at once, so that a stand-in steps back without having to probe.
-    if (takes) this.#context.transport.tell(this.#chargeMessage());
+    if (takesWrites && !tookWrites) this.#context.transport.tell(this.#chargeMessage());
+    if (state !== 'left') return;
+    this.#stopWatching();
+    this.#resolveLeft();
   }
 
-  /** Returns whether this member or one ahead of it takes the writes; undefined while that is unknown. */
-  #isLookedAfter(): boolean | undefined {
-    if (this.#isLeaving || this.#isCutOff) return false;
-    if (this.#takesWrites || this.#ahead.some(({ state }) => state === 'up')) return true;
+  /** Returns whether this member or one ahead of it takes the writes and can decide them; undefined if unknown. */
+  #hasWriter(): boolean | undefined {
+    if (this.#state === 'joining') return undefined;
+    if (!this.#isWatching || this.#state === 'standingAside' || !this.#peers.hearsMajority) return false;
+    if (this.takesWrites || this.#ahead.some(({ state }) => state === 'up')) return true;
     return undefined;
   }
 
-  #chargeMessage(lookedAfter = this.#isLookedAfter() ?? false): PeerMessage {
-    return { type: 'charge', sender: this.#context.credentials(), lookedAfter };
+  #chargeMessage(hasWriter = this.#hasWriter() ?? false): PeerMessage {
+    return { type: 'charge', sender: this.#context.credentials(), hasWriter };
   }
 
   #watchAhead(): void {
     const { clock, settings, rules, members } = this.#context;
-    if (!this.#isServing || this.#isLeaving) return;
+    if (!this.#isWatching) return;
     clock.clearTimeout(this.#timer);
     // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
     if (members > 1) this.#timer = clock.setTimeout(() => this.#watchAhead(), settings.probeDelayMs);
-    this.#noteHearing(this.#peers.hearsMajority);
+    if (this.#standsAside) {
+      this.child.send({ type: 'STAND_ASIDE' });
+      for (const ahead of this.#ahead) this.#reset(ahead);
+      return;
+    }
+    if (this.#state === 'standingAside') this.child.send({ type: 'NEEDED' });
+    const { hearsMajority } = this.#peers;
+    if (!hearsMajority) this.#askWhoTakes();
+    if (!hearsMajority && this.#isTakenElsewhere()) this.child.send({ type: 'CUT_OFF' });
+    else if (this.#state === 'cutOff') this.child.send({ type: 'NEEDED' });
     const near = this.#ahead.findIndex((ahead) => !this.#isGone(ahead));
     const asked = near < 0 ? this.#ahead : this.#ahead.slice(0, near + 1);
     for (const ahead of asked) this.#probe(ahead);
-    // The state of the members beyond is out of date.
+    // Members further ahead are not probed, so their state would go stale.
     for (const ahead of this.#ahead.slice(asked.length)) this.#reset(ahead);
     const isGone = this.#ahead.map(({ state }) => state === 'gone');
-    const standsIn = !this.#isCutOff && rules.mustStandIn(isGone, this.#takesWrites);
+    const standsIn = rules.mustStandIn(isGone, this.takesWrites);
     this.child.send({ type: standsIn ? 'AHEAD_GONE' : 'AHEAD_BACK' });
-    this.#countStandingIn(standsIn && this.#ahead.length > 0);
   }
 
-  #countStandingIn(standsIn: boolean): void {
-    const { clock, settings } = this.#context;
-    const nowMs = clock.now();
-    const passedMs = nowMs - this.#watchedMs;
-    this.#watchedMs = nowMs;
-    // A process that was suspended does not know who took the writes meanwhile.
-    const isUnbroken = standsIn && passedMs < settings.probeDelayMs + settings.peerSilentMs;
-    this.#standsInMs = isUnbroken ? this.#standsInMs + passedMs : 0;
+  /** Tells the others that this member cannot decide writes. A member that takes them answers. */
+  #askWhoTakes(): void {
+    const { transport, clock } = this.#context;
+    this.#makeRoom(this.#questions);
+    const stop = transport.ask(this.#chargeMessage(false), (answer) => {
+      if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender) || !answer.hasWriter) return;
+      this.#takenElsewhereMs = clock.now();
+      this.child.send({ type: 'TAKEN_OVER' });
+    });
+    this.#questions.push(stop);
   }
 
-  #noteHearing(hearsMajority: boolean): void {
-    if (this.#isCutOff !== hearsMajority) return;
-    this.#isCutOff = !hearsMajority;
-    this.child.send({ type: hearsMajority ? 'HEARING' : 'CUT_OFF' });
+  /** Returns whether others take the writes. If NATS denies this member their messages, it has to assume so. */
+  #isTakenElsewhere(): boolean {
+    const { transport, clock, settings } = this.#context;
+    return transport.isDenied === true || clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
+  }
+
+  /** Stops listening for the answers to the oldest question, if there are too many. */
+  #makeRoom(stops: (() => void)[]): void {
+    if (stops.length >= Math.max(PROBES_MIN, PROBE_LISTEN_MS / this.#context.settings.probeDelayMs)) stops.shift()?.();
   }
 
   #isGone(ahead: Ahead): boolean {
     const { settings } = this.#context;
-    // A busy member is not gone: repeated takeovers would keep both members busier. But an answer may also be slow
-    // because this process was suspended, and nobody waits for a member that counts as down.
+    // Wait longer for a member that has been slow, because repeated takeovers would add to its load. The wait is
+    // capped, because a suspension of this process also looks like a slow answer.
     const patienceMs = Math.min(PATIENCE * ahead.slowestMs, settings.peerSilentMs);
     const longestMs = Math.max(settings.chargeSilentMs, patienceMs);
     if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';
@@ -283,8 +237,8 @@ export class InCharge {
   }
 
   #probe(ahead: Ahead): void {
-    const { transport, clock, settings } = this.#context;
-    if (ahead.stops.length >= Math.max(PROBES_MIN, PROBE_LISTEN_MS / settings.probeDelayMs)) ahead.stops.shift()?.();
+    const { transport, clock } = this.#context;
+    this.#makeRoom(ahead.stops);
     const askedMs = clock.now();
     ahead.waitingSinceMs ??= askedMs;
     const stop = transport.askOne(
@@ -292,9 +246,9 @@ export class InCharge {
       { type: 'probe', sender: this.#context.credentials() },
       (answer) => {
         if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender)) return;
-        // Not the time since the last answer: a member that was gone for a minute is not a slow one.
+        // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
         ahead.slowestMs = Math.max(FADING * ahead.slowestMs, clock.now() - askedMs);
-        this.#onCharge(ahead.member, answer.lookedAfter);
+        this.#onCharge(ahead.member, answer.hasWriter);
       },
       () => this.#onCharge(ahead.member, false),
     );
@@ -302,12 +256,12 @@ export class InCharge {
   }
 
   /** Records whether a member ahead reports the writes as taken. */
-  #onCharge(member: MemberId, lookedAfter: boolean): void {
+  #onCharge(member: MemberId, hasWriter: boolean): void {
     const ahead = this.#ahead.find((one) => one.member === member);
     if (ahead === undefined) return;
     const before = ahead.state;
     this.#reset(ahead);
-    ahead.state = lookedAfter ? 'up' : 'gone';
+    ahead.state = hasWriter ? 'up' : 'gone';
     if (before !== ahead.state) this.#watchAhead();
   }
 
@@ -318,8 +272,8 @@ export class InCharge {
   }
 
   #stopWatching(): void {
-    this.#standsInMs = 0;
     this.#context.clock.clearTimeout(this.#timer);
+    for (const stop of this.#questions.splice(0)) stop();
     for (const ahead of this.#ahead) this.#reset(ahead);
   }
 }

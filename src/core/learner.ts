@@ -1,123 +1,83 @@
-import { assertSameDecision } from '../protocol/acceptor.ts';
 import type { Ballot } from '../protocol/ballot.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opening, Reply } from '../protocol/messages.ts';
-import { type Decision, isOfEpochs } from '../protocol/register.ts';
+import type { Decision } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
+import type { DecisionCache } from './decision-cache.ts';
 
-/** The approximate size of an entry, without its name and value. */
-const ENTRY_OVERHEAD_BYTES = 200;
-
-/**
- * Caches the decisions that clients asked for. Entries never go out of date, because a decided value never
- * changes. Only requested decisions are cached, since the store finds the others as well: keeping every decision
- * was a third of the cost of a write. The cache has two generations, and forgets the older one as a whole.
- */
-export class DecisionCache {
-  readonly #generationBytesMax: number;
-  #young = new Map<string, Decision>();
-  #old = new Map<string, Decision>();
-  #youngBytes = 0;
-
-  constructor(bytesMax: number) {
-    this.#generationBytesMax = bytesMax / 2;
-  }
-
-  get(name: string): Decision | undefined {
-    const young = this.#young.get(name);
-    if (young !== undefined) return young;
-    const old = this.#old.get(name);
-    if (old !== undefined) this.#insert(name, old);
-    return old;
-  }
-
-  /** Adds a decision that a client was answered with. */
-  add(name: string, decision: Decision): void {
-    if (this.get(name) === undefined) this.#insert(name, decision);
-  }
-
-  /** Asserts that a decision agrees with the cached one. */
-  assertConsistent(name: string, decision: Decision): void {
-    const known = this.#young.get(name) ?? this.#old.get(name);
-    if (known !== undefined) assertSameDecision(name, known, decision);
-  }
-
-  #insert(name: string, decision: Decision): void {
-    if (this.#youngBytes >= this.#generationBytesMax) {
-      this.#old = this.#young;
-      this.#young = new Map();
-      this.#youngBytes = 0;
-    }
-    this.#young.set(name, decision);
-    this.#youngBytes += ENTRY_OVERHEAD_BYTES + name.length + decision.proposal.value.length;
-  }
-}
+type OnDecided = (name: string, decision: Decision) => void;
 
 /**
  * The learner of a member (Paxos Made Simple §2.3). It passes decisions to the tasks that wait for them,
  * and marks registers as decided in the store.
  */
 export class Learner {
-  /** The openings of which this member holds every decision. */
+  /** The openings whose decisions are all in this member's store. */
   readonly held = new HeldOpenings();
-  readonly #store: MemberContext['store'];
+  readonly #context: MemberContext;
   readonly #decisions: DecisionCache;
-  readonly #learner: OpeningLearner;
-  /** Called for each decision that it learns. */
-  onDecided: (name: string, decision: Decision) => void = () => undefined;
-  /** Called after that, if the register is about epochs. */
-  onEpochDecided = this.onDecided;
+  readonly #openings: OpeningLearner;
+  readonly #onDecided: OnDecided;
 
-  constructor({ store, rules }: MemberContext, decisions: DecisionCache) {
-    this.#store = store;
-    this.#learner = rules.newLearner();
+  /** @param onDecided called for each decision that this member learns. */
+  constructor(context: MemberContext, decisions: DecisionCache, onDecided: OnDecided) {
+    this.#onDecided = onDecided;
+    this.#context = context;
+    this.#openings = context.rules.newLearner();
     this.#decisions = decisions;
   }
 
   /**
-   * Takes in decisions of any member.
+   * Learns decisions that any member has reached.
    * @throws InvariantError for a decision that contradicts another.
    */
   learn(decides: readonly Decide[]): void {
     for (const { name, decision } of decides) {
       this.#decisions.assertConsistent(name, decision);
-      this.onDecided(name, decision);
-      if (isOfEpochs(name)) this.onEpochDecided(name, decision);
+      this.#onDecided(name, decision);
     }
   }
 
   onOpening(opening: Opening): void {
-    this.#learner.onOpening(opening);
+    this.#openings.onOpening(opening);
   }
 
-  /** @returns whether all writes of the opening are saved here, and known to be chosen. */
+  /**
+   * Records that this member's acceptor has saved its votes on an opening.
+   * @returns whether all writes of the opening are saved here, and known to be chosen.
+   */
   onSaved(opening: Opening, replies: readonly Reply[]): boolean {
-    const learned = this.#learner.onSaved(opening, replies);
+    const learned = this.#openings.onSaved(opening, replies);
     const isHeld = learned.markDecided.length === opening.writes.length;
     if (isHeld) this.held.add(opening.ballot, opening.number);
     this.#apply(learned);
     return isHeld;
   }
 
-  /** Learns from the home which of its earlier openings were chosen. */
+  /** Learns from the sender of an opening which of its earlier openings were chosen. */
   onChosenNotice(opening: Opening): void {
     for (const number of opening.chosen) {
-      const learned = this.#learner.onChosen(opening, number);
+      const learned = this.#openings.onChosen(opening, number);
       const { decides, markDecided } = learned;
       if (decides.length > 0 && markDecided.length === decides.length) this.held.add(opening.ballot, number);
       this.#apply(learned);
     }
   }
 
-  /** Records that this member, as the home, got all writes of an opening chosen. */
+  /** Records that this member, as the proposer, got all writes of an opening chosen. */
   onOwnChosen(ballot: Ballot, number: number): void {
-    const names = this.#learner.onOwnChosen({ ballot }, number);
+    const names = this.#openings.onOwnChosen({ ballot }, number);
     if (names.length > 0) this.held.add(ballot, number);
-    this.#store.markDecided(names);
+    this.#markDecided(names);
+  }
+
+  #markDecided(names: readonly string[]): void {
+    this.#context.store.markDecided(names);
+    this.#context.tracing?.onMarkedDecided(names);
   }
 
   #apply({ decides, markDecided }: Learned): void {
     if (decides.length > 0) this.learn(decides);
-    this.#store.markDecided(markDecided);
+    this.#markDecided(markDecided);
   }
 }

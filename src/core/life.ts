@@ -1,120 +1,17 @@
-import {
-  type Actor,
-  type AnyActorLogic,
-  type AnyActorRef,
-  createActor,
-  type EventObject,
-  enqueueActions,
-  setup,
-} from 'xstate';
+import { type Actor, type AnyActorRef, createActor } from 'xstate';
 import type { Emit, MemberState } from '../events.ts';
 import type { Clock, Ports, Random } from '../ports.ts';
+import { SESSION_MARK } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Settings } from '../settings.ts';
-
-/** A machine that lives as long as its member. */
-export class Child<Event extends EventObject = EventObject> {
-  /** Its name in the member's actor system. */
-  readonly id: string;
-  readonly logic: AnyActorLogic;
-  readonly input: unknown;
-  #actor: { send(event: EventObject): unknown } | undefined;
-
-  constructor(id: string, logic: AnyActorLogic, input: unknown) {
-    this.id = id;
-    this.logic = logic;
-    this.input = input;
-  }
-
-  /** Called once the machine runs. */
-  attach(actor: { send(event: EventObject): unknown }): void {
-    this.#actor = actor;
-  }
-
-  send(event: Event): void {
-    this.#actor?.send(event);
-  }
-}
-
-export interface MemberInput {
-  readonly emit: Emit;
-  readonly drainTimeoutMs: number;
-  /** The machines of the acceptor, of who is in charge, and of changes of members. */
-  readonly children: readonly Child[];
-}
-
-export type MemberMachineEvent =
-  /** Enough members listen to this one: a majority that includes it, or more while its store is new. */
-  | { type: 'ADMITTED' }
-  /** The proposer or the reader needs one more worker. */
-  | { type: 'SPAWN'; child: Child }
-  /** The member was asked to leave. */
-  | { type: 'DRAIN' }
-  /** No request is under way any more. */
-  | { type: 'DRAINED' }
-  /** The store has entered another epoch, in which another machine goes on. */
-  | { type: 'MOVED' }
-  /** The store failed, other members refused this one, or an invariant broke. */
-  | { type: 'FAILED'; reason: string };
-
-/**
- * The life cycle of a member, and the parent of its other machines. They start and stop with it. The member
- * answers clients while it serves, and other members in every state except the last two.
- */
-export const memberMachine = setup({
-  types: {
-    context: {} as MemberInput,
-    events: {} as MemberMachineEvent,
-    input: {} as MemberInput,
-  },
-  actions: {
-    emitState: ({ context, event }, { state }: { state: MemberState }) =>
-      context.emit(event.type === 'FAILED' ? { type: 'state', state, reason: event.reason } : { type: 'state', state }),
-    spawnChildren: enqueueActions(({ context, event, enqueue }) => {
-      // XState's types accept only children that the setup names.
-      const spawn = enqueue.spawnChild as (logic: AnyActorLogic, options: object) => void;
-      const children = event.type === 'SPAWN' ? [event.child] : context.children;
-      for (const { id, logic, input } of children) spawn(logic, { id, systemId: id, input });
-    }),
-  },
-  delays: { drainTimeout: ({ context }) => context.drainTimeoutMs },
-}).createMachine({
-  id: 'member',
-  context: ({ input }) => input,
-  entry: 'spawnChildren',
-  initial: 'joining',
-  on: { FAILED: '.failed', MOVED: '.moved', SPAWN: { actions: 'spawnChildren' } },
-  states: {
-    joining: {
-      description: 'The store is open. The member waits until enough others listen to it.',
-      entry: { type: 'emitState', params: { state: 'joining' } },
-      on: { ADMITTED: 'serving', DRAIN: 'draining' },
-    },
-    serving: {
-      entry: { type: 'emitState', params: { state: 'serving' } },
-      on: { DRAIN: 'draining' },
-    },
-    draining: {
-      description: 'Takes no new requests, and finishes those under way.',
-      entry: { type: 'emitState', params: { state: 'draining' } },
-      on: { DRAINED: 'stopped' },
-      after: { drainTimeout: 'stopped' },
-    },
-    stopped: { type: 'final', entry: { type: 'emitState', params: { state: 'stopped' } } },
-    moved: { description: 'The member goes on in another epoch.', type: 'final' },
-    failed: {
-      description: 'Answers nobody any more.',
-      type: 'final',
-      entry: { type: 'emitState', params: { state: 'failed' } },
-    },
-  },
-});
+import type { Child } from './child.ts';
+import { type MemberInput, type MemberMachineEvent, memberMachine } from './member-machine.ts';
 
 /** Runs the machine of a member, and the machines of its parts as its children. */
 export class Life {
   /** Resolves once the member has stopped or failed. */
   readonly ended: Promise<void>;
-  /** Identifies this life of the member to others. */
+  /** Identifies this process of the member to its peers. */
   readonly credentials: () => Credentials;
   readonly #complete: () => void;
   readonly #clock: Clock;
@@ -141,7 +38,7 @@ export class Life {
     this.#complete = complete;
   }
 
-  /** Adds the machines of the parts, which depend on this. Called once, before `start`. */
+  /** Adds the machines of the parts, which need this object to be built. Called once, before `start`. */
   add(...children: readonly Child[]): void {
     this.#children = children;
     this.#actor = createActor(memberMachine, { clock: this.#clock, input: { ...this.#input, children } });
@@ -152,7 +49,7 @@ export class Life {
     return this.#state;
   }
 
-  /** Whether the member goes on in another epoch, where its requests are made again. */
+  /** Whether the member continues in another epoch, where its requests are made again. */
   get hasMoved(): boolean {
     return this.#hasMoved;
   }
@@ -182,16 +79,16 @@ export class Life {
 
   send(event: MemberMachineEvent): void {
     if (this.hasEnded) return;
-    this.#hasMoved = event.type === 'MOVED';
+    this.#hasMoved = event.type === 'MOVED' && this.#state !== 'draining';
     this.#actor?.send(event);
   }
 }
 
-/** Draws the token that identifies a process: 64 random bits in hex. */
+/** Draws the token that identifies a process: a mark for the release, and 64 random bits in hex. */
 function newSession(random: Random): string {
   const word = () =>
     Math.floor(random() * 2 ** 32)
       .toString(16)
       .padStart(8, '0');
-  return word() + word();
+  return SESSION_MARK + word() + word();
 }

@@ -1,11 +1,14 @@
-import { VALUE_AROUND_BYTES } from '../contract/way-out.ts';
+import { VALUE_AROUND_BYTES } from '../nats-libraries/sending.ts';
 import type { PeerMessage, Transport } from '../ports.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
+import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
 import type { Acceptor } from './acceptor.ts';
-import type { BatchLimits, Pace } from './batches.ts';
+import type { BatchLimits } from './batch-queue.ts';
+import type { BatchWindow } from './batch-window.ts';
 import type { Hearing, MemberContext } from './context.ts';
+import { LateAnswers, valueBytesIn } from './late-answers.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 
@@ -17,19 +20,19 @@ export function fitsMessage(valueBytes: number, { payloadBytesMax }: Room): bool
   return valueBytes <= payloadBytesMax - VALUE_AROUND_BYTES;
 }
 
-/** Returns the most bytes that the writes of one message may take at present, if the message cannot be split. */
+/** Returns the most bytes that the writes of one message may take at present. It cannot be split. */
 export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): number {
   return Math.min(settings.batchBytesMax, payloadBytesMax - VALUE_AROUND_BYTES);
 }
 
 /** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
-export function openingLimits(settings: Settings, room: Room, pace: Pace): BatchLimits {
+export function openingLimits(settings: Settings, room: Room, batchWindow: BatchWindow): BatchLimits {
   const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
   return {
     batchesInFlightMax: openingsInFlightMax,
     fullBatchesInFlightMax,
     get batchRegistersMax() {
-      return pace.batchRegistersMax;
+      return batchWindow.batchRegistersMax;
     },
     get batchBytesMax() {
       return batchBytesMaxOf(settings, room);
@@ -45,7 +48,7 @@ export function openingLimits(settings: Settings, room: Room, pace: Pace): Batch
 export function fittingOpened({ number, refusals }: Opened, opening: Ballot, bytesMax: number): Opened {
   let bytes = refusals.reduce((sum, { name }) => sum + ENTRY_OVERHEAD_BYTES + name.length, 0);
   const fitting = refusals.map((refusal): Opened['refusals'][number] => {
-    if (refusal.type === 'rejected') return refusal;
+    if (refusal.type !== 'decided') return refusal;
     const { ballot, proposal } = refusal.decision;
     const more = proposal.opId.length + proposal.value.length;
     if (bytes + more > bytesMax) return { type: 'rejected', name: refusal.name, ballot: opening, promised: ballot };
@@ -57,17 +60,24 @@ export function fittingOpened({ number, refusals }: Opened, opening: Ballot, byt
 
 /**
  * Sends requests to all members, and to this member's own acceptor in memory. Drops answers of processes
- * that this member does not listen to.
+ * that this member has not admitted.
  */
 export class Messenger {
   readonly #context: MemberContext;
   readonly #peers: Pick<Hearing, 'trusts'>;
   readonly #acceptor: Acceptor;
+  readonly #late: LateAnswers;
 
   constructor(context: MemberContext, peers: Pick<Hearing, 'trusts'>, acceptor: Acceptor) {
     this.#context = context;
     this.#peers = peers;
     this.#acceptor = acceptor;
+    this.#late = new LateAnswers(context.clock);
+  }
+
+  /** The time to wait for the replies to `ask`. */
+  get phaseTimeoutMs(): number {
+    return Math.max(this.#context.settings.phaseTimeoutMs, this.#late.phaseMs);
   }
 
   /**
@@ -75,19 +85,29 @@ export class Messenger {
    * @returns a function that stops listening for replies.
    */
   ask(requests: readonly Request[], onReplies: (from: MemberId, replies: readonly Reply[]) => void): () => void {
-    const { self, emit } = this.#context;
+    const { self, emit, clock, settings, members } = this.#context;
     emit({ type: 'asked', requests });
+    const askedMs = clock.now();
+    const answered = new Set([self]);
+    // A phase that has ended may be listened to for long, and must not keep its values in memory.
+    const sentBytes = valueBytesIn(requests);
+    let listener: typeof onReplies | undefined = onReplies;
     const stop = this.#askOthers(
       { type: 'requests', sender: this.#context.credentials(), requests },
       (from, answer) => {
-        if (answer.type === 'replies') onReplies(from, answer.replies);
+        if (answer.type !== 'replies') return;
+        const isNeeded = answered.size < majority(members);
+        answered.add(from);
+        if (listener !== undefined) listener(from, answer.replies);
+        else if (isNeeded) this.#late.note(sentBytes + valueBytesIn(answer.replies), clock.now() - askedMs);
       },
     );
-    let listening = true;
-    this.#acceptor.ask({ from: self, requests, respond: (replies) => listening && onReplies(self, replies) });
+    this.#acceptor.ask({ from: self, requests, respond: (replies) => listener?.(self, replies) });
     return () => {
-      listening = false;
-      stop();
+      listener = undefined;
+      const isOverdue = answered.size < majority(members) && clock.now() - askedMs > settings.phaseTimeoutMs / 2;
+      if (isOverdue) this.#late.listenOn(stop);
+      else stop();
     };
   }
 
@@ -112,7 +132,7 @@ export class Messenger {
       },
     );
     let listening = true;
-    // The NATS library writes to its socket in a microtask. The others have the longer way, so that comes first.
+    // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     queueMicrotask(() =>
       this.#acceptor.askOpening(self, opening, (opened) => {
         onSaved();

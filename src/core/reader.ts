@@ -1,69 +1,19 @@
-import { setup } from 'xstate';
 import type { ReadResult } from '../contract/outcomes.ts';
+import { refusedAsRetired } from '../contract/retirement.ts';
+import type { PassOn } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decide, Query, Reply } from '../protocol/messages.ts';
 import type { Finding, Inquiry } from '../protocol/reader.ts';
-import type { Decision, RegisterState } from '../protocol/register.ts';
-import { BatchQueue, type Worker, WorkerBatch, workerPool } from './batches.ts';
+import { type Decision, isOfSystem, type RegisterState } from '../protocol/register.ts';
+import { BatchQueue } from './batch-queue.ts';
 import type { MemberContext } from './context.ts';
+import { type Deadline, Deadlines } from './deadlines.ts';
 import type { Learner } from './learner.ts';
 import { fitsMessage, type Messenger } from './messenger.ts';
-import { type Deadline, Deadlines, type TaskResult, type Tasks } from './tasks.ts';
-
-/** The work behind a worker of the reader: one batch of inquiries. The machine decides the order. */
-export interface ReaderWork {
-  readonly phaseTimeoutMs: number;
-  readonly readGraceMs: number;
-  /** Sends the queries. `DIVIDED` or `SETTLED` follows. */
-  ask(): void;
-  /** Reports the findings. */
-  report(): void;
-}
-
-export type ReaderEvent =
-  | { type: 'READ' }
-  /** A majority has answered every inquiry, and some answers disagree. */
-  | { type: 'DIVIDED' }
-  /** Every inquiry has its finding. */
-  | { type: 'SETTLED' };
-
-/**
- * One worker of the reader. It drives one batch of inquiries at a time. When a majority disagrees, it waits
- * briefly for the other members, because finishing the register by a round would compete with its writer.
- */
-export const readerMachine = setup({
-  types: {
-    context: {} as { readonly worker: { readonly work: ReaderWork } },
-    events: {} as ReaderEvent,
-    input: {} as { readonly worker: { readonly work: ReaderWork } },
-  },
-  actions: {
-    ask: ({ context }) => context.worker.work.ask(),
-    report: ({ context }) => context.worker.work.report(),
-  },
-  delays: {
-    phaseTimeout: ({ context }) => context.worker.work.phaseTimeoutMs,
-    readGrace: ({ context }) => context.worker.work.readGraceMs,
-  },
-}).createMachine({
-  id: 'reader',
-  context: ({ input }) => input,
-  initial: 'idle',
-  states: {
-    idle: { on: { READ: 'asking' } },
-    asking: {
-      description: 'Waits for a majority to answer.',
-      entry: 'ask',
-      on: { SETTLED: { target: 'idle', actions: 'report' }, DIVIDED: 'lingering' },
-      after: { phaseTimeout: { target: 'idle', actions: 'report' } },
-    },
-    lingering: {
-      description: 'A majority answered and disagrees. The other members may settle it.',
-      on: { SETTLED: { target: 'idle', actions: 'report' } },
-      after: { readGrace: { target: 'idle', actions: 'report' } },
-    },
-  },
-});
+import { type ReaderWork, readerMachine } from './reader-machine.ts';
+import type { TaskResult } from './task.ts';
+import type { Tasks } from './tasks.ts';
+import { type Worker, WorkerBatch, workerPool } from './workers.ts';
 
 /** A batch of inquiries, one for each register, sent as one message. */
 class InquiryBatch extends WorkerBatch implements ReaderWork {
@@ -79,7 +29,7 @@ class InquiryBatch extends WorkerBatch implements ReaderWork {
     names: readonly string[],
     onDone: (findings: ReadonlyMap<string, Finding>) => void,
   ) {
-    super(context, worker);
+    super(context, worker, messenger.phaseTimeoutMs);
     this.#messenger = messenger;
     this.#inquiries = new Map(names.map((name) => [name, context.rules.startInquiry(name)]));
     this.#onDone = onDone;
@@ -133,7 +83,7 @@ interface Caller {
 interface SharedRead {
   readonly name: string;
   readonly callers: Set<Caller>;
-  hasLeft: boolean;
+  isSent: boolean;
   /** See `ReadResult`. */
   heldBytes?: number;
 }
@@ -141,7 +91,7 @@ interface SharedRead {
 /**
  * The reader of a member. It answers from its own store if that knows the decision, and asks a majority
  * otherwise, a batch for each worker. The proposer finishes registers on which a majority is divided. An observer
- * has members do all that.
+ * passes these reads on to a member, and so does a member that the others have left behind in an earlier epoch.
  */
 export class QuorumReader {
   readonly #context: MemberContext;
@@ -154,6 +104,7 @@ export class QuorumReader {
   readonly #queue: BatchQueue<SharedRead>;
   readonly #freeWorker: () => Worker<ReaderWork>;
   readonly #deadlines: Deadlines<Caller>;
+  #isLeftBehind = false;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, tasks: Tasks) {
     const { settings, clock } = context;
@@ -174,8 +125,8 @@ export class QuorumReader {
   }
 
   read(name: string, settle: Caller['settle']): void {
-    const open = this.#joinable.get(name);
-    const read = open !== undefined && this.#context.rules.mayJoin(open.hasLeft) ? open : this.#startRead(name);
+    const current = this.#joinable.get(name);
+    const read = current !== undefined && this.#context.rules.mayJoin(current.isSent) ? current : this.#startRead(name);
     const caller: Caller = { read, settle };
     read.callers.add(caller);
     this.#callers.add(caller);
@@ -183,10 +134,21 @@ export class QuorumReader {
   }
 
   #startRead(name: string): SharedRead {
-    const read: SharedRead = { name, callers: new Set(), hasLeft: false };
+    const read: SharedRead = { name, callers: new Set(), isSent: false };
     this.#joinable.set(name, read);
     this.#queue.add(read);
     return read;
+  }
+
+  /** Leaves reads to the members of a later epoch, or takes them again. They ignore the queries of this member. */
+  setLeftBehind(isLeftBehind: boolean): void {
+    this.#isLeftBehind = isLeftBehind;
+    this.#context.readRouting?.takeReads(!isLeftBehind);
+  }
+
+  /** Takes reads once this member serves. It may have stopped that in the epoch before. */
+  start(): void {
+    this.#context.readRouting?.takeReads(!this.#isLeftBehind);
   }
 
   /** Hands all reads back, because the member goes on in another epoch. */
@@ -209,25 +171,28 @@ export class QuorumReader {
   async #runBatch(all: readonly SharedRead[]): Promise<void> {
     const { store, fail } = this.#context;
     const reads = all.filter(({ callers }) => callers.size > 0);
-    for (const read of all) read.hasLeft = true;
+    for (const read of all) read.isSent = true;
     for (const read of all) if (read.callers.size === 0) this.#answer(read, unavailable(read));
     try {
       const names = reads.map(({ name }) => name);
       const states = store.find(names) ?? (await store.load(names));
       const undecided = reads.filter((read) => !this.#answerFromStore(states.get(read.name), read));
-      if (undecided.length === 0) return;
-      if (this.#context.isObserver) this.#passOn(undecided);
-      else await this.#askMembers(undecided);
+      const asked = undecided.filter((read) => !this.#passOn(read));
+      if (asked.length > 0) await this.#askMembers(asked);
     } catch (cause) {
       fail(cause);
     }
   }
 
   /**
-   * Answers a read if this member's store knows the decision.
+   * Answers a read if this member's store knows the decision, or has retired the name.
    * @returns whether it did.
    */
   #answerFromStore(state: RegisterState | undefined, read: SharedRead): boolean {
+    if (this.#context.store.retired.covers(read.name)) {
+      this.#answer(read, refusedAsRetired(read.name));
+      return true;
+    }
     const heldBytes = state?.accepted?.proposal.value.length ?? 0;
     if (!fitsMessage(heldBytes, this.#context.transport)) read.heldBytes = heldBytes;
     if (!state?.decided || state.accepted === null) return false;
@@ -244,14 +209,23 @@ export class QuorumReader {
     return worker.run(batch, { type: 'READ' });
   }
 
-  /** Passes reads on to a member, because this observer knows no decision, and learns the results. */
-  #passOn(reads: readonly SharedRead[]): void {
-    for (const read of reads) {
-      this.#context.passOn?.(read.name, (result) => {
-        if (result.outcome === 'decided') this.#learn([{ type: 'decide', name: read.name, decision: result.decision }]);
-        this.#answer(read, result);
-      });
-    }
+  /**
+   * Passes a read on to a member if this one cannot ask a majority, and learns the result.
+   * @returns whether it did.
+   */
+  #passOn(read: SharedRead): boolean {
+    const passOn = this.#passOnFor(read.name);
+    passOn?.(read.name, (result) => {
+      if (result.outcome === 'decided') this.#learn([{ type: 'decide', name: read.name, decision: result.decision }]);
+      this.#answer(read, result);
+    });
+    return passOn !== undefined;
+  }
+
+  /** The service of other members answers for the registers of clients only. */
+  #passOnFor(name: string): PassOn | undefined {
+    const { passOn, readRouting } = this.#context;
+    return passOn ?? (this.#isLeftBehind && !isOfSystem(name) ? readRouting?.passOn : undefined);
   }
 
   #onFindings(reads: readonly SharedRead[], findings: ReadonlyMap<string, Finding>): void {
@@ -277,6 +251,9 @@ export class QuorumReader {
       case 'empty':
         this.#answer(read, { outcome: 'empty' });
         return;
+      case 'retired':
+        this.#answer(read, refusedAsRetired(read.name));
+        return;
       case 'divided':
         this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
         return;
@@ -292,6 +269,7 @@ export class QuorumReader {
 function resultOf(result: TaskResult, read: SharedRead): ReadResult | undefined {
   if (result.type === 'moved') return undefined;
   if (result.type === 'decided') return decided(result.decision);
+  if (result.type === 'retired') return refusedAsRetired(read.name);
   return result.type === 'empty' ? { outcome: 'empty' } : unavailable(read);
 }
 

@@ -1,88 +1,18 @@
 import { type ReadResult, type Refused, refused, type WriteResult } from '../contract/outcomes.ts';
-import type { Clock } from '../ports.ts';
+import { refusedAsRetired } from '../contract/retirement.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
-import type { MemberContext } from './context.ts';
-import type { DecisionCache } from './learner.ts';
+import { Backlog } from './backlog.ts';
+import type { Hearing, MemberContext } from './context.ts';
+import type { DecisionCache } from './decision-cache.ts';
 import type { QuorumReader } from './reader.ts';
-import type { TaskResult, Tasks } from './tasks.ts';
+import type { TaskResult } from './task.ts';
+import type { Tasks } from './tasks.ts';
 
-/** The least time over which finished operations are counted. It outlasts a slow commit, which ends a whole batch. */
-const WINDOW_MS = 1_000;
-/** The least limit. It leaves a member enough to do to find out that it has become faster. */
-const LIMIT_MIN = 128;
-
-/**
- * Limits the operations of one kind to those that the member can finish in time. There is no limit until a queue has
- * stood for two whole windows, so a burst is taken whole. From then on, the limit follows the rate at which operations
- * finish: by Little's law, a queue takes its length divided by that rate.
- */
-export class Backlog {
-  readonly #clock: Clock;
-  readonly #waitMs: number;
-  #count = 0;
-  #limit = Number.POSITIVE_INFINITY;
-  /** The last time at which the limit was lowered or held an operation back. */
-  #neededMs = 0;
-  /** The start of the window. It moves on while nothing is under way. */
-  #sinceMs = 0;
-  /** The last time at which an operation ended. */
-  #endedMs = 0;
-  /** The operations that were carried out in the window, and the fewest that were under way. */
-  #finished = 0;
-  #lowest = 0;
-  /** Whether a queue stood in the window before. One alone may be a disk that paused. */
-  #stoodBefore = false;
-
-  /** @param waitMs the time in which everything under way should finish. */
-  constructor(clock: Clock, waitMs: number) {
-    this.#clock = clock;
-    this.#waitMs = waitMs;
-  }
-
-  /** Returns whether one more operation may begin. */
-  hasRoom(): boolean {
-    const nowMs = this.#clock.now();
-    if (this.#count === 0) {
-      this.#sinceMs += nowMs - this.#endedMs;
-      this.#endedMs = nowMs;
-    }
-    if (nowMs - this.#sinceMs >= WINDOW_MS && this.#finished > 0) this.#adapt(nowMs);
-    if (nowMs - this.#neededMs >= WINDOW_MS) this.#limit = Number.POSITIVE_INFINITY;
-    if (this.#count < this.#limit) return true;
-    this.#neededMs = nowMs;
-    return false;
-  }
-
-  begin(): void {
-    this.#count += 1;
-  }
-
-  /** @param isFinished whether it was carried out. An operation that was given up tells nothing about the rate. */
-  end(isFinished: boolean): void {
-    this.#count -= 1;
-    if (this.#count < this.#lowest) this.#lowest = this.#count;
-    if (isFinished) this.#finished += 1;
-    this.#endedMs = this.#clock.now();
-  }
-
-  /** Adapts the limit, and begins a new window. Both windows end with a batch, so that each counts whole batches. */
-  #adapt(nowMs: number): void {
-    const finishable = (this.#finished / (this.#endedMs - this.#sinceMs)) * this.#waitMs;
-    const isStanding = this.#lowest > finishable;
-    const isTooMuch = isStanding && (this.#stoodBefore || this.#limit !== Number.POSITIVE_INFINITY);
-    if (isTooMuch) this.#neededMs = nowMs;
-    if (isTooMuch || finishable > this.#limit) this.#limit = Math.max(LIMIT_MIN, finishable);
-    this.#stoodBefore = isStanding;
-    this.#sinceMs = this.#endedMs;
-    this.#finished = 0;
-    this.#lowest = this.#count;
-  }
-}
-
-/** Another cluster on the prefix, as far as requests are concerned. */
-interface Prefix {
-  /** The reason to refuse all requests while another cluster serves there; null otherwise. */
-  readonly clash: string | null;
+/** The conditions outside this member that affect the answer to a request. */
+interface Surroundings {
+  /** `clash` is the reason to refuse all requests while another cluster serves on the prefix; null otherwise. */
+  readonly prefix: { readonly clash: string | null };
+  readonly peers: Pick<Hearing, 'hearsMajority'>;
 }
 
 /**
@@ -91,21 +21,27 @@ interface Prefix {
  */
 export class Requests {
   readonly #context: MemberContext;
-  readonly #prefix: Prefix;
+  readonly #around: Surroundings;
   readonly #tasks: Tasks;
   readonly #reader: QuorumReader;
   readonly #decisions: DecisionCache;
-  /** The requests under way, and the size of their values. */
+  /** The pending requests, and the size of their values. */
   readonly pending = { count: 0, bytes: 0 };
   readonly #writes: Backlog;
   readonly #reads: Backlog;
-  /** How often a decision was at hand when a request came, and how often not. */
+  /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
 
-  constructor(context: MemberContext, prefix: Prefix, tasks: Tasks, reader: QuorumReader, decisions: DecisionCache) {
+  constructor(
+    context: MemberContext,
+    around: Surroundings,
+    tasks: Tasks,
+    reader: QuorumReader,
+    decisions: DecisionCache,
+  ) {
     const { operationTimeoutMs } = context.settings;
     this.#context = context;
-    this.#prefix = prefix;
+    this.#around = around;
     this.#tasks = tasks;
     this.#reader = reader;
     this.#decisions = decisions;
@@ -123,7 +59,7 @@ export class Requests {
       return;
     }
     const bytes = proposal.value.length;
-    const answer = this.#refusal(this.#writes) ?? this.#knownOutcome(name, proposal);
+    const answer = this.#refusal(this.#writes) ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
     if (answer !== undefined) {
       done(answer);
       return;
@@ -135,7 +71,7 @@ export class Requests {
       this.#writes.end(result.type === 'decided');
       this.#finish(bytes);
       if (result.type === 'moved') return done(undefined);
-      if (result.type !== 'decided') return done(this.#resultWithoutDecision(result));
+      if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result));
       const answer = this.#outcomeOf(proposal, result.decision);
       if (answer.outcome === 'lost') this.#decisions.add(name, result.decision);
       done(answer);
@@ -151,7 +87,7 @@ export class Requests {
       done(undefined);
       return;
     }
-    const answer = this.#refusal(this.#reads) ?? this.#knownRead(name);
+    const answer = this.#refusal(this.#reads) ?? this.#ifRetired(name) ?? this.#knownRead(name);
     if (answer !== undefined) {
       done(answer);
       return;
@@ -171,7 +107,7 @@ export class Requests {
     return this.#refusal(this.#reads);
   }
 
-  /** Begins no more requests, and lets the member end once none is under way. */
+  /** Refuses new requests, and lets the member stop once none is pending. */
   drain(): void {
     this.#context.life.send({ type: 'DRAIN' });
     this.#endIfDrained();
@@ -190,7 +126,7 @@ export class Requests {
 
   #refusal(backlog: Backlog): Refused | undefined {
     const { self, rules, life, settings } = this.#context;
-    const { clash } = this.#prefix;
+    const { clash } = this.#around.prefix;
     if (life.state !== 'serving') {
       return refused(
         503,
@@ -212,6 +148,10 @@ export class Requests {
     );
   }
 
+  #ifRetired(name: string): Refused | undefined {
+    return this.#context.store.retired.covers(name) ? refusedAsRetired(name) : undefined;
+  }
+
   #knownRead(name: string): ReadResult | undefined {
     const decision = this.#knownDecision(name);
     return decision && { outcome: 'decided', decision };
@@ -227,18 +167,20 @@ export class Requests {
     return { outcome: this.#context.rules.outcomeOf(proposal, decision), decision };
   }
 
-  /** Returns the outcome of a write that timed out. */
-  #resultWithoutDecision(result: Exclude<TaskResult, { type: 'decided' | 'moved' }>): WriteResult {
+  /** Returns the outcome of a write that timed out, or met a rule of retirement. */
+  #resultWithoutDecision(name: string, result: Exclude<TaskResult, { type: 'decided' | 'moved' }>): WriteResult {
     const { self, rules } = this.#context;
-    if (result.type !== 'timeout' || rules.outcomeInVain(result.isProposed) === 'unknown')
-      return { outcome: 'unknown' };
+    if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return { outcome: 'unknown' };
+    if (result.type === 'retired') return refusedAsRetired(name);
+    // The write waited behind others that found no majority. The cause is the same, and is not overload.
+    if (!this.#around.peers.hearsMajority) return { outcome: 'unknown' };
     return refused(
       429,
       `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,
     );
   }
 
-  /** Returns the decision if this member has it at hand, without waiting. */
+  /** Returns the decision if this member has it in memory. */
   #knownDecision(name: string): Decision | undefined {
     const kept = this.#decisions.get(name);
     const known = kept ?? this.#context.store.recall(name);

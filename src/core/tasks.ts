@@ -1,151 +1,8 @@
-import type { Clock } from '../ports.ts';
-import { type Ballot, higherBallot, NO_BALLOT } from '../protocol/ballot.ts';
-import type { Chosen, Round } from '../protocol/proposer.ts';
-import { type Decision, isOfEpochs, type Proposal } from '../protocol/register.ts';
+import { higherBallot } from '../protocol/ballot.ts';
+import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
-import { ENTRY_OVERHEAD_BYTES } from './messenger.ts';
-
-/** The longest that an item may expire late. One timer serves all items that are due within this time. */
-const RESOLUTION_MS = 10;
-
-/** An item in the list of those that have not expired. */
-export interface Deadline<Item> {
-  readonly item: Item;
-  readonly dueMs: number;
-  isRemoved: boolean;
-  previous: Deadline<Item> | undefined;
-  next: Deadline<Item> | undefined;
-}
-
-/**
- * Expires items after a fixed time, with one timer for all. They expire in the order in which they were
- * added, so a linked list makes adding and removing one cheap, however many there are.
- */
-export class Deadlines<Item> {
-  readonly #clock: Clock;
-  readonly #timeoutMs: number;
-  readonly #onExpired: (item: Item) => void;
-  #first: Deadline<Item> | undefined;
-  #last: Deadline<Item> | undefined;
-  #armed = false;
-
-  constructor(clock: Clock, timeoutMs: number, onExpired: (item: Item) => void) {
-    this.#clock = clock;
-    this.#timeoutMs = timeoutMs;
-    this.#onExpired = onExpired;
-  }
-
-  /**
-   * Adds an item.
-   * @returns the deadline to remove it by.
-   */
-  add(item: Item): Deadline<Item> {
-    const dueMs = this.#clock.now() + this.#timeoutMs;
-    const deadline: Deadline<Item> = { item, dueMs, isRemoved: false, previous: this.#last, next: undefined };
-    if (this.#last === undefined) this.#first = deadline;
-    else this.#last.next = deadline;
-    this.#last = deadline;
-    if (!this.#armed) this.#arm(this.#timeoutMs);
-    return deadline;
-  }
-
-  /** Removes an item, so that it does not expire. Does nothing if it has expired or was removed before. */
-  remove(deadline: Deadline<Item>): void {
-    if (deadline.isRemoved) return;
-    deadline.isRemoved = true;
-    const { previous, next } = deadline;
-    if (previous === undefined) this.#first = next;
-    else previous.next = next;
-    if (next === undefined) this.#last = previous;
-    else next.previous = previous;
-  }
-
-  #arm(delayMs: number): void {
-    this.#armed = true;
-    this.#clock.setTimeout(() => this.#sweep(), delayMs);
-  }
-
-  #sweep(): void {
-    this.#armed = false;
-    const nowMs = this.#clock.now();
-    const expired: Item[] = [];
-    let first = this.#first;
-    for (; first !== undefined && first.dueMs <= nowMs; first = first.next) {
-      first.isRemoved = true;
-      expired.push(first.item);
-    }
-    this.#first = first;
-    if (first === undefined) this.#last = undefined;
-    else {
-      first.previous = undefined;
-      this.#arm(Math.max(RESOLUTION_MS, first.dueMs - nowMs));
-    }
-    for (const item of expired) this.#onExpired(item);
-  }
-}
-
-/** The result of a task for one waiter. */
-export type TaskResult =
-  | { readonly type: 'decided'; readonly decision: Decision }
-  | { readonly type: 'empty' }
-  /** The member goes on in another epoch. */
-  | { readonly type: 'moved' }
-  | {
-      readonly type: 'timeout';
-      /** Whether anything was proposed by then. If not, nothing ever will be. */
-      readonly isProposed: boolean;
-    };
-
-/** A writer with a proposal, or a reader that needs the register finished. */
-export interface Waiter {
-  readonly task: Task;
-  readonly proposal: Proposal | null;
-  /** The number of rounds of the task that had begun when this waiter joined. */
-  readonly joinedAt: number;
-  readonly settle: (result: TaskResult) => void;
-  deadline?: Deadline<Waiter>;
-}
-
-/** The outcome of a round that left its register undecided. */
-export type Undecided = Exclude<Round, Chosen>;
-
-/** The work of this member on one undecided register. */
-export class Task {
-  readonly name: string;
-  readonly waiters = new Set<Waiter>();
-  /** The highest ballot that beat the task. */
-  highestBallot: Ballot = NO_BALLOT;
-  /** The number of rounds that have begun. */
-  rounds = 0;
-  /** Set when the register is decided or nobody waits any more. Queues and batches then skip the task. */
-  isDone = false;
-  /** Set before the first proposal is sent. */
-  isProposed = false;
-  readonly #onUndecided: (task: Task, outcome: Undecided) => void;
-
-  /** @param onUndecided continues the task after a round that left it undecided. */
-  constructor(name: string, onUndecided: (task: Task, outcome: Undecided) => void) {
-    this.name = name;
-    this.#onUndecided = onUndecided;
-  }
-
-  /** The proposal of the writer that has waited longest; null if only readers wait. */
-  get proposal(): Proposal | null {
-    for (const { proposal } of this.waiters) if (proposal !== null) return proposal;
-    return null;
-  }
-
-  /** The approximate size of the proposal in a message. */
-  get bytes(): number {
-    const { name, proposal } = this;
-    return name.length + (proposal === null ? 0 : proposal.opId.length + proposal.value.length) + ENTRY_OVERHEAD_BYTES;
-  }
-
-  /** Called after a round that left the register undecided. */
-  onUndecided(outcome: Undecided): void {
-    if (!this.isDone) this.#onUndecided(this, outcome);
-  }
-}
+import { Deadlines } from './deadlines.ts';
+import { Task, type TaskResult, type Undecided, type Waiter } from './task.ts';
 
 /** Gets the registers of tasks decided: see `Proposer`. */
 interface Proposing {
@@ -154,21 +11,18 @@ interface Proposing {
 }
 
 /**
- * The undecided registers that this member works on. Each has one task, which all of its waiters share. The
- * home starts a task in round 0, other members in a round with both phases. A task that is beaten starts
- * another round after a pause.
+ * The undecided registers that this member works on. Each has one task, which all of its waiters share. A
+ * task that is beaten starts another round after a pause.
  */
 export class Tasks {
   readonly #context: MemberContext;
   readonly #proposer: Proposing;
-  readonly #isHome: boolean;
   readonly #tasks = new Map<string, Task>();
   readonly #deadlines: Deadlines<Waiter>;
 
-  constructor(context: MemberContext, proposer: Proposing, isHome: boolean) {
+  constructor(context: MemberContext, proposer: Proposing) {
     this.#context = context;
     this.#proposer = proposer;
-    this.#isHome = isHome;
     this.#deadlines = new Deadlines(context.clock, context.settings.operationTimeoutMs, (waiter) => {
       this.#settle(waiter, { type: 'timeout', isProposed: waiter.task.isProposed });
     });
@@ -180,19 +34,16 @@ export class Tasks {
    */
   write(name: string, proposal: Proposal, settle: (result: TaskResult) => void): void {
     const task = this.#join(name, proposal, settle);
-    if (task === undefined) return;
-    // Round 0 ends with its epoch, and these registers outlast it.
-    if (this.#isHome && !isOfEpochs(name)) this.#proposer.open(task);
-    else this.#proposer.propose(task);
+    if (task !== undefined) this.#proposer.open(task);
   }
 
-  /** Finishes a register on which a read found a majority divided. It proposes no value of its own. */
+  /** Runs a round for a register about which a read got conflicting answers. It proposes no value of its own. */
   finish(name: string, settle: (result: TaskResult) => void): void {
     const task = this.#join(name, null, settle);
     if (task !== undefined) this.#proposer.propose(task);
   }
 
-  /** Hands all tasks back, because the member goes on in another epoch. */
+  /** Returns all waiters to their callers without an outcome, because the epoch or the member ends. */
   handBack(): void {
     for (const { waiters } of [...this.#tasks.values()]) {
       for (const waiter of waiters) this.#settle(waiter, { type: 'moved' });
@@ -233,7 +84,9 @@ export class Tasks {
   }
 
   readonly #onUndecided = (task: Task, outcome: Undecided): void => {
-    if (outcome.phase === 'empty') {
+    if (outcome.phase === 'retired') {
+      for (const waiter of task.waiters) this.#settle(waiter, { type: 'retired', isProposed: task.isProposed });
+    } else if (outcome.phase === 'empty') {
       this.#answerEmpty(task);
       this.#proposer.propose(task);
     } else {

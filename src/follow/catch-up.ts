@@ -2,17 +2,21 @@ import type { Follows } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
+import { majority } from '../protocol/quorum.ts';
+import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
-import { GoneError, type Source } from './source.ts';
+import { followsOf, GoneError, type Source } from './source.ts';
 
-/** The share of its time that a member may spend on looking for decisions that it most likely has. */
+/** The share of its time that a member spends on journals while it most likely lacks nothing. */
 const UNLIKELY_PERCENT = 2;
 /** The most consecutive requests in a step: for the page, for its states, and for the two phases of a read. */
 const QUESTIONS = 4;
-/** How long a member hurries after it was told to. */
+/** How long a member follows without a limit on its time, after `wake`. */
 const HURRY_MS = 3_000;
-/** Its pause at the end of the journals meanwhile. */
+/** The pause of a hurrying member at the end of the journals. */
 const HURRY_PAUSE_MS = 200;
+/** A hurrying member waits this long for a step in one journal, and then goes on with the others meanwhile. */
+const HURRY_PATIENCE_MS = 100;
 
 interface CatchUpContext extends FollowerContext {
   readonly settings: {
@@ -29,6 +33,7 @@ export interface CatchUpParts {
   /** Returns the peers that are up. */
   readonly up: () => ReadonlyMap<MemberId, PeerRecord>;
   readonly sourceOf: (replica: Replica) => Source;
+  readonly linkTo: (member: MemberId) => Pick<Link, 'slowness' | 'timeoutMs'>;
   readonly target: FollowingStore;
   /** Returns whether this member may look for what it lacks now. */
   readonly mayFollow: () => boolean;
@@ -44,14 +49,27 @@ export interface Behind {
 /**
  * Completes the decisions of this member by reading the journals of its peers. It skips the parts in which the home
  * opened registers and this member missed none of these openings, so a healthy cluster does not pay for it. A store
- * without a vote spends all its time on it.
+ * without a vote copies without pausing.
+ *
+ * After each step it pauses in proportion to the work: to `catchUpPercent` of its time if it is likely to be behind, and
+ * otherwise to 2 %. A wrong guess makes it catch up later, or takes time from the writes.
+ *
+ * It reads one journal at a time, so that no value is copied twice. While a change of members waits for it, a slow or
+ * silent peer must not hold up the others, so a late step continues in the background.
  */
 export class CatchUp {
   readonly #context: CatchUpContext;
   readonly #parts: CatchUpParts;
   readonly #journals = new Map<MemberId, PeerJournal>();
+  /** The peers in whose journals a step is running. */
+  readonly #busy = new Set<MemberId>();
+  /** Starts the deadline of the step that this member waits for. */
+  #limitWait: (() => void) | undefined;
   #timer: unknown;
   #isStopped = false;
+  #isPaused = false;
+  /** Whether the timer for the next step is running. */
+  #isIdle = false;
   #hurriesUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: CatchUpContext, parts: CatchUpParts) {
@@ -59,35 +77,57 @@ export class CatchUp {
     this.#parts = parts;
   }
 
-  /** The distance of this member behind each peer that it hears. */
+  /** The distance of this member behind each peer that it hears. A peer is left out while that is not known. */
   get behind(): readonly Behind[] {
     const up = this.#parts.up();
-    return [...this.#journals].flatMap(([member, { behind }]) => (up.has(member) ? { member, ...behind } : []));
+    return [...this.#journals].flatMap(([member, { behind }]) =>
+      up.has(member) && behind ? { member, ...behind } : [],
+    );
   }
 
-  /** See `MemberStatus`. */
+  /** See `MemberStatus`. A decision is in some journal of every majority, so fewer journals show nothing. */
   get behindMs(): number | null {
-    let behindMs = 0;
-    for (const [member, { storeId }] of this.#parts.up()) {
+    const { clock, store } = this.#context;
+    const agesMs = Array.from(this.#parts.up(), ([member, { storeId }]) => {
       const journal = this.#journals.get(member);
-      if (journal?.heldMs === undefined || journal.replica.storeId !== storeId) return null;
-      behindMs = Math.max(behindMs, this.#context.clock.now() - journal.heldMs);
-    }
-    return this.#journals.size === 0 && this.#isLearner ? null : Math.round(behindMs);
+      const heldMs = journal?.replica.storeId === storeId ? journal.heldMs : undefined;
+      return clock.now() - (heldMs ?? Number.NEGATIVE_INFINITY);
+    }).sort((a, b) => (a < b ? -1 : 1));
+    const members = store.identity.members.length;
+    // A voter counts itself, and compares with every peer. A store without a vote need not wait for the slowest ones.
+    const ofVoter = 1 + agesMs.length < majority(members) ? undefined : Math.max(0, ...agesMs);
+    const behindMs = this.#isNonVoter ? agesMs[members - majority(members)] : ofVoter;
+    return behindMs !== undefined && Number.isFinite(behindMs) ? Math.round(behindMs) : null;
   }
 
   /** The positions up to which this member has every decision in its peers' journals. */
   get follows(): readonly Follows[] {
-    return Array.from(this.#journals.values(), ({ follows }) => follows);
+    const { store } = this.#context;
+    return store.identity.members.flatMap((member): Follows[] => {
+      const journal = this.#journals.get(member);
+      if (journal !== undefined) return [journal.follows];
+      // The journal of a peer that was not heard since the start was followed before it.
+      const saved = store.followed.get(member);
+      return saved === undefined ? [] : [followsOf(store, { member, storeId: saved.storeId })];
+    });
   }
 
   start(): void {
     this.#continueAfter(0);
   }
 
-  /** Lifts the limit on its time for a while. Writes wait for whatever is left to compare when an epoch ends. */
-  hurry(): void {
+  /** Lifts the limit on its time for a while, and takes the next step at once. Writes wait for it when an epoch ends. */
+  wake(): void {
+    const wasHurrying = this.#hurries;
     this.#hurriesUntilMs = this.#context.clock.now() + HURRY_MS;
+    if (wasHurrying) return;
+    this.#limitWait?.();
+    this.#endPause();
+  }
+
+  /** Takes no steps while the store copies a journal in another way. */
+  pause(isPaused: boolean): void {
+    this.#isPaused = isPaused;
   }
 
   stop(): void {
@@ -99,14 +139,22 @@ export class CatchUp {
     return this.#context.clock.now() < this.#hurriesUntilMs;
   }
 
-  get #isLearner(): boolean {
+  get #isNonVoter(): boolean {
     return this.#context.store.identity.epoch === NO_EPOCH;
+  }
+
+  #endPause(): void {
+    if (!this.#isIdle) return;
+    this.#context.clock.clearTimeout(this.#timer);
+    this.#continueAfter(0);
   }
 
   #continueAfter(delayMs: number): void {
     const { clock, fail } = this.#context;
     if (this.#isStopped) return;
+    this.#isIdle = true;
     this.#timer = clock.setTimeout(() => {
+      this.#isIdle = false;
       this.#step().catch((cause: unknown) => this.#isStopped || fail(cause));
     }, delayMs);
   }
@@ -116,33 +164,70 @@ export class CatchUp {
     const { clock, settings, distance } = this.#context;
     let workMs = 0;
     let percent = 0;
-    for (const [member, { storeId, commits }] of this.#parts.mayFollow() ? this.#parts.up() : []) {
+    for (const [member, { storeId, commits }] of this.#peersToFollow()) {
       if (this.#isStopped) return;
+      if (this.#busy.has(member)) continue;
       const startedMs = clock.now();
-      const further = await this.#follow(member, storeId, commits);
+      // Values take longer than names. If this member's own link is the slow one, a second copy would only halve its rate.
+      const isOnlyCopy = percent === 0 && this.#journalOf(member, storeId).isCopying;
+      const patienceMs = isOnlyCopy ? this.#parts.linkTo(member).timeoutMs : HURRY_PATIENCE_MS;
+      const further = await this.#waitFor(member, this.#follow(member, storeId, commits), patienceMs);
       percent = Math.max(percent, further);
       workMs += distance.workMs(clock.now() - startedMs, member, QUESTIONS);
-      // The other journals have the same registers. Once this one is copied, their names are enough.
+      // Copy values from one peer only. The other journals have the same registers, so their names suffice afterwards.
       if (further > 0 && this.#journalOf(member, storeId).isCopying) break;
     }
     const idleMs = this.#hurries ? HURRY_PAUSE_MS : settings.heartbeatMs;
     const pauseMs = percent === 0 ? idleMs : (workMs * (100 - percent)) / percent;
-    // A suspended process would otherwise pause endlessly.
+    // Cap the pause: a suspension of the process counts as work, and would be multiplied.
     this.#continueAfter(Math.min(Math.max(1, pauseMs), settings.heartbeatMs));
+  }
+
+  /** Returns the result of a step in a journal. A hurrying member gets 0 after `patienceMs`, and the step goes on. */
+  #waitFor(member: MemberId, step: Promise<number>, patienceMs: number): Promise<number> {
+    const { clock, fail } = this.#context;
+    this.#busy.add(member);
+    return new Promise((resolve) => {
+      let timer: unknown;
+      let isLate = false;
+      const goOn = (further: number) => {
+        clock.clearTimeout(timer);
+        this.#limitWait = undefined;
+        isLate = true;
+        resolve(further);
+      };
+      this.#limitWait = () => {
+        timer ??= clock.setTimeout(() => goOn(0), patienceMs);
+      };
+      if (this.#hurries) this.#limitWait();
+      const onDone = (further: number) => {
+        this.#busy.delete(member);
+        if (!isLate) goOn(further);
+        else if (further > 0) this.#endPause();
+      };
+      step.then(onDone, (cause: unknown) => this.#isStopped || fail(cause));
+    });
+  }
+
+  /** Lists the peers with the fastest links first: values are copied from the first one that has them. */
+  #peersToFollow(): readonly (readonly [MemberId, PeerRecord])[] {
+    const { mayFollow, up, linkTo } = this.#parts;
+    if (this.#isPaused || !mayFollow()) return [];
+    return [...up()].sort(([a], [b]) => linkTo(a).slowness - linkTo(b).slowness);
   }
 
   /** Takes one step in the journal of a peer. Returns the share of its time that this member may spend on more. */
   async #follow(member: MemberId, storeId: string, heard: number): Promise<number> {
     const journal = this.#journalOf(member, storeId);
     // Members do not report their commits to a learner.
-    const commits = this.#isLearner ? Number.POSITIVE_INFINITY : heard;
+    const commits = this.#isNonVoter ? Number.POSITIVE_INFINITY : heard;
     try {
       if (!(await journal.follow(commits))) return 0;
     } catch (cause) {
       if (cause instanceof GoneError) return 0;
       throw cause;
     }
-    if (this.#isLearner || this.#hurries) return 100;
+    if (this.#isNonVoter || this.#hurries) return 100;
     const { catchUpPercent } = this.#context.settings;
     return journal.isLikelyBehind(commits) ? catchUpPercent : Math.min(catchUpPercent, UNLIKELY_PERCENT);
   }

@@ -2,8 +2,10 @@
  * The one way in which decisions are copied out of a journal. The target says which registers of a page it lacks. It
  * takes those that the journal marks as decided, and the others are read from all members.
  */
-import type { PulledRegister } from '../contract/journal.ts';
+
 import type { ReadResult } from '../contract/outcomes.ts';
+import { isRetired } from '../contract/retirement.ts';
+import type { PulledRegister } from '../formats/journal.ts';
 import { decisionIn } from '../protocol/catch-up.ts';
 import type { Held } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
@@ -59,25 +61,26 @@ export async function copyMarked(
 
 /**
  * Reads registers, and copies those that are decided.
- * @returns the registers that are still open, and those whose read failed.
+ * @returns the registers that are still undecided, and those whose read failed.
  */
 export async function copyByReads(
   names: readonly string[],
   target: Target,
   read: QuorumRead,
-): Promise<{ readonly open: readonly string[]; readonly failed: ReadonlySet<string> }> {
+): Promise<{ readonly undecided: readonly string[]; readonly failed: ReadonlySet<string> }> {
   const results = await Promise.all(
     names.map((name) => new Promise<ReadResult | undefined>((done) => read(name, done))),
   );
   const decides: Decide[] = [];
-  const open: string[] = [];
+  const undecided: string[] = [];
   const failed = new Set<string>();
   for (const [at, name] of names.entries()) {
     const result = results[at];
     if (result?.outcome === 'decided') decides.push({ type: 'decide', name, decision: result.decision });
-    else if (result?.outcome === 'empty') open.push(name);
+    // Another member's rule is not enough to skip a register. It stays undecided until the target has that rule too.
+    else if (result?.outcome === 'empty' || isRetired(result)) undecided.push(name);
     else failed.add(name);
   }
   if (decides.length > 0) await target.take(decides);
-  return { open, failed };
+  return { undecided, failed };
 }

@@ -1,17 +1,20 @@
-import { JOURNAL_START, type JournalPosition, PULLED_REGISTERS_MAX, type Pulled } from '../contract/journal.ts';
+import { JOURNAL_START, type JournalPosition, PULLED_REGISTERS_MAX, type Pulled } from '../formats/journal.ts';
 import type { Clock } from '../ports.ts';
+import type { Held } from '../protocol/epochs.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
-import { GoneError, offerAt, type PageFilter, type Source } from './source.ts';
+import { GoneError, heldAt, offerAt, type PageFilter, type Source } from './source.ts';
 
 export interface FollowerOptions {
   /** The position to start after. The default is the start of the journal. */
   readonly after?: JournalPosition;
-  /** The registers that were open at that position. */
-  readonly open?: readonly string[];
+  /** The registers that were undecided at that position. */
+  readonly undecided?: readonly string[];
+  /** A commit before the votes on those registers. The default is the start of the journal. */
+  readonly settledCommit?: number;
   /** Takes the decisions. A caller that copies votes too has no target, and takes whole pages. */
   readonly target?: Target;
-  /** Settles the registers that the journal does not mark as decided. Without it, they stay open. */
+  /** Settles the registers that the journal does not mark as decided. Without it, they stay undecided. */
   readonly read?: QuorumRead | undefined;
   /** Whether all pages include the proposals. Otherwise they do while the target lacks most of them. */
   readonly withProposals?: boolean;
@@ -22,15 +25,27 @@ export interface FollowerOptions {
   readonly rules?: Pick<Rules, 'decisionIn'>;
 }
 
-/** The most open registers that are checked again at a time, if they are not read. */
-const OPEN_MAX = 1_024;
-/** The most reads in a step that a pace leads to. */
+/** The most undecided registers that are checked again at a time, if they are not read. */
+const UNDECIDED_MAX = 1_024;
+/** The upper limit for the reads in a step, as their number adapts. */
 const READS_MAX = 2_048;
+
+/** An undecided register is read at each of its first checks. */
+const EAGER_CHECKS = 4;
+/** After those, the interval between its reads doubles up to this many checks. */
+const CHECKS_PER_READ_MAX = 32;
+
+/** A register that was not decided when it was read. */
+interface Undecided {
+  /** The commit before its page. */
+  readonly after: number;
+  checks: number;
+}
 
 const NO_TARGET: Target = { lacking: () => [], take: () => undefined };
 
 /**
- * Copies a journal from a source to a target. It keeps the position, the registers that were still open, and the size
+ * Copies a journal from a source to a target. It keeps the position, the undecided registers, and the size
  * of a step. After an error it continues where it was.
  */
 export class Follower {
@@ -41,8 +56,7 @@ export class Follower {
   /** The position after the present page, and its registers that are left to read. */
   #next: JournalPosition | undefined;
   #unread: readonly string[] = [];
-  /** The registers that were not decided when they were read, each with the commit before its page. */
-  readonly #open: Map<string, number>;
+  readonly #undecided: Map<string, Undecided>;
   #readsMax: number;
   #lackedShare = 0;
 
@@ -51,23 +65,25 @@ export class Follower {
     this.#target = options.target ?? NO_TARGET;
     this.#options = options;
     this.#position = options.after ?? JOURNAL_START;
-    this.#open = new Map(options.open?.map((name) => [name, 0]));
+    this.#undecided = new Map(
+      options.undecided?.map((name) => [name, { after: options.settledCommit ?? 0, checks: 0 }]),
+    );
     this.#readsMax = options.reads ?? PULLED_REGISTERS_MAX;
   }
 
-  /** The commit up to which the target has every register, except the open ones. */
+  /** The commit up to which the target has every register, except the undecided ones. */
   get commit(): number {
     return this.#position.commit;
   }
 
-  get open(): readonly string[] {
-    return [...this.#open.keys()];
+  get undecided(): readonly string[] {
+    return [...this.#undecided.keys()];
   }
 
-  /** The commit up to which no register is open. A new follower that starts there misses nothing. */
+  /** The commit up to which no register is undecided. A new follower that starts there misses nothing. */
   get settledCommit(): number {
     let { commit } = this.#position;
-    for (const before of this.#open.values()) commit = Math.min(commit, before);
+    for (const { after } of this.#undecided.values()) commit = Math.min(commit, after);
     return commit;
   }
 
@@ -97,7 +113,7 @@ export class Follower {
    * @throws GoneError if a register cannot be read.
    */
   async *pages(): AsyncGenerator<Pulled> {
-    // Under load the journal grows endlessly.
+    // Stop at the end that the first page reports, because the journal keeps growing under load.
     for (let last = Number.POSITIVE_INFINITY; this.commit < last; ) {
       const page = await this.#beginPage();
       last = Math.min(last, page.sender.commits);
@@ -127,16 +143,34 @@ export class Follower {
     this.#next = undefined;
   }
 
-  /** Checks some open registers again. Their decision takes no commit, so the journal does not show it. */
-  async lookAtOpen(): Promise<void> {
-    if (this.#open.size === 0) return;
+  /**
+   * Checks some undecided registers again. Their decision takes no commit, so the journal does not show it. An abandoned
+   * write stays undecided for good, and every read of it carries its value, so those reads become rare. If a further
+   * vote decides it, the journal of that voter shows it.
+   */
+  async recheckUndecided(): Promise<void> {
+    if (this.#undecided.size === 0) return;
     const { read, rules } = this.#options;
-    const since = new Map([...this.#open].slice(0, read === undefined ? OPEN_MAX : this.#readsMax));
-    const { unmarked } = await copyMarked(offerAt(this.#source, [...since.keys()]), this.#target, rules);
-    // Registers that stay open move to the end, so that each has its turn.
-    for (const name of since.keys()) this.#open.delete(name);
-    for (const name of unmarked) this.#open.set(name, since.get(name) ?? 0);
-    await this.#settle(unmarked);
+    const checked = [...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#readsMax);
+    const offer = { names: checked.map(([name]) => name), statesOf: (names: readonly string[]) => this.#marked(names) };
+    const unmarked = new Set((await copyMarked(offer, this.#target, rules)).unmarked);
+    const due: string[] = [];
+    for (const [name, undecided] of checked) {
+      // Registers that stay undecided move to the end, so that each has its turn.
+      this.#undecided.delete(name);
+      if (!unmarked.has(name)) continue;
+      this.#undecided.set(name, undecided);
+      undecided.checks += 1;
+      if (isReadDue(undecided)) due.push(name);
+    }
+    await this.#settle(due);
+  }
+
+  /** Returns the states of the registers that the journal marks as decided. No other value is sent. */
+  async #marked(names: readonly string[]): Promise<ReadonlyMap<string, Held>> {
+    const marks = await heldAt(this.#source, names, false);
+    const decided = names.filter((name) => marks.get(name)?.decided);
+    return await heldAt(this.#source, decided);
   }
 
   /** Pulls the next page, and copies the decisions that it marks. */
@@ -167,16 +201,21 @@ export class Follower {
     if (names.length === 0) return true;
     const { read = (_, done) => done({ outcome: 'empty' }), pace } = this.#options;
     const startedMs = pace?.clock.now() ?? 0;
-    const { open, failed } = await copyByReads(names, this.#target, read);
-    const stillOpen = new Set(open);
+    const { undecided, failed } = await copyByReads(names, this.#target, read);
+    const stillUndecided = new Set(undecided);
     for (const name of names) {
-      if (stillOpen.has(name)) this.#open.set(name, this.#open.get(name) ?? this.commit);
-      else if (!failed.has(name)) this.#open.delete(name);
+      if (stillUndecided.has(name))
+        this.#undecided.set(name, this.#undecided.get(name) ?? { after: this.commit, checks: 0 });
+      else if (!failed.has(name)) this.#undecided.delete(name);
     }
-    if (failed.size > 0) this.#readsMax = Math.max(1, this.#readsMax >> 1);
+    if (failed.size > 0) this.#readsMax = Math.max(1, Math.min(this.#readsMax, names.length) >> 1);
     else if (pace !== undefined && pace.clock.now() - startedMs < pace.stepMs()) {
       this.#readsMax = Math.min(READS_MAX, this.#readsMax + (this.#readsMax >> 3) + 1);
     }
     return failed.size === 0;
   }
+}
+
+function isReadDue({ checks }: Undecided): boolean {
+  return checks <= EAGER_CHECKS || Number.isInteger(Math.log2(checks)) || checks % CHECKS_PER_READ_MAX === 0;
 }

@@ -1,11 +1,13 @@
-import { JOURNAL_END, type Pulled } from '../contract/journal.ts';
+import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
 import type { Clock, Follows, Store } from '../ports.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { QuorumRead } from './copy.ts';
 import { Follower } from './follower.ts';
-import { followedBy, type Source } from './source.ts';
+import { unretired } from './retired-source.ts';
+import { SavedPosition } from './saved-position.ts';
+import type { Source } from './source.ts';
 
 /** The part of the context of a member that it needs to follow journals. */
 export interface FollowerContext {
@@ -31,8 +33,8 @@ export interface FollowingStore {
 type End = NonNullable<Pulled['end']>;
 
 /**
- * The time for which this member may be unsure whether it lacks a decision. After it, the journal is read as if one
- * was missing: the longer that waits, the more is written meanwhile, and it would never end.
+ * The longest time without reaching the end of the journal before this member counts as behind, and reads faster.
+ * Otherwise the journal could grow faster than it is read.
  */
 const UNSURE_MS_MAX = 3_000;
 /** The number of registers that are read together at first. */
@@ -45,14 +47,13 @@ export class PeerJournal {
   readonly #source: Source;
   readonly #target: FollowingStore;
   readonly #follower: Follower;
-  /** The commit from which this member continues after a restart. */
-  #noted: number;
+  readonly #saved: SavedPosition;
   /**
    * The end of the journal at an earlier time, up to which this member has everything. Undefined until it reached
    * one.
    */
   #held: End | undefined;
-  /** The time at which the journal ended there. */
+  /** The time at which `#held` was the end of the journal. */
   #heldMs: number | undefined;
   /** The end to reach next. */
   #next: End | undefined;
@@ -61,10 +62,10 @@ export class PeerJournal {
   /** Continues at the last position, also after a restart. */
   constructor(context: FollowerContext, replica: Replica, source: Source, target: FollowingStore) {
     const { store, rules, clock, settings } = context;
-    const after = { commit: followedBy(store, replica), skip: 0 };
+    this.#saved = new SavedPosition(store, replica);
     const lacking = async (names: readonly string[]) => {
       const own = await store.load(names);
-      return names.filter((name) => rules.mustTake(own.get(name)));
+      return unretired(store, names).filter((name) => rules.mustTake(own.get(name)));
     };
     const { take, read } = target;
     const pace = { clock, stepMs: () => settings.phaseTimeoutMs / 4 };
@@ -73,23 +74,24 @@ export class PeerJournal {
     this.#source = source;
     this.#target = target;
     this.#follower = new Follower(source, {
-      after,
+      ...this.#saved.start,
       target: { lacking, take },
       read,
       reads: READS_INITIAL,
       pace,
       rules,
     });
-    this.#noted = after.commit;
   }
 
   /**
    * The number of commits left to read, and of registers that the peer has and this member does not until then.
-   * Registers that only the peer still has afterwards were never decided.
+   * Registers that only the peer still has afterwards were never decided. Undefined until the peer has said where its
+   * journal ends.
    */
-  get behind(): { readonly commits: number; readonly registers: number } {
+  get behind(): { readonly commits: number; readonly registers: number } | undefined {
+    if (this.#next === undefined && this.#held === undefined) return undefined;
     const { commit = 0, registers = 0 } = this.#next ?? {};
-    const mayLack = this.#follower.isInPage || this.#held === undefined;
+    const mayLack = this.#follower.isInPage || this.#follower.lackedShare > 0 || this.#held === undefined;
     return {
       commits: mayLack ? Math.max(0, commit - this.#follower.commit) : 0,
       registers: mayLack ? Math.max(0, registers - this.#context.store.registers) : 0,
@@ -106,7 +108,7 @@ export class PeerJournal {
 
   /** The position up to which this member has everything that was decided in the journal. */
   get follows(): Follows {
-    return { storeId: this.replica.storeId, commit: this.#follower.commit, open: this.#follower.open };
+    return this.#saved.of(this.#follower);
   }
 
   /** Whether this member lacked most of the last page. */
@@ -129,15 +131,15 @@ export class PeerJournal {
    */
   async follow(commits: number): Promise<boolean> {
     if (this.#next === undefined) {
-      await this.#follower.lookAtOpen();
-      this.#note();
+      await this.#follower.recheckUndecided();
+      this.#saved.save(this.#follower);
       this.#nextMs = this.#context.clock.now();
       if (this.#held !== undefined && this.#held.commit >= commits) {
         this.#heldMs = this.#nextMs;
         return false;
       }
       this.#next = (await this.#source({ type: 'pull', after: JOURNAL_END, withProposals: false })).end;
-      // Until the next heartbeat, this member learns that the latest openings were chosen.
+      // Wait one heartbeat. By then the latest openings are known to be chosen, so that this part can be skipped.
       if (this.#held !== undefined && this.#target.read !== undefined) return false;
     }
     const next = this.#next;
@@ -147,19 +149,11 @@ export class PeerJournal {
     if (this.#held !== undefined && !this.#follower.isInPage && rules.mayPassOver(this.#held, next, holds)) {
       this.#follower.moveTo({ commit: next.commit, skip: 0 });
     } else if (this.#follower.commit < next.commit && !(await this.#follower.step())) return false;
-    this.#note();
+    this.#saved.save(this.#follower);
     if (this.#follower.commit < next.commit) return true;
     this.#held = next;
     this.#heldMs = this.#nextMs;
     this.#next = undefined;
     return false;
-  }
-
-  /** Saves the position from which this member continues after a restart. */
-  #note(): void {
-    const commit = this.#follower.settledCommit;
-    if (commit === this.#noted) return;
-    this.#noted = commit;
-    this.#context.store.noteFollowed(this.replica.member, { storeId: this.replica.storeId, commit });
   }
 }

@@ -1,5 +1,5 @@
 import { NotAdmittedError } from '../contract/errors.ts';
-import { RecentNames } from '../contract/names.ts';
+import { RecentNames } from '../contract/recent-names.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
@@ -7,7 +7,8 @@ import type { MemberId } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
-import { Admission, KnownPeers, type Peer } from './admission.ts';
+import { Admission } from './admission.ts';
+import { KnownPeers, type Peer } from './known-peers.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';
 
 /** Refusals that are based on the refuser's own records, not on its configuration. One of them is enough. */
@@ -18,12 +19,11 @@ const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-cop
  * accept its messages.
  */
 export class Peers extends KnownPeers {
-  /** Called when a member says that it votes in a later epoch. */
-  onMoved: (epoch: Epoch, by: Credentials) => void = () => undefined;
-  /** For a learner, the latest epoch that has as many members as it knows. */
+  /** The newest epoch whose size matches this learner's member list, so its majorities are valid. */
   followedEpoch: number = NO_EPOCH;
   readonly #context: MemberContext;
   readonly #admission: Admission;
+  readonly #onMoved: (epoch: Epoch, by: Credentials) => void;
   readonly #openedCommits: number;
   readonly #startedMs: number;
   readonly #told = new RecentNames();
@@ -36,8 +36,10 @@ export class Peers extends KnownPeers {
   /** The number of commits of the store at the last heartbeat. */
   #commitsAtBeat: number | undefined;
 
-  constructor(context: MemberContext) {
+  /** @param onMoved called when a member says that it votes in a later epoch. */
+  constructor(context: MemberContext, onMoved: (epoch: Epoch, by: Credentials) => void) {
     super(context);
+    this.#onMoved = onMoved;
     this.#context = context;
     // A process that this member has just met may have started after the last hello. Say hello again, rather
     // than wait for the next heartbeat.
@@ -85,7 +87,7 @@ export class Peers extends KnownPeers {
 
   /** Answers the hello of another member. */
   onHello({ sender, hello }: Extract<PeerMessage, { readonly type: 'hello' }>, respond: Respond): void {
-    // Its answer to this member's own hello tells who the members are now.
+    // The sender is in a later epoch. Say hello at once, because its answer names the members of that epoch.
     if (sender.epoch > this.#context.store.identity.epoch && this.#told.add(sender.session)) this.beat();
     void this.#admission.consider(sender, hello).then((refusal) => {
       if (this.#stopped || refusal === 'no-answer') return;
@@ -120,7 +122,7 @@ export class Peers extends KnownPeers {
     return this.stores().some((one) => one.storeId === storeId);
   }
 
-  /** Returns whether it is also known that the store is enrolled. */
+  /** Returns whether this member knows a store, and knows that it is enrolled. */
   isEnrolled(storeId: string): boolean {
     return this.stores().some((one) => one.enrolled && one.storeId === storeId);
   }
@@ -138,13 +140,13 @@ export class Peers extends KnownPeers {
     const sender = credentials();
     const message: PeerMessage = { type: 'hello', sender, hello: this.#hello(sender) };
     const askedMs = clock.now();
-    // A sealed store says hello so often that the answers to earlier ones are still on their way.
+    // Keep listening to recent hellos: a sealed store sends the next one before the answers arrive.
     this.#stopListening(askedMs - settings.heartbeatMs);
     const onAnswer = (answer: PeerMessage) => this.#onAnswer(answer, clock.now() - askedMs);
     const isMinority = 1 + this.up().size < majority(members);
     const hasWaited = clock.now() - this.#startedMs >= settings.peerSilentMs;
-    const mayBeNone = store.isSealed || (store.enrolled && isMinority && hasWaited);
-    const stop = mayBeNone ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer);
+    const mayBeNoMember = store.isSealed || (store.enrolled && isMinority && hasWaited);
+    const stop = mayBeNoMember ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer);
     this.#hellos.push({ saidMs: askedMs, stop });
     this.noticeSilence();
     this.#explainWaiting();
@@ -208,12 +210,12 @@ export class Peers extends KnownPeers {
     if (answer.type === 'moved') {
       // A store that is behind gets no welcome, and has to copy a journal over this distance.
       this.#context.distance.note(answer.sender.member, tookMs);
-      this.onMoved(answer.epoch, answer.sender);
+      this.#onMoved(answer.epoch, answer.sender);
     }
     if (peer === undefined) return;
     // Members answer a learner with their epoch.
-    const isLearner = this.#context.store.identity.epoch === NO_EPOCH;
-    if (answer.type === 'moved' && isLearner && peer.record?.storeId === answer.sender.storeId) {
+    const isNonVoter = this.#context.store.identity.epoch === NO_EPOCH;
+    if (answer.type === 'moved' && isNonVoter && peer.record?.storeId === answer.sender.storeId) {
       this.heard(answer.sender.member, peer);
       this.#noteFollowed(answer.epoch);
     }
@@ -275,12 +277,12 @@ export class Peers extends KnownPeers {
     const { store, rules, members, isObserver } = this.#context;
     // Nobody has to listen to an observer.
     if (isObserver) return 1;
-    // Another learner has no vote, however few the members are.
+    // A learner never joins, even a cluster of one. It first has to enter an epoch that names it.
     if (store.identity.epoch === NO_EPOCH) return Number.POSITIVE_INFINITY;
     return store.enrolled ? majority(members) : 1 + rules.enrolmentQuorum(members);
   }
 
-  /** Stops the member if the rest are no majority, or if one refusal is based on the refuser's records. */
+  /** Stops the member if those that have not refused it are no majority, or if one refusal is based on the refuser's records. */
   #weighRefusals(by: MemberId, refusal: Refusal): void {
     const { self, members, fail } = this.#context;
     const refusing = this.count((peer) => peer.refusal !== undefined);

@@ -1,5 +1,5 @@
 import { PrefixTakenError } from '../contract/errors.ts';
-import { RecentNames } from '../contract/names.ts';
+import { RecentNames } from '../contract/recent-names.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
@@ -9,14 +9,14 @@ import type { Peers } from './peers.ts';
 import { type Clash, describeClash, describeSources } from './refusals.ts';
 
 /** The most learners that a member tells of: its status has to fit into a message. */
-const LEARNERS_MAX = 16;
+const NON_VOTERS_MAX = 16;
 
 interface Heard extends LearnerStatus {
   readonly heardMs: number;
 }
 
 /** The learners and observers that have announced themselves. A request for the status waits for their answers. */
-export class HeardLearners {
+export class HeardNonVoters {
   readonly #context: MemberContext;
   /** By session. */
   readonly #heard = new Map<string, Heard>();
@@ -30,7 +30,7 @@ export class HeardLearners {
     if (epoch !== NO_EPOCH || cluster !== this.#context.store.identity.cluster) return;
     this.#forgetSilent();
     if (stage === 'left') this.#heard.delete(session);
-    else if (this.#heard.has(session) || this.#heard.size < LEARNERS_MAX) {
+    else if (this.#heard.has(session) || this.#heard.size < NON_VOTERS_MAX) {
       this.#heard.set(session, { member, storeId, heardMs: this.#context.clock.now() });
     }
   }
@@ -68,7 +68,7 @@ export class PrefixWatch {
   readonly #peers: Peers;
   /** The strangers by session. */
   readonly #strangers: Map<string, Stranger>;
-  readonly #learners: HeardLearners;
+  readonly #nonVoters: HeardNonVoters;
   readonly #told = new RecentNames();
   /** The sessions that said goodbye. */
   readonly #gone = new RecentNames();
@@ -93,7 +93,7 @@ export class PrefixWatch {
     this.#companions = before === undefined ? new Set() : before.#companions;
     this.#hasServed = before?.hasServed === true;
     this.#answer = before === undefined ? undefined : before.#answer;
-    this.#learners = before === undefined ? new HeardLearners(context) : before.#learners;
+    this.#nonVoters = before === undefined ? new HeardNonVoters(context) : before.#nonVoters;
     this.#context = context;
     this.#peers = peers;
   }
@@ -103,8 +103,8 @@ export class PrefixWatch {
   }
 
   /** See `MemberStatus`. */
-  get learners(): readonly LearnerStatus[] {
-    return this.#learners.heard();
+  get nonVoters(): readonly LearnerStatus[] {
+    return this.#nonVoters.heard();
   }
 
   start(): void {
@@ -136,7 +136,7 @@ export class PrefixWatch {
   /** Handles an announcement of another process. */
   hear(message: Presence, respond: Respond): void {
     if (this.#stage === 'left' || message.sender.session === this.#context.credentials().session) return;
-    this.#learners.note(message);
+    this.#nonVoters.note(message);
     this.#note(message, false);
     // A joining member must know soon. All others hear the next heartbeat.
     if (message.stage === 'joining') respond(this.#peers.presence(this.#stage));
@@ -205,7 +205,7 @@ export class PrefixWatch {
     const had = this.clash;
     this.clash = stranger?.clash ?? null;
     if ((had === null) !== (this.clash === null)) emit({ type: 'clash', clash: this.clash });
-    if (this.#hasListened && this.#stage === 'joining') this.#joinOrLeave(isSilent(this.#rivalMs));
+    if (this.#hasListened && this.#stage === 'joining') this.#joinOrExit(isSilent(this.#rivalMs));
   }
 
   #endListening(): void {
@@ -218,9 +218,9 @@ export class PrefixWatch {
    * Joins, or leaves the prefix to the other cluster. If members of its own cluster serve there too, it
    * joins: it does no further harm, and refuses requests as they do.
    */
-  #joinOrLeave(isAlone: boolean): void {
+  #joinOrExit(isAlone: boolean): void {
     const answer = this.#answer;
-    if (answer !== undefined && this.#context.rules.mustLeave(true, this.#hasServed || this.#companions.size > 0))
+    if (answer !== undefined && this.#context.rules.mustExit(true, this.#hasServed || this.#companions.size > 0))
       this.#context.fail(new PrefixTakenError(`${answer} Nothing was written.`));
     else this.#peers.letJoin(isAlone);
   }

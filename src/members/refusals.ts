@@ -1,15 +1,7 @@
-import { PrefixTakenError, type SteleError, StoreVersionError } from '../contract/errors.ts';
-import type { Identity, Presence } from '../ports.ts';
+import type { Identity } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch } from '../protocol/epochs.ts';
-import {
-  type Credentials,
-  type Foreign,
-  foreignTo,
-  type Hello,
-  type KnownCluster,
-  type Refusal,
-} from '../protocol/membership.ts';
+import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';
 
 const NOTHING_LOST =
   'The other members keep serving, and nothing that was decided is lost while a majority of them keep their disks.';
@@ -49,7 +41,7 @@ export function describePassedOver(self: MemberId, { member, storeId }: Credenti
   return `A process that runs as ${member}, on store ${storeId}, refuses ${self} (${refusal}). It is not the ${member} that ${self} knows, so its refusal was ignored: a process of another cluster runs on this NATS and prefix, or a new store was made for ${member}. Stop it, or give it another --prefix.`;
 }
 
-/** The code for its sources at the end of the name of a cluster that was restored or rewritten. */
+/** The suffix of the name of a restored or rewritten cluster. It identifies the backups or stores that it was made from. */
 const CODE = /-[0-9a-f]{12}$/;
 
 /** Explains two names of clusters that differ in their sources only, as a further sentence; empty for others. */
@@ -86,34 +78,3 @@ const REMEDIES: Readonly<Record<Clash, string>> = {
   'other-stores': `Start each member on the directory that it voted with. If these are two clusters: ${APART}`,
   'second-process': 'Run each member once, on its newest directory, and stop the other process.',
 };
-
-/**
- * Returns why a store of an earlier release must stay as it is; undefined if it may be migrated. That cannot be undone,
- * so nobody on the prefix may need the store as it was, or refuse its member afterwards.
- * @param company the members that serve on the prefix.
- * @param isGreeted whether one of an earlier release knows this member, but is not among them.
- */
-export function problemWithMigration(
-  known: KnownCluster,
-  company: readonly Presence[],
-  isGreeted: boolean,
-): SteleError | undefined {
-  const self = { member: known.own.member, cluster: known.cluster };
-  const judged = company.map((one) => {
-    const isCopy = one.sender.storeId === known.own.storeId;
-    return { ...one, clash: isCopy ? ('second-process' as const) : foreignTo(known, one.hello) };
-  });
-  const isOurs = judged.some(({ clash }) => clash === undefined);
-  const taken = judged.find(({ clash }) => clash === 'second-process' || (clash !== undefined && !isOurs));
-  if (taken?.clash !== undefined) {
-    return new PrefixTakenError(`${describeClash(self, taken.hello, taken.clash)} Nothing was written.`);
-  }
-  const earlier = judged.filter(({ clash, isEarlier }) => clash === undefined && isEarlier === true);
-  if (earlier.length === 0 && !(isGreeted && company.length === 0)) return undefined;
-  const names = [...new Set(earlier.map(({ sender }) => sender.member))].sort().join(', ');
-  return new StoreVersionError(
-    `Other members${names === '' ? '' : ` (${names})`} still run an earlier release, and that could not open the store of ${self.member} any more once this release has. Nothing was changed. Stop all members first, then start all of them with this release.`,
-    undefined,
-    true,
-  );
-}

@@ -1,183 +1,131 @@
-import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister } from '../contract/journal.ts';
 import type { Acceptor } from '../core/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
-import { batchBytesMaxOf } from '../core/messenger.ts';
-import type { QuorumReader } from '../core/reader.ts';
-import type { Tasks } from '../core/tasks.ts';
-import { Follower, type FollowerOptions } from '../follow/follower.ts';
-import { followedBy, heldAt, type Source } from '../follow/source.ts';
-import type { Follows } from '../ports.ts';
-import { type Adopt, type Choice, type Held, type JournalBefore, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
+import { Follower } from '../follow/follower.ts';
+import { unretired } from '../follow/retired-source.ts';
+import { SavedPosition } from '../follow/saved-position.ts';
+import { heldAt, type Source } from '../follow/source.ts';
+import { decodeChoice } from '../formats/epoch.ts';
+import { JOURNAL_END, type JournalPosition } from '../formats/journal.ts';
+import { type Adopt, type Choice, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
-import { type Decision, isOfEpochs, type Proposal, registerOfEpoch } from '../protocol/register.ts';
+import { isOfEpochs, registerOfEpoch } from '../protocol/register.ts';
+import type { Donor, Donors } from './donors.ts';
 
-/** A member that has sealed its store, and how far it had followed the others. */
-export interface Sealed extends JournalBefore {
-  readonly follows: readonly Follows[];
+interface TransferParts {
+  readonly acceptor: Pick<Acceptor, 'take'>;
+  readonly sourceOf: (replica: Replica) => Source;
+  readonly donors: Pick<Donors, 'whileFast'>;
 }
+
+/** The most registers that are adopted together. */
+const ADOPTED_MAX = 256;
 
 /**
- * The carryover of an epoch: the registers whose decision not every sealed store knows. The member that ends the epoch
- * decides them again, in registers of epochs, and the next members take them over from there.
+ * Brings this sealed store to where one member of a later epoch is, before it votes there itself. It reads only the
+ * parts of the two journals that the other store has not followed:
+ *
+ * 1. Each undecided vote in its own journal is replaced by what the donor holds.
+ * 2. Each register in the donor's journal is copied, unless its decision is known here.
  */
-export class Carryover {
-  readonly #context: MemberContext;
-  readonly #acceptor: Acceptor;
-  readonly #tasks: Tasks;
-  readonly #reader: QuorumReader;
-  readonly #sourceOf: (replica: Replica) => Source;
-  /** The parts of carryovers that this member has written. */
-  #parts = 0;
-  #isStopped = false;
-
-  constructor(
-    context: MemberContext,
-    parts: { acceptor: Acceptor; tasks: Tasks; reader: QuorumReader; sourceOf: (replica: Replica) => Source },
-  ) {
-    this.#context = context;
-    this.#acceptor = parts.acceptor;
-    this.#tasks = parts.tasks;
-    this.#reader = parts.reader;
-    this.#sourceOf = parts.sourceOf;
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  /** Writes the carryover of the sealed stores. Returns the registers that hold it, for the choice of the epoch. */
-  async leave(number: number, sealed: readonly Sealed[]): Promise<readonly string[]> {
-    return await this.#write(number, await this.#find(sealed));
-  }
-
-  /** Takes over the carryover that was chosen. Returns false if it cannot be read at present. */
-  async takeOver({ carryover }: Choice): Promise<boolean> {
-    for (const name of carryover) {
-      const part = await new Promise<Decision | undefined>((resolve) => {
-        this.#reader.read(name, (result) => resolve(result?.outcome === 'decided' ? result.decision : undefined));
-      });
-      if (part === undefined) return false;
-      const decides = decodePulled(part.proposal.value).registers.flatMap(({ name: register, accepted }): Decide[] =>
-        accepted === null ? [] : [{ type: 'decide', name: register, decision: accepted }],
-      );
-      await this.#acceptor.take(decides);
-    }
-    return true;
-  }
-
-  /** Finds the registers whose decision not every sealed store knows, and what they are decided with. */
-  async #find(sealed: readonly Sealed[]): Promise<readonly PulledRegister[]> {
-    const { rules } = this.#context;
-    const names = new Set<string>();
-    const sources = sealed.map(this.#sourceOf);
-    const look = async (source: Source, at: number) => {
-      const others = sealed.filter((_, other) => other !== at);
-      const follows = others.map((other) => other.follows.find((one) => one.storeId === sealed[at]?.storeId));
-      for (const name of follows.flatMap((one) => one?.open ?? [])) names.add(name);
-      // A lone member has nobody to differ from.
-      if (others.length === 0) return;
-      const from = Math.min(...follows.map((one) => one?.commit ?? 0));
-      for await (const { registers } of new Follower(source, { after: { commit: from, skip: 0 } }).pages()) {
-        for (const { name } of registers) names.add(name);
-      }
-    };
-    await Promise.all(sources.map(look));
-    const open = [...names].filter((name) => !isOfEpochs(name));
-    const states = await Promise.all(sources.map((source) => heldAt(source, open)));
-    return open.flatMap((name): PulledRegister[] => {
-      const held = states.map((one) => one.get(name));
-      return rules.mustCarryOver(held) ? [{ name, accepted: rules.carriedOver(held), decided: true }] : [];
-    });
-  }
-
-  /** Writes a carryover into registers, and returns their names. */
-  async #write(number: number, registers: readonly PulledRegister[]): Promise<readonly string[]> {
-    const { settings, transport, credentials, rules } = this.#context;
-    const parts = rules.carryoverParts(registers, batchBytesMaxOf(settings, transport) / 2);
-    return await Promise.all(
-      parts.map(async (part) => {
-        this.#parts += 1;
-        // No name is ever used for two parts, nor by two members.
-        const name = `${registerOfEpoch(number)}.${credentials().session}.${this.#parts}`;
-        const value = encodePulled({ type: 'pulled', sender: credentials(), next: JOURNAL_START, registers: part });
-        while (!this.#isStopped && !(await writeEpochRegister(this.#context, this.#tasks, name, value)));
-        return name;
-      }),
-    );
-  }
-}
-
-/** Gets a register of epochs decided, with this value or with another one that was first. Returns whether it is. */
-export function writeEpochRegister(
-  { credentials }: MemberContext,
-  tasks: Tasks,
-  name: string,
-  value: Uint8Array,
-): Promise<boolean> {
-  const proposal: Proposal = { opId: credentials().session, value };
-  return new Promise((resolve) => {
-    tasks.write(name, proposal, ({ type }) => resolve(type === 'decided'));
-  });
-}
-
-/** Brings this store to where a member of a later epoch is, before it votes there itself. */
 export class StateTransfer {
   readonly #context: MemberContext;
-  readonly #acceptor: Acceptor;
-  readonly #sourceOf: (replica: Replica) => Source;
-  /** The followers, by the store that wrote the journal and the one that this store takes over from. */
-  readonly #followers = new Map<string, Follower>();
-  #isStopped = false;
+  readonly #acceptor: TransferParts['acceptor'];
+  readonly #donor: Donor;
+  readonly #source: Source;
+  readonly #ownSource: Source;
+  readonly #theirs: Follower;
+  readonly #saved: SavedPosition;
+  /** The next position in this store's journal, and the ends of both journals when the transfer began. */
+  #plan: { own: JournalPosition; readonly ownEnd: number; readonly theirEnd: number } | undefined;
+  /** The commit before which this store has no vote: a learner has only those of an interrupted transfer. */
+  readonly #votesAfter: number;
 
-  constructor(context: MemberContext, acceptor: Acceptor, sourceOf: (replica: Replica) => Source) {
+  /** @param before the transfer from another donor that this one replaces. */
+  constructor(
+    context: MemberContext,
+    { acceptor, sourceOf, donors }: TransferParts,
+    donor: Donor,
+    before?: StateTransfer,
+  ) {
+    const { store, rules } = context;
     this.#context = context;
     this.#acceptor = acceptor;
-    this.#sourceOf = sourceOf;
+    this.#donor = donor;
+    this.#source = donors.whileFast(donor, sourceOf(donor));
+    this.#ownSource = sourceOf(store.identity);
+    const firstVote = store.identity.epoch === NO_EPOCH ? store.commits : 0;
+    this.#votesAfter = before === undefined ? firstVote : before.#votesAfter;
+    const target = {
+      lacking: (names: readonly string[]) => this.#undecided(names),
+      take: (decides: readonly Decide[]) => acceptor.take(decides),
+    };
+    this.#saved = new SavedPosition(store, donor);
+    this.#theirs = new Follower(this.#source, { ...this.#saved.start, target, rules });
   }
 
-  stop(): void {
-    this.#isStopped = true;
+  isFrom({ storeId, epoch }: Donor): boolean {
+    return storeId === this.#donor.storeId && epoch.number === this.#donor.epoch.number;
+  }
+
+  /** The number of commits of the donor that are left to read. */
+  get commitsLeft(): number {
+    return Math.max(0, (this.#plan?.theirEnd ?? this.#donor.commit) - this.#theirs.commit);
   }
 
   /**
-   * Takes over everything that a member of the later epoch holds, in place of what this store accepted before. After a
-   * failure, the next attempt continues at the same position.
-   * @throws GoneError if the member does not answer.
+   * Handles one more page. After a failure, the next call continues at the same position.
+   * @returns whether the transfer is complete.
+   * @throws GoneError if the donor does not answer, and OvertakenError if another one is much faster.
    */
-  async takeOverFrom(replica: Replica): Promise<void> {
-    await this.#acceptor.seal();
-    const { store } = this.#context;
-    // A learner has accepted nothing.
-    if (store.identity.epoch !== NO_EPOCH) {
-      for await (const { registers } of this.#followerOf(store.identity, replica).pages()) {
-        if (this.#isStopped) return;
-        const undecided = registers.flatMap(({ name, decided }) => (decided ? [] : [name]));
-        await this.#adopt(undecided, await heldAt(this.#sourceOf(replica), undecided));
-      }
+  async step(): Promise<boolean> {
+    this.#plan ??= await this.#makePlan();
+    const plan = this.#plan;
+    if (plan.own.commit < plan.ownEnd) {
+      const { registers, next } = await this.#ownSource({ type: 'pull', after: plan.own, withProposals: false });
+      await this.#adopt(registers.flatMap(({ name, decided }) => (decided ? [] : [name])));
+      plan.own = next;
+      return false;
     }
-    // This store holds what it followed.
-    const theirs = this.#followerOf(replica, replica, {
-      after: { commit: followedBy(store, replica), skip: 0 },
-      withProposals: true,
-    });
-    for await (const { registers } of theirs.pages()) {
-      if (this.#isStopped) return;
-      const held = new Map(registers.map((register) => [register.name, register]));
-      await this.#adopt([...held.keys()], held);
+    if (this.#theirs.commit < plan.theirEnd) {
+      await this.#theirs.step();
+      // A restart, or a return to this donor, continues here.
+      this.#saved.save(this.#theirs);
+      return false;
     }
+    await this.#adopt(this.#theirs.undecided);
+    return true;
   }
 
-  #followerOf(journal: Replica, from: Replica, options?: FollowerOptions): Follower {
-    const key = `${journal.storeId} ${from.storeId}`;
-    const follower = this.#followers.get(key) ?? new Follower(this.#sourceOf(journal), options);
-    this.#followers.set(key, follower);
-    return follower;
+  /** Asks the donor how its epoch was chosen. Returns undefined if it does not know for certain. */
+  async choice(): Promise<Choice | undefined> {
+    const name = registerOfEpoch(this.#donor.epoch.number);
+    const held = (await heldAt(this.#source, [name])).get(name);
+    return held?.decided && held.accepted !== null ? decodeChoice(held.accepted.proposal.value) : undefined;
   }
 
-  async #adopt(names: readonly string[], held: ReadonlyMap<string, Held>): Promise<void> {
+  async #makePlan() {
+    const { store, rules } = this.#context;
+    const followed = store.identity.storeId;
+    const pull = { type: 'pull', after: JOURNAL_END, withProposals: false, followed } as const;
+    const { end, sender, registers } = await this.#source(pull);
+    // The donor has followed this journal past these votes, without finding a decision.
+    await this.#adopt(registers.map(({ name }) => name));
+    const commit = rules.votesToReplaceAfter(end?.followed, this.#votesAfter);
+    return { own: { commit, skip: 0 }, ownEnd: store.commits, theirEnd: sender.commits };
+  }
+
+  async #undecided(names: readonly string[]): Promise<readonly string[]> {
     const own = await this.#context.store.load(names);
-    const undecided = names.filter((name) => !own.get(name)?.decided && !isOfEpochs(name));
-    if (undecided.length === 0) return;
-    await this.#acceptor.take(undecided.map((name): Adopt => ({ type: 'adopt', name, held: held.get(name) })));
+    return unretired(this.#context.store, names).filter((name) => !own.get(name)?.decided && !isOfEpochs(name));
+  }
+
+  /** Takes over what the donor holds of some registers, in place of this store's votes. */
+  async #adopt(all: readonly string[]): Promise<void> {
+    for (let from = 0; from < all.length; from += ADOPTED_MAX) {
+      const names = await this.#undecided(all.slice(from, from + ADOPTED_MAX));
+      if (names.length === 0) continue;
+      const held = await heldAt(this.#source, names);
+      await this.#acceptor.take(names.map((name): Adopt => ({ type: 'adopt', name, held: held.get(name) })));
+    }
   }
 }

@@ -1,70 +1,42 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import type { NatsConnection } from 'nats';
-import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { SteleError } from '../contract/errors.ts';
-import { createOpIds } from '../contract/names.ts';
-import { Pulse } from '../contract/pulse.ts';
+import { createOpIds } from '../contract/op-ids.ts';
 import { runbookOf } from '../contract/runbook.ts';
-import type { MemberStatus } from '../contract/status.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
-import { sharedNow } from '../contract/trace.ts';
-import { clockOf } from '../contract/way-in.ts';
-import type { Listener } from '../events.ts';
+import { StreamEraser } from '../follow/stream-eraser.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
+import type { PositionFile } from '../follow/stream-position.ts';
+import { sharedNow } from '../formats/trace.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
 import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/pass-on.ts';
 import { KeptService } from '../nats/service/kept-service.ts';
-import { SharedWrites } from '../nats/service/service.ts';
-import { serveChanges, serveTrace } from '../nats/tools.ts';
+import { serveChanges, serveRetiring, serveTrace } from '../nats/tools.ts';
 import { type Garbage, NatsTransport } from '../nats/transport.ts';
-import { type Health, healthOf } from '../observe/health.ts';
+import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
+import { clockOf } from '../nats-libraries/guarded-callbacks.ts';
+import { Pulse } from '../nats-libraries/pulse.ts';
+import { healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
-import type { FindInStream, Store } from '../ports.ts';
+import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/round-zero.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
 import { diskUsageOf } from '../store/files.ts';
+import { sqliteDriver } from '../store/sqlite/driver.ts';
 import { SCHEMA_VERSION } from '../store/sqlite/schema.ts';
 import { StreamPositionFile } from '../store/stream-position.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
+import type { SteleNode } from './stele-node.ts';
 
-/** A member in this process. */
-export interface SteleNode {
-  /** Returns the current status of the member. */
-  status(): MemberStatus;
-  /** Returns the health of the member, for the probes of a supervisor. */
-  health(): Health;
-  /**
-   * Returns the metrics of the member in the text format of Prometheus, to be served as
-   * `text/plain; version=0.0.4`. You can append them to other metrics. `docs/METRICS.md` explains them.
-   */
-  metrics(): Promise<string>;
-  /**
-   * Subscribes to the events of the member, the current state first. The first call comes soon after this
-   * returns. An error of the listener does not affect the member: see `Listener`.
-   * @returns a function that unsubscribes.
-   */
-  subscribe(listener: Listener): () => void;
-  /**
-   * Refuses new requests, completes those in progress, and closes the store. The connection stays open. The
-   * promise settles as `done` does, within `drainTimeoutMs` and two seconds, whatever state NATS is in.
-   */
-  drain(): Promise<void>;
-  /**
-   * Resolves once the member has drained. Rejects with a `SteleError` if it had to stop. You can
-   * ignore it: it never causes an unhandled rejection.
-   */
-  readonly done: Promise<void>;
-}
-
-/** The time for the service to end before the member drains, and for all parts after that. */
+/** How long to wait for the service to stop before the member drains, and for the other parts afterwards. */
 const END_MS = 450;
 
 /** The parsed options of a node. */
@@ -75,9 +47,28 @@ interface ParsedNodeOptions {
   readonly settings: Settings;
   readonly store: Store;
   readonly isObserver: boolean;
+  readonly jetstreamDomain: string | undefined;
 }
 
-/** How the parts end that have started so far. They end together, when the member does or when its start fails. */
+/** The facilities of the host that a member uses besides its store and NATS. The simulation replaces them. */
+export interface Machine {
+  readonly random: () => number;
+  /** See `Ports.wallClock`. */
+  readonly wallClock?: () => number;
+  readonly positions: PositionFile;
+  /** Watches whether the store is deleted. Returns a function that stops watching. */
+  readonly watchDeletion: (onDeleted: (error: SteleError) => void) => () => void;
+}
+
+function realMachine(dataDir: string, { identity }: Store): Machine {
+  return {
+    random: randomFraction,
+    positions: new StreamPositionFile(dataDir, identity.storeId),
+    watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
+  };
+}
+
+/** The functions that stop the parts started so far. They all run when the member ends or fails to start. */
 export type Endings = (() => unknown)[];
 
 export async function endAll(endings: Endings): Promise<void> {
@@ -86,10 +77,11 @@ export async function endAll(endings: Endings): Promise<void> {
 
 /** Connects a member to its store, to NATS and to its listeners, and starts it. */
 export async function assemble(
-  { store, dataDir, settings, isObserver, ...nats }: ParsedNodeOptions,
+  { store, dataDir, settings, isObserver, jetstreamDomain, ...nats }: ParsedNodeOptions,
   endings: Endings,
+  machine = realMachine(dataDir, store),
 ): Promise<SteleNode> {
-  const { member: id, storeId } = store.identity;
+  const { member: id } = store.identity;
   const denials = new Denials({
     ...nats,
     member: id,
@@ -103,7 +95,7 @@ export async function assemble(
   const newTransport = () => {
     void closeTransport();
     const { members, epoch } = store.identity;
-    // A learner may run under the name of a member that it is to replace, and that one answers.
+    // A store without a vote may have the id of the member that it will replace. Only that member answers tools.
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
     transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, tracer, ...listening });
@@ -115,16 +107,17 @@ export async function assemble(
       member.report(`A message on ${subject} was dropped: ${reason}`, runbookOf('message-dropped'));
     }
   };
-  // A member that threw half way through a step must not vote on. The process that embeds it lives on.
+  // A member that threw halfway through a step must stop voting. The process that embeds it keeps running.
   const onBroken = (error: unknown) => member.current.abort(asSteleError(error));
   const clock = clockOf(onBroken);
   const listening = { onGarbage, onBroken, isDenied: () => denials.isBetweenMembers };
   endings.push(closeTransport);
   const timeoutMs = settings.operationTimeoutMs;
-  const passOn = isObserver ? createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken }) : undefined;
-  const findInStream: FindInStream = (...asked) => keeper.find(...asked);
-  const shared = new SharedWrites(nats.connection);
-  const ports = { store, clock, random: randomFraction, passOn, findInStream, onCovered: () => shared.expect() };
+  const passOn = createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken });
+  const reads = isObserver
+    ? { passOn }
+    : { readRouting: { passOn, takeReads: (takes: boolean): void => service.takeReads(takes) } };
+  const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...reads };
   const member = new Epochs(settings, { newTransport, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
@@ -134,10 +127,11 @@ export async function assemble(
   const stream = new NatsDecisionsStream({
     ...nats,
     member: id,
+    domain: jetstreamDomain,
     counts: metrics.nats,
     onFailure,
     onGarbage,
-    onRefused: (why) => member.report(why, runbookOf('stream-refuses')),
+    onTrouble: (what) => member.report(what, runbookOf('stream-refuses')),
     isDenied: () => denials.isOfStream,
   });
   member.subscribe(stream.publisher);
@@ -147,23 +141,30 @@ export async function assemble(
     stream,
     clock,
     read: (name, done) => member.read(name, done),
-    positions: new StreamPositionFile(dataDir, storeId),
+    positions: machine.positions,
     isHome: () => isHome(id, store.identity.members),
+  });
+  const eraser = new StreamEraser({
+    store,
+    stream,
+    clock,
+    isInCharge: () => member.status().takesWrites,
+    onUnexplainedGaps: () => keeper.scrubSoon(),
   });
   endings.push(
     followStatus(nats.connection, ({ type }) => {
-      if (type === 'reconnect') keeper.onGap();
+      if (type !== 'reconnect') return;
+      keeper.onReconnect();
+      eraser.forget();
     }),
   );
-  endings.push(watchDeletion(dataDir, (error) => member.current.abort(error)));
+  endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
     member,
     tracer,
-    shared,
-    coversSilent: () => member.current.coversSilent,
     isObserver,
     settings,
     newOpId: createOpIds(),
@@ -175,19 +176,29 @@ export async function assemble(
   endings.push(() => service.stop());
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {
-    if (state !== 'joining' && state !== 'serving') keeper.stop();
+    if (state !== 'joining' && state !== 'serving') for (const part of [keeper, eraser]) part.stop();
     // The member serves again in each epoch.
     if (state !== 'serving' || isOpen) return;
     isOpen = true;
     service.open();
     endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
     if (isObserver) return;
-    endings.push(stream.serve(keeper));
+    endings.push(serveRetiring(tools, (rule, done) => member.retire(rule, done)));
+    const onStored = (name: string, sequence: number) => {
+      keeper.onStored(name, sequence);
+      eraser.onStored(name, sequence);
+    };
+    endings.push(
+      stream.serve({ onStored, check: (request) => keeper.check(request), erasure: () => eraser.erasure() }),
+    );
     void keeper.run();
+    void eraser.run();
   });
   member.listeners.on('charge', ({ takesWrites }) => service.takeWrites(takesWrites));
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
+  const { fallback } = sqliteDriver();
+  if (fallback !== undefined) member.reportLasting(fallback, 'STELE_DRIVER_MISSING');
   let isLeaving = false;
   const onClosed = (reason: unknown) => {
     // Requests under way can no longer be answered. For a member that was leaving, a lost connection is no failure.
@@ -205,8 +216,8 @@ export async function assemble(
     subscribe: (listener) => member.subscribe(listener),
     drain: () => {
       isLeaving = true;
-      void member.current
-        .leaveWrites()
+      void member
+        .handOverWrites()
         .then(() => within(service.stop(), END_MS))
         .then(() => void member.drain());
       return done;

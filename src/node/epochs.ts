@@ -1,4 +1,6 @@
+import { type Actor, createActor } from 'xstate';
 import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
+import type { RetireResult } from '../contract/retirement.ts';
 import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import type { Listener, MemberState } from '../events.ts';
@@ -7,13 +9,15 @@ import { Listeners } from '../observe/listeners.ts';
 import type { Ports, Transport } from '../ports.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
 import type { Proposal } from '../protocol/register.ts';
+import type { Retirement } from '../protocol/retirement.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
 import { Member } from './member.ts';
+import { type ProcessEvent, type ProcessWork, processMachine } from './process-machine.ts';
 
 /** The ports of a member for all of its epochs. */
 export interface LastingPorts extends Omit<Ports, 'transport'> {
-  /** Makes the transport for an epoch: the members have changed. The one before is not used any more. */
+  /** Makes the transport for an epoch: the members have changed. The previous transport is no longer used. */
   readonly newTransport: () => Transport;
 }
 
@@ -40,6 +44,7 @@ export class Epochs {
   readonly #settings: Settings;
   readonly #ports: LastingPorts;
   readonly #rules: Rules;
+  readonly #process: Actor<typeof processMachine>;
   #member: Member;
   /** The requests that wait until the member serves in its new epoch; undefined unless it is between two. */
   #waiting: WaitingRequest[] | undefined;
@@ -49,10 +54,15 @@ export class Epochs {
     this.#ports = ports;
     this.#rules = rules;
     this.#member = this.#newMember();
-    this.done = this.#run();
+    this.#process = createActor(processMachine, { clock: ports.clock, input: { work: this.#work() } });
+    this.done = new Promise((resolve, reject) => {
+      this.#process.subscribe({ error: reject });
+      this.#run().then(resolve, reject);
+    });
     this.done.catch(() => undefined);
+    this.#process.start();
     this.listeners.on('state', ({ state }) => {
-      if (state !== 'joining') this.#release(({ start }) => start());
+      if (state !== 'joining') this.#send('JOINED');
     });
   }
 
@@ -68,7 +78,7 @@ export class Epochs {
     }
     this.#member.requests.write(name, proposal, (result) => {
       if (result !== undefined) return done(result);
-      // It may have been proposed in the epoch before, so it cannot be refused any more.
+      // The write may have been proposed in the previous epoch, so a refusal in the next one means `unknown`.
       const settle = (later: WriteResult) => done(later.outcome === 'refused' ? { outcome: 'unknown' } : later);
       this.#wait({ start: () => this.write(name, proposal, settle), giveUp: () => done({ outcome: 'unknown' }) });
     });
@@ -87,6 +97,12 @@ export class Epochs {
   /** Lists registers: see `Member.list`. */
   async list(request: ListRequest): Promise<ListResult> {
     return this.#waiting === undefined ? await this.#member.list(request) : BETWEEN_EPOCHS;
+  }
+
+  /** Adds a rule of retirement: see `Member.retire`. */
+  retire(rule: Retirement, done: (result: RetireResult) => void): void {
+    if (this.#waiting === undefined) this.#member.retire(rule, done);
+    else this.#wait({ start: () => this.retire(rule, done), giveUp: () => done(BETWEEN_EPOCHS) });
   }
 
   /** Changes the members: see `Member.change`. */
@@ -119,8 +135,15 @@ export class Epochs {
     return this.listeners.subscribe(listener);
   }
 
+  /** Hands the clients' writes over, and takes them in no later epoch. See `Member.handOverWrites`. */
+  handOverWrites(): Promise<void> {
+    this.#send('HAND_OVER');
+    return this.#member.handOverWrites();
+  }
+
+  /** Drains the member, in whichever epoch it is or is about to be. See `Member.drain`. */
   drain(): Promise<void> {
-    void this.#member.drain().catch(() => undefined);
+    this.#send('DRAIN');
     return this.done;
   }
 
@@ -139,13 +162,34 @@ export class Epochs {
 
   /** Runs one member after the other. */
   async #run(): Promise<void> {
-    while (await this.#member.done) {
-      this.#waiting ??= [];
-      this.#member = this.#newMember(this.#member);
-      this.#member.start();
-      const { clock } = this.#ports;
-      clock.setTimeout(() => this.#release(({ giveUp }) => giveUp()), this.#settings.operationTimeoutMs);
+    try {
+      while (await this.#member.done) {
+        this.#waiting ??= [];
+        this.#member = this.#newMember(this.#member);
+        this.#send('MOVED');
+      }
+    } finally {
+      this.#send('ENDED');
     }
+  }
+
+  #work(): ProcessWork {
+    return {
+      joinTimeoutMs: this.#settings.operationTimeoutMs,
+      startMember: () => this.#member.start(),
+      resumeRequests: () => this.#release(({ start }) => start()),
+      giveUpRequests: () => this.#release(({ giveUp }) => giveUp()),
+      handOver: () => void this.#member.handOverWrites(),
+      drain: () => void this.#member.drain().catch(() => undefined),
+    };
+  }
+
+  get #hasEnded(): boolean {
+    return this.#process.getSnapshot().status !== 'active';
+  }
+
+  #send(type: ProcessEvent['type']): void {
+    if (!this.#hasEnded) this.#process.send({ type });
   }
 
   #newMember(before?: Member): Member {
@@ -155,6 +199,10 @@ export class Epochs {
   }
 
   #wait(request: WaitingRequest): void {
+    if (this.#hasEnded) {
+      request.giveUp();
+      return;
+    }
     this.#waiting ??= [];
     this.#waiting.push(request);
   }

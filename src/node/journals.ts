@@ -3,11 +3,19 @@ import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import { CatchUp } from '../follow/catch-up.ts';
-import { Lister, Survey } from '../follow/lister.ts';
-import { JournalPages, peerSource, type Source } from '../follow/source.ts';
+import type { QuorumRead } from '../follow/copy.ts';
+import { FloorJournals } from '../follow/floor-journals.ts';
+import { JournalPages } from '../follow/journal-pages.ts';
+import { Link } from '../follow/link.ts';
+import { ListBarrier } from '../follow/list-barrier.ts';
+import { Lister } from '../follow/lister.ts';
+import { withRulesFirst } from '../follow/retired-source.ts';
+import { peerSource, type Source } from '../follow/source.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
+import type { Reserve } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Decide } from '../protocol/messages.ts';
 
@@ -19,43 +27,56 @@ export interface JournalsParts {
   readonly reader: QuorumReader;
 }
 
-/** The journals that a member reads, its own and those of its peers, and what it reads them for. */
+/** The journals that a member reads, its own and those of its peers, and the parts that read them. */
 export class Journals {
   /** The journal of this member's own store. */
   readonly own: JournalPages;
   readonly catchUp: CatchUp;
+  readonly forFloor: FloorJournals;
   readonly lister: Lister;
+  readonly #barrier: ListBarrier;
   readonly #context: MemberContext;
   readonly #peers: Peers;
+  readonly #take: (decides: readonly Decide[]) => Promise<void>;
+  readonly #links = new Map<MemberId, Link>();
 
   constructor(context: MemberContext, { peers, presence, acceptor, learner, reader }: JournalsParts) {
     const { store, rules, life } = context;
     this.#context = context;
     this.#peers = peers;
     this.own = new JournalPages(context, acceptor);
-    const isLearner = store.identity.epoch === NO_EPOCH;
+    const isNonVoter = store.identity.epoch === NO_EPOCH;
     const up = () => peers.up();
-    const sourceOf = (replica: Replica) => this.#peerSource(replica, isLearner);
+    const sourceOf = (replica: Replica) => this.#peerSource(replica, isNonVoter);
     const take = (decides: readonly Decide[]) => {
       learner.learn(decides);
       return acceptor.take(decides);
     };
+    this.#take = take;
     const read = reader.read.bind(reader);
+    // Sealed members answer no read of an undecided register. It stays undecided, and is reported with the seal.
+    const readUnlessSealed: QuorumRead = (name, done) =>
+      store.isSealed ? done({ outcome: 'empty' }) : read(name, done);
     const holds = learner.held.has.bind(learner.held);
     this.catchUp = new CatchUp(context, {
       up,
       sourceOf,
-      target: { take, holds, read: isLearner ? undefined : read },
-      mayFollow: () => isLearner || (life.state === 'serving' && rules.mayServe(presence.clash !== null)),
+      linkTo: this.linkTo,
+      target: { take, holds, read: isNonVoter ? undefined : readUnlessSealed },
+      mayFollow: () => isNonVoter || (life.state === 'serving' && rules.mayServe(presence.clash !== null)),
     });
-    const epoch = () => (isLearner ? peers.followedEpoch : store.identity.epoch);
-    const survey = new Survey(context, { epoch, up, sourceOf, take, read });
-    this.lister = new Lister(context, { sourceOf: this.sourceOf, survey: () => survey.run(), read });
+    const reserve = (requests: readonly Reserve[]) => acceptor.take(requests);
+    this.forFloor = new FloorJournals(context, { sourceOf, follows: () => this.catchUp.follows, take, reserve });
+    const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
+    const follows = () => this.catchUp.follows;
+    this.#barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, follows });
+    this.lister = new Lister({ store, clock: context.clock, barrier: this.#barrier, read });
   }
 
   stop(): void {
     this.own.stop();
     this.catchUp.stop();
+    this.#barrier.stop();
   }
 
   /** Returns the journal of a store, whichever process runs it. */
@@ -64,16 +85,28 @@ export class Journals {
     return this.#sourceAt(replica, () => true);
   };
 
-  /** Returns the journal of a peer, for what this member does not know yet. */
-  #peerSource(replica: Replica, isLearner: boolean): Source {
-    // Nobody admits a learner, nor is admitted by it: the store is enough.
-    return this.#sourceAt(replica, (sender) => isLearner || this.#peers.trusts(sender));
+  /** Returns the journal of a store, which must be this member's own or that of an admitted process. */
+  readonly admittedSourceOf = (replica: Replica): Source =>
+    replica.storeId === this.#context.store.identity.storeId
+      ? this.sourceOf(replica)
+      : this.#peerSource(replica, false);
+
+  readonly linkTo = (member: MemberId): Link => {
+    const link = this.#links.get(member) ?? new Link(this.#context.settings);
+    this.#links.set(member, link);
+    return link;
+  };
+
+  /** Returns the journal of a peer. A voter accepts its pages only from the admitted process. */
+  #peerSource(replica: Replica, isNonVoter: boolean): Source {
+    // A store without a vote takes no part in admission, so a matching store id suffices.
+    return this.#sourceAt(replica, (sender) => isNonVoter || this.#peers.trusts(sender));
   }
 
   #sourceAt(replica: Replica, isAdmitted: (sender: Credentials) => boolean): Source {
     const { rules } = this.#context;
-    return peerSource(this.#context, replica, (sender) =>
-      rules.mayFollow(sender.storeId === replica.storeId && isAdmitted(sender)),
-    );
+    const isWanted = (sender: Credentials) => rules.mayFollow(sender.storeId === replica.storeId && isAdmitted(sender));
+    const source = peerSource(this.#context, replica, isWanted, this.linkTo(replica.member));
+    return withRulesFirst(this.#context, source, this.#take);
   }
 }

@@ -1,11 +1,13 @@
 import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { ListRequest, ListResult } from '../contract/outcomes.ts';
+import type { RetireResult } from '../contract/retirement.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { asError } from '../contract/thrown.ts';
 import { Acceptor } from '../core/acceptor.ts';
 import { type MemberContext, newContext } from '../core/context.ts';
+import { DecisionCache } from '../core/decision-cache.ts';
 import { InCharge } from '../core/in-charge.ts';
-import { DecisionCache, Learner } from '../core/learner.ts';
+import { Learner } from '../core/learner.ts';
 import { Life } from '../core/life.ts';
 import { Messenger } from '../core/messenger.ts';
 import { Proposer } from '../core/proposer.ts';
@@ -14,15 +16,24 @@ import { Requests } from '../core/requests.ts';
 import { Tasks } from '../core/tasks.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
 import type { Source } from '../follow/source.ts';
+import { Homecoming } from '../members/homecoming.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { Reconfiguration } from '../members/reconfiguration.ts';
+import { Takeover } from '../members/takeover.ts';
 import { type Load, statusOf } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
 import type { Ports } from '../ports.ts';
+import { formatBallot } from '../protocol/ballot.ts';
 import { type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
+import { isFloor } from '../protocol/floor.ts';
 import { InvariantError } from '../protocol/invariant.ts';
+import { isOfEpochs } from '../protocol/register.ts';
+import type { Retirement } from '../protocol/retirement.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
+import { MarkMover } from '../retire/mark-mover.ts';
+import { Retirer } from '../retire/retirer.ts';
+import { RuleLog } from '../retire/rule-log.ts';
 import { changedSettings, type Settings } from '../settings.ts';
 import { Journals } from './journals.ts';
 import { Router } from './router.ts';
@@ -51,6 +62,10 @@ export class Member {
   readonly #inCharge: InCharge;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
+  readonly #takeover: Takeover;
+  readonly #homecoming: Homecoming;
+  readonly #retirer: Retirer;
+  readonly #markMover: MarkMover;
   readonly #router: Router;
   /** Whether listeners believe that this member takes the writes. It may have told them so in an earlier epoch. */
   #isKnownInCharge: boolean;
@@ -59,7 +74,7 @@ export class Member {
 
   /**
    * @param rules the rules of the protocol. Tests replace one to plant a mistake.
-   * @param before this member in the epoch before, whose place it takes.
+   * @param before the `Member` of the previous epoch, which this one replaces.
    */
   constructor(settings: Settings, ports: Ports, rules: Rules = RULES, listeners = new Listeners(), before?: Member) {
     this.#listeners = listeners;
@@ -72,32 +87,46 @@ export class Member {
     this.#context = context;
 
     const inOrder = ports.store.identity.members;
-    const peers = new Peers(context);
+    const peers = new Peers(context, (epoch, by) => this.#reconfiguration.onMoved(epoch, by));
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
     const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers);
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
-    const learner = new Learner(context, decisions);
-    const acceptor = new Acceptor(context, learner);
+    const learner = new Learner(context, decisions, (name, decision) => {
+      this.#tasks.onDecided(name, decision);
+      if (isOfEpochs(name)) this.#reconfiguration.onDecided(name, decision);
+    });
+    const acceptor = new Acceptor(context, learner, () => {
+      decisions.clear();
+      this.#markMover.wake();
+    });
     const messenger = new Messenger(context, peers, acceptor);
-    const proposer = new Proposer(context, messenger, learner);
-    const tasks = new Tasks(context, proposer, rules.isHome(context.self, inOrder));
+    const proposer = new Proposer(context, messenger, learner, acceptor);
+    const tasks = new Tasks(context, proposer);
     const reader = new QuorumReader(context, messenger, learner, tasks);
-    this.requests = new Requests(context, presence, tasks, reader, decisions);
+    this.requests = new Requests(context, { prefix: presence, peers }, tasks, reader, decisions);
 
     const journals = new Journals(context, { peers, presence, acceptor, learner, reader });
-    const { catchUp, sourceOf, own: journal } = journals;
+    const { catchUp, sourceOf, linkTo, own: journal } = journals;
     const reconfiguration = new Reconfiguration(
       context,
-      { peers, presence, inCharge, acceptor, proposer, tasks, reader, catchUp, sourceOf },
+      { peers, presence, inCharge, acceptor, proposer, tasks, reader, catchUp, sourceOf, linkTo },
       before === undefined ? undefined : before.#reconfiguration,
     );
-    learner.onDecided = tasks.onDecided.bind(tasks);
-    learner.onEpochDecided = reconfiguration.onDecided.bind(reconfiguration);
     const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
     this.#router = new Router(context, parts, inOrder[0]);
 
-    this.#life.add(acceptor.child, inCharge.child, reconfiguration.child);
+    this.#takeover = new Takeover(context, { peers, acceptor, proposer, journals: journals.forFloor });
+    this.#homecoming = new Homecoming(
+      context,
+      { peers, inCharge, catchUp, sourceOf: journals.admittedSourceOf },
+      before === undefined ? 'start' : before.#inCharge.isRelieved ? 'stood-aside' : 'took-part',
+    );
+    const ruleLog = new RuleLog(context, { tasks, acceptor, sourceOf: journals.admittedSourceOf });
+    this.#retirer = new Retirer(context, ruleLog);
+    this.#markMover = new MarkMover(context, ruleLog, inCharge);
+
+    this.#life.add(acceptor.child, this.#takeover.child, inCharge.child, reconfiguration.child);
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;
@@ -122,8 +151,10 @@ export class Member {
       }
     });
     this.#peers.start();
+    this.#homecoming.start();
     this.#presence.start();
     this.#reconfiguration.start();
+    this.#markMover.wake();
     if (this.#context.store.identity.epoch === NO_EPOCH) this.#journals.catchUp.start();
   }
 
@@ -139,6 +170,13 @@ export class Member {
     }
   }
 
+  /** Adds a rule of retirement: see `Retirer`. */
+  retire(rule: Retirement, done: (result: RetireResult) => void): void {
+    const refusal = this.requests.refusalOfRead();
+    if (refusal === undefined) this.#retirer.retire(rule, done);
+    else done(refusal);
+  }
+
   /** The journal of this member. */
   get journal(): Source {
     return this.#journals.sourceOf(this.#context.store.identity);
@@ -148,26 +186,38 @@ export class Member {
     return this.#life.state;
   }
 
-  /** See `InCharge`. */
-  get coversSilent(): boolean {
-    return this.#inCharge.coversSilent;
-  }
-
   status(): MemberStatus {
     return statusOf(this.#context.store, {
       state: this.state,
       takesWrites: this.#inCharge.takesWrites,
+      ...this.#writePath(),
       pending: this.requests.pending.count,
       settings: this.#changedSettings,
       clash: this.#presence.clash,
       behindMs: this.#journals.catchUp.behindMs,
       savingMs: Math.round(this.#acceptor.savingMs),
       peers: this.#peers.statuses(),
-      learners: this.#presence.learners,
+      learners: this.#presence.nonVoters,
+      ...this.#retirement(),
     });
   }
 
-  /** Returns the work that waits in this member. */
+  #retirement(): Pick<MemberStatus, 'retirement'> {
+    const { retired, erasure } = this.#context.store;
+    const { entries, size: rules } = retired;
+    return entries === 0 ? {} : { retirement: { entries, rules, ...erasure, markLagMs: this.#markMover.lagMs } };
+  }
+
+  /** Returns the fields of the status that apply only at times. NATS repeats the status for each endpoint. */
+  #writePath(): Pick<MemberStatus, 'oneRoundTrip' | 'floor'> {
+    const { isOpening, floor } = this.#proposer;
+    return {
+      ...(this.#inCharge.takesWrites && { oneRoundTrip: isOpening }),
+      ...(isFloor(floor) && { floor: formatBallot(floor) }),
+    };
+  }
+
+  /** Returns the amount of work that is queued in this member. */
   load(): Load {
     const { waiting, savingMs } = this.#acceptor;
     const { pending, recalls } = this.requests;
@@ -184,8 +234,8 @@ export class Member {
   }
 
   /** Hands the clients' writes over to another member. Resolves once one takes them, or after a timeout. */
-  leaveWrites(): Promise<void> {
-    return this.#inCharge.leave();
+  handOverWrites(): Promise<void> {
+    return this.#inCharge.handOver();
   }
 
   /** Stops taking requests, finishes those under way within `drainTimeoutMs`, and closes the store. See `done`. */
@@ -206,8 +256,8 @@ export class Member {
 
   /**
    * Changes the members, and so begins another epoch.
-   * @param epoch the present one. If it is over, nothing happens.
-   * @returns why it does not, as a sentence; null if the change is under way.
+   * @param epoch the epoch that the caller believes to be current. If it has ended, nothing changes.
+   * @returns the reason for a refusal; null if the change is under way.
    */
   change(epoch: number, change: MembershipChange): string | null {
     return this.#reconfiguration.change(epoch, change);
@@ -217,17 +267,21 @@ export class Member {
     this.#failure ??= error;
     // Stop this first, while the machines still run, so that the status and the service learn of it.
     this.#inCharge.stop();
-    // Nobody else will answer these, and their clients would wait for a timeout.
+    // Answer the pending requests now, or their clients would wait for a timeout.
     this.#tasks.handBack();
     this.#reader.handBack();
     this.#life.send({ type: 'FAILED', reason: error.message });
   }
 
   async #shutDown(): Promise<boolean> {
-    for (const part of [this.#peers, this.#proposer, this.#journals, this.#reconfiguration]) part.stop();
+    for (const part of [this.#peers, this.#takeover, this.#proposer, this.#journals, this.#reconfiguration])
+      part.stop();
+    this.#homecoming.stop();
+    this.#retirer.stop();
+    this.#markMover.stop();
     this.#presence.stop(this.#life.hasMoved);
     if (this.#life.hasMoved) return true;
-    // Whatever still runs finds the store closed from here on, and that is no failure.
+    // Read the failure first. Work that is still running fails on the closed store, which must not count as one.
     const failure = this.#failure;
     const problem = await this.#context.store.close().then(() => undefined, asSteleError);
     if (failure !== undefined || problem !== undefined) throw failure ?? problem;
@@ -239,9 +293,13 @@ export class Member {
     const isServing = event.type === 'state' && event.state === 'serving';
     // Announce the member before it takes its first request: another cluster may serve on this prefix.
     if (isServing) this.#presence.serve();
-    if (event.type === 'charge') this.#isKnownInCharge = event.takesWrites;
+    if (event.type === 'charge') {
+      this.#isKnownInCharge = event.takesWrites;
+      this.#takeover.onCharge(event.takesWrites);
+    }
     this.#listeners.emit(event);
     if (!isServing || this.#context.isObserver) return;
+    this.#reader.start();
     this.#inCharge.start();
     if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
     this.#journals.catchUp.start();

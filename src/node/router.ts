@@ -4,7 +4,7 @@ import type { MemberContext } from '../core/context.ts';
 import type { InCharge } from '../core/in-charge.ts';
 import type { Learner } from '../core/learner.ts';
 import { batchBytesMaxOf, fittingOpened } from '../core/messenger.ts';
-import type { JournalPages } from '../follow/source.ts';
+import type { JournalPages } from '../follow/journal-pages.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
 import type { Reconfiguration } from '../members/reconfiguration.ts';
@@ -30,7 +30,7 @@ export class Router {
   readonly #parts: RouterParts;
   readonly #home: MemberId | undefined;
 
-  /** @param home see `succession`. */
+  /** @param home the first of the members, which alone may open registers in round 0. */
   constructor(context: MemberContext, parts: RouterParts, home: MemberId | undefined) {
     this.#context = context;
     this.#parts = parts;
@@ -52,6 +52,9 @@ export class Router {
       case 'open':
         if (this.#mayAnswer(message.sender)) this.#onOpening(message, respond);
         return;
+      case 'raise':
+        if (this.#mayAnswer(message.sender)) this.#onRaise(message, respond);
+        return;
       case 'probe':
       case 'charge':
         if (peers.trusts(message.sender)) inCharge.hear(message, respond);
@@ -62,6 +65,7 @@ export class Router {
       case 'seal':
         if (this.#mayAnswer(message.sender)) this.#parts.reconfiguration.onSeal(message, respond);
         return;
+      case 'floor':
       case 'moved':
       case 'sealed':
       case 'pulled':
@@ -90,10 +94,18 @@ export class Router {
     });
   }
 
+  #onRaise({ sender, ballot }: Extract<PeerMessage, { type: 'raise' }>, respond: Respond): void {
+    const { store, credentials } = this.#context;
+    if (store.isSealed) return;
+    this.#parts.acceptor.raiseFloor(sender.member, ballot, (report) =>
+      respond({ type: 'floor', sender: credentials(), report }),
+    );
+  }
+
   #onOpening({ sender, opening, awaited }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
     const { acceptor, learner } = this.#parts;
     const { self, rules, settings, transport, emit } = this.#context;
-    if (!rules.isFromHome(opening, sender, this.#home)) {
+    if (!rules.isFromHome(opening, sender, this.#home) && !rules.isAtOwnFloor(opening, sender)) {
       const what = `Member ${sender.member} opened registers, and their home is ${this.#home}. It was not accepted, and nothing was changed: look whether all members run the same version of stele.`;
       emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
       return;

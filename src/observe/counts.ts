@@ -252,7 +252,7 @@ type CountedOperation = keyof typeof OUTCOMES;
 type PerOutcome<Value> = Record<string, Value>;
 
 /** The reasons for a refusal, by its code. Every other code stands for a bad input. */
-const REASONS: Readonly<Record<number, string>> = { 413: 'size', 429: 'busy', 503: 'not_serving' };
+const REASONS: Readonly<Record<number, string>> = { 410: 'retired', 413: 'size', 429: 'busy', 503: 'not_serving' };
 
 /** Counts the operations of clients, by their outcomes. */
 export class RequestCounts {
@@ -261,7 +261,7 @@ export class RequestCounts {
     write: perOutcome('write', millisecondsHistogram),
     read: perOutcome('read', millisecondsHistogram),
   };
-  readonly #refused: Record<string, number> = { input: 0, size: 0, busy: 0, not_serving: 0 };
+  readonly #refused: Record<string, number> = { input: 0, retired: 0, size: 0, busy: 0, not_serving: 0 };
 
   /**
    * Creates the function that counts the answers of one endpoint.

@@ -54,12 +54,12 @@ export function healthOf(
   { savingMs }: Load,
   isConnected: boolean,
 ): Health {
-  const isLearner = epoch === NO_EPOCH;
-  const itself = isLearner ? 0 : 1;
+  const isNonVoter = epoch === NO_EPOCH;
+  const itself = isNonVoter ? 0 : 1;
   const up = itself + peers.filter((peer) => peer.up).length;
   const members = itself + peers.length;
   // An observer asks one member for registers that it does not know.
-  const needed = isLearner ? 1 : majority(members);
+  const needed = isNonVoter ? 1 : majority(members);
   const disk = savingMs === 0 ? 'idle' : `saving for ${Math.round(savingMs)} ms`;
   return {
     live: [

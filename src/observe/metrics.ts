@@ -1,6 +1,6 @@
 import type { MemberStatus } from '../contract/status.ts';
-import type { Report, Sample } from '../contract/trace.ts';
 import type { MemberState } from '../events.ts';
+import type { Report, Sample } from '../formats/trace.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
@@ -63,6 +63,7 @@ export class MemberMetrics {
       ...ofLoad(now, load(), settings),
       ...this.events.metrics(),
       ...ofStore(now, usage),
+      ...ofRetirement(now),
       ...this.#ofNats(),
     ];
     return formatMetrics(metrics, { cluster: now.cluster, member: now.member });
@@ -70,12 +71,16 @@ export class MemberMetrics {
 
   /** Adds the state and the counts of the member to the samples of a trace. */
   reportOf(samples: readonly Sample[], atMs: number): Report {
-    const { member, members, epoch, state, takesWrites, commits, registers } = this.#sources.status();
-    const behindCommits = Math.max(0, ...this.#sources.load().behind.map((behind) => behind.commits));
+    const status = this.#sources.status();
+    const { member, members, epoch, state, takesWrites, oneRoundTrip, commits, registers } = status;
+    const { behind } = this.#sources.load();
+    const behindCommits = Math.max(0, ...behind.map((peer) => peer.commits));
+    const peersUp = status.peers.filter(({ up }) => up).length;
+    const isLagKnown = status.peers.length === 0 || (peersUp > 0 && behind.length >= peersUp);
     const writes = this.requests.answered('write');
     const reads = this.requests.answered('read');
     const totals = { writes, reads, commits, registers, behindCommits };
-    return { member, members, epoch, state, takesWrites, atMs, totals, samples };
+    return { member, members, epoch, state, takesWrites, oneRoundTrip, isLagKnown, atMs, totals, samples };
   }
 
   #ofNats(): Metric[] {
@@ -93,7 +98,8 @@ export class MemberMetrics {
   }
 }
 
-function ofCluster({ members, epoch, member, state, incarnation, takesWrites, clash, peers }: MemberStatus): Metric[] {
+function ofCluster(status: MemberStatus): Metric[] {
+  const { members, epoch, member, state, incarnation, takesWrites, oneRoundTrip = false, clash, peers } = status;
   const up = [...(epoch === NO_EPOCH ? [] : [member]), ...peers.flatMap((peer) => (peer.up ? peer.member : []))];
   const [home = member] = members;
   const silent = peers.flatMap(({ member: peer, silentMs }): MetricSample[] =>
@@ -106,6 +112,7 @@ function ofCluster({ members, epoch, member, state, incarnation, takesWrites, cl
     metric('gauge', 'stele_quorum', 'Whether the member hears a majority.', up.length >= majority(members.length)),
     metric('gauge', 'stele_home_reachable', 'Whether the member hears the home, or is it.', up.includes(home)),
     metric('gauge', 'stele_takes_writes', 'Whether the member is in charge of the writes.', takesWrites),
+    metric('gauge', 'stele_one_round_trip', 'Whether it is in charge, and writes in one round trip.', oneRoundTrip),
     metric('gauge', 'stele_clash', 'Whether another cluster serves on the prefix.', clash !== null),
     metric('gauge', 'stele_incarnation', 'The number of starts of the store.', incarnation),
     metric('gauge', 'stele_members', 'The size of the cluster.', members.length),
@@ -158,5 +165,18 @@ function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined): 
     metric('gauge', 'stele_index_bytes', 'Size of the saved index.', bytes('indexBytes')),
     metric('gauge', 'stele_disk_free_bytes', 'Free bytes of the disk.', bytes('freeBytes')),
     metric('gauge', 'stele_disk_size_bytes', 'Size of the disk.', bytes('totalBytes')),
+  ];
+}
+
+function ofRetirement({ retirement }: MemberStatus): Metric[] {
+  const { rules = 0, entries = 0, erasedEntries = 0, erasedRegisters = 0, freedBytes = 0 } = retirement ?? {};
+  const markLagMs = retirement?.markLagMs ?? 0;
+  return [
+    metric('gauge', 'stele_retirement_rules', 'Rules of retirement that the store has applied.', rules),
+    metric('gauge', 'stele_retirement_entries', 'Changes of these rules that the store has applied.', entries),
+    metric('gauge', 'stele_retirement_erased_entries', 'Changes whose registers the store has erased.', erasedEntries),
+    metric('counter', 'stele_erased_registers_total', 'Retired registers that the store has erased.', erasedRegisters),
+    metric('counter', 'stele_freed_bytes_total', 'Bytes that erasing has freed in the journal.', freedBytes),
+    metric('gauge', 'stele_mark_lag_seconds', 'Time by which the slowest moving mark is overdue.', markLagMs / 1_000),
   ];
 }

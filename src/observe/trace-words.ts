@@ -1,9 +1,9 @@
-import { decodeChoice } from '../contract/epoch.ts';
-import type { BallotText, RecordedMessage, RecordedRegister } from '../contract/recording.ts';
+import { decodeChoice } from '../formats/epoch.ts';
+import type { BallotText, RecordedMessage, RecordedRegister } from '../formats/recording.ts';
 import type { PeerMessage } from '../ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
-import { type Accepted, type Change, choosesMembers, type Proposal } from '../protocol/register.ts';
+import { type Accepted, type Change, choosesMembers, isFloorRegister, type Proposal } from '../protocol/register.ts';
 
 /** The most characters of a value that a recording keeps. */
 const VALUE_CHARACTERS_MAX = 64;
@@ -63,6 +63,8 @@ function recordedReply(reply: Reply): RecordedMessage {
     }
     case 'decided':
       return message(type, name, reply.decision.ballot, reply.decision.proposal, fieldsOf(reply.decision));
+    case 'retired':
+      return { type, register: name, fields: {} };
     case 'held':
       return message(type, name, reply.accepted?.ballot, reply.accepted?.proposal, heldFields(reply.accepted));
   }
@@ -71,7 +73,7 @@ function recordedReply(reply: Reply): RecordedMessage {
 /** Describes what a commit changed. */
 export function recordedRegisters(changes: readonly Change[], wants: Wants): RecordedRegister[] {
   return changes
-    .filter(({ name }) => wants(name))
+    .filter(({ name }) => !isFloorRegister(name) && wants(name))
     .map(({ name, after: { promised, accepted, decided } }) => ({
       register: name,
       promised: sameBallot(promised, NO_BALLOT) ? null : ballotText(promised),

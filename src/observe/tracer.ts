@@ -1,12 +1,12 @@
-import { RecentNames } from '../contract/names.ts';
 import type { ReadResult, WriteResult } from '../contract/outcomes.ts';
-import type { RecordedMessage } from '../contract/recording.ts';
-import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../contract/trace.ts';
-import { attempt } from '../contract/way-in.ts';
+import { RecentNames } from '../contract/recent-names.ts';
 import type { Listener } from '../events.ts';
-import type { PeerMessage, Store, Tracing } from '../ports.ts';
+import type { RecordedMessage } from '../formats/recording.ts';
+import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../formats/trace.ts';
+import { attempt } from '../nats-libraries/guarded-callbacks.ts';
+import type { PeerMessage, Store, StoreTracing, Tracing } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import type { Proposal } from '../protocol/register.ts';
+import type { Change, Proposal } from '../protocol/register.ts';
 import { ballotText, Describer, recordedRegisters, valueText } from './trace-words.ts';
 
 /** The most samples that wait for the next report. Further ones are dropped. */
@@ -26,9 +26,9 @@ export interface TracerOptions {
 
 /**
  * Samples the events of some registers, while somebody watches. Otherwise it costs one check of `isOn` for each
- * message, and nothing in the store.
+ * message and commit.
  */
-export class Tracer implements Tracing {
+export class Tracer implements Tracing, StoreTracing {
   isOn = false;
   readonly #options: TracerOptions;
   readonly #registers = new RecentNames(REGISTERS_MAX);
@@ -38,7 +38,7 @@ export class Tracer implements Tracing {
   #calls = 0;
   #secondMs = 0;
   #begunInSecond = 0;
-  #end: () => void = () => undefined;
+  #unsubscribe: (() => void) | undefined;
 
   constructor(options: TracerOptions) {
     this.#options = options;
@@ -50,8 +50,7 @@ export class Tracer implements Tracing {
     if (this.isOn) return;
     this.isOn = true;
     this.#describer = new Describer((name) => this.#wants(name));
-    const { store, subscribe } = this.#options;
-    const unsubscribe = subscribe((event) => {
+    this.#unsubscribe = this.#options.subscribe((event) => {
       if (event.type !== 'decided' || !this.#wants(event.name)) return;
       const { name: register, decision } = event;
       const ballot = ballotText(decision.ballot);
@@ -63,16 +62,11 @@ export class Tracer implements Tracing {
         value: valueText(decision.proposal, register),
       });
     });
-    const release = this.#listenTo(store);
-    this.#end = () => {
-      unsubscribe();
-      release();
-    };
   }
 
   end(): void {
     this.isOn = false;
-    this.#end();
+    this.#unsubscribe?.();
     this.#registers.clear();
     this.#samples = [];
   }
@@ -130,6 +124,22 @@ export class Tracer implements Tracing {
     this.#describe(message, (atMs, about) => ({ atMs, type: 'in', from, message: about }));
   }
 
+  onSaved(changes: readonly Change[]): void {
+    if (!this.isOn) return;
+    const { member } = this.#options.store.identity;
+    quietly(() => {
+      const registers = recordedRegisters(changes, (name) => this.#wants(name));
+      if (registers.length > 0) this.#record({ atMs: this.#nowMs, type: 'saved', member, registers });
+    });
+  }
+
+  onMarkedDecided(names: readonly string[]): void {
+    if (!this.isOn) return;
+    const { member } = this.#options.store.identity;
+    const known = names.filter((name) => this.#wants(name));
+    for (const register of known) this.#record({ atMs: this.#nowMs, type: 'learned', member, register });
+  }
+
   get #nowMs(): number {
     return this.#options.nowMs();
   }
@@ -138,28 +148,6 @@ export class Tracer implements Tracing {
     quietly(() => {
       for (const about of this.#describer.describe(message)) this.#record(sampleOf(this.#nowMs, about));
     });
-  }
-
-  /**
-   * Records what a store saves, by replacing two of its methods.
-   * @returns a function that restores them.
-   */
-  #listenTo(store: Store): () => void {
-    const { save, markDecided } = store;
-    const { member } = store.identity;
-    store.save = async (changes) => {
-      await save.call(store, changes);
-      quietly(() => {
-        const registers = recordedRegisters(changes, (name) => this.#wants(name));
-        if (registers.length > 0) this.#record({ atMs: this.#nowMs, type: 'saved', member, registers });
-      });
-    };
-    store.markDecided = (names) => {
-      markDecided.call(store, names);
-      const known = names.filter((name) => this.#wants(name));
-      for (const register of known) this.#record({ atMs: this.#nowMs, type: 'learned', member, register });
-    };
-    return () => Object.assign(store, { save, markDecided });
   }
 }
 

@@ -3,7 +3,7 @@ import type { QuorumRead, Target } from '../../src/follow/copy.ts';
 import { Follower } from '../../src/follow/follower.ts';
 import { GoneError, type Source } from '../../src/follow/source.ts';
 import type { Decision } from '../../src/protocol/register.ts';
-import { processOf } from '../node/process.ts';
+import { processOf } from '../support/member/process.ts';
 
 const DECISION: Decision = {
   ballot: { round: 1, member: 'n2', incarnation: 1 },
@@ -53,12 +53,12 @@ test('a page that its caller did not finish comes again', async () => {
   expect(await namesFrom(follower)).toEqual(['b', 'c']);
 });
 
-test('without reads, the target gets the marked decisions that it lacks, and the others stay open', async () => {
+test('without reads, the target gets the marked decisions that it lacks, and the others stay undecided', async () => {
   const held = ['marked.1'];
   const follower = new Follower(journalOf(['marked.1', 'voted', 'marked.2']), { target: targetOf(held) });
   await namesFrom(follower);
   expect(held).toEqual(['marked.1', 'marked.2']);
-  expect(follower).toMatchObject({ commit: 3, open: ['voted'], settledCommit: 1 });
+  expect(follower).toMatchObject({ commit: 3, undecided: ['voted'], settledCommit: 1 });
 });
 
 test('it does not pass a register that could not be read', async () => {
@@ -72,4 +72,22 @@ test('it does not pass a register that could not be read', async () => {
   hasQuorum = true;
   await namesFrom(follower);
   expect(held).toEqual(['marked', 'voted']);
+});
+
+test('after reads have failed, it tries half as many as it did', async () => {
+  const names = Array.from({ length: 12 }, (_, at) => `voted.${at}`);
+  const onePage: Source = async (pull) => await journalOf(names)({ ...pull, names });
+  let reads = 0;
+  const read: QuorumRead = (_, done) => {
+    reads += 1;
+    done({ outcome: 'unavailable' });
+  };
+  const follower = new Follower(onePage, { target: targetOf([]), read, reads: 64 });
+  const counts: number[] = [];
+  for (let step = 0; step < 3; step += 1) {
+    reads = 0;
+    await follower.step();
+    counts.push(reads);
+  }
+  expect(counts).toEqual([12, 6, 3]);
 });

@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
-import { encodePulled, JOURNAL_START, type Pulled } from '../../src/contract/journal.ts';
-import { JournalPages } from '../../src/follow/source.ts';
+import { expect, test, vi } from 'vitest';
+import { JournalPages } from '../../src/follow/journal-pages.ts';
+import { encodePulled, JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
-import { contextOf } from '../node/context.ts';
+import { contextOf } from '../support/member/context.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
 
 const PAYLOAD_BYTES_MAX = 8_192;
@@ -49,6 +49,21 @@ test('a page without proposals has the same registers', async () => {
   expect(names).toEqual({ ...page, registers: page.registers.map((register) => ({ ...register, accepted: null })) });
 });
 
+test("a member's page of names covers many large values, and several commits", async () => {
+  const commits = Array.from({ length: 20 }, (_, at) => [`a.${at}`, `b.${at}`]);
+  const { pages } = await pagesOf(commits, 4_090);
+  const pull = { type: 'pull', after: JOURNAL_START, withProposals: false, bytes: 65_536 } as const;
+  const found: string[][] = [];
+  for (
+    let page = await pages.read(pull);
+    page.end === undefined;
+    page = await pages.read({ ...pull, after: page.next })
+  )
+    found.push(page.registers.map(({ name }) => name));
+  expect(found.flat()).toEqual(commits.flat());
+  expect(found).toHaveLength(4);
+});
+
 test('more pulls than may wait are dropped, and none is answered once the member has left', async () => {
   const { pages, pull } = await pagesOf([['a']], 1);
   const anyPull = { type: 'pull', after: JOURNAL_START, withProposals: true } as const;
@@ -61,4 +76,25 @@ test('more pulls than may wait are dropped, and none is answered once the member
   pages.pull(anyPull, () => (answers += 1));
   await new Promise(setImmediate);
   expect(answers).toBe(16);
+});
+
+test('commits whose registers are all erased are not the end of the journal', async () => {
+  const { pull, store } = await pagesOf([['a'], ['b']], 1);
+  vi.spyOn(store, 'savedAfter').mockResolvedValueOnce({ upTo: 1, names: [] });
+  const page = await pull();
+  expect(page.end).toBeUndefined();
+  expect((await pull(page.next)).registers.map(({ name }) => name)).toEqual(['b']);
+});
+
+test('no register is skipped if others of its commit are erased between two pages', async () => {
+  const { pull, store } = await pagesOf([['a', 'b', 'c']], PAYLOAD_BYTES_MAX - 4_096);
+  const first = await pull();
+  store.retired.apply([{ kind: 'name', name: 'other' }]);
+  const second = await pull((await pull(first.next)).next);
+  expect(second.registers.map(({ name }) => name)).toEqual(['b']);
+  store.retired.apply([{ kind: 'name', name: 'a' }]);
+  vi.spyOn(store, 'savedAfter').mockResolvedValue({ upTo: 1, names: ['b', 'c'] });
+  const third = await pull(second.next);
+  const names = [third, await pull(third.next)].flatMap(({ registers }) => registers.map(({ name }) => name));
+  expect(names).toEqual(['b', 'c']);
 });

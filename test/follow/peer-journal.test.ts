@@ -4,8 +4,8 @@ import { PeerJournal } from '../../src/follow/peer-journal.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
 import type { Decision } from '../../src/protocol/register.ts';
-import { contextOf } from '../node/context.ts';
-import { processOf } from '../node/process.ts';
+import { contextOf } from '../support/member/context.ts';
+import { processOf } from '../support/member/process.ts';
 
 const DECISION: Decision = {
   ballot: { round: 1, member: 'n2', incarnation: 1 },
@@ -86,14 +86,14 @@ test('decisions that the journal marks are taken without a read', async () => {
   expect(readNames).toEqual([]);
 });
 
-test('without a vote, what the journal does not mark stays open until it does', async () => {
+test('without a vote, what the journal does not mark stays undecided until it does', async () => {
   const { follower, store, decided, readNames } = following(300, { isMarked: true, isLearner: true });
   decided.delete('r7');
   while (follower.heldMs === undefined) await follower.follow(300);
-  expect([store.registers, follower.follows.open]).toEqual([299, ['r7']]);
+  expect([store.registers, follower.follows.undecided]).toEqual([299, ['r7']]);
   decided.add('r7');
   await follower.follow(300);
-  expect([store.registers, follower.follows.open, readNames]).toEqual([300, [], []]);
+  expect([store.registers, follower.follows.undecided, readNames]).toEqual([300, [], []]);
 });
 
 test('each register that was not decided has its turn to be read again, however many stay so', async () => {
@@ -106,7 +106,7 @@ test('each register that was not decided has its turn to be read again, however 
   expect(new Set(readNames).size).toBe(200);
   for (let index = 0; index < 200; index += 1) decided.add(`r${index}`);
   for (let turn = 0; turn < 4; turn += 1) await follower.follow(200);
-  expect(follower.follows.open).toEqual([]);
+  expect(follower.follows.undecided).toEqual([]);
   expect(store.followed.get('n2')).toEqual({ storeId: 'disk', commit: 200 });
 });
 
@@ -114,7 +114,7 @@ test('what a peer holds and nobody decided is no lag once its journal was gone t
   const { follower, decided } = following(200);
   decided.clear();
   await follower.follow(200);
-  expect(follower.behind.registers).toBe(200);
+  expect(follower.behind?.registers).toBe(200);
   while (follower.heldMs === undefined) await follower.follow(200);
   expect(follower.behind).toEqual({ commits: 0, registers: 0 });
 });

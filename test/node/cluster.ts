@@ -1,11 +1,14 @@
 import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import { parseRetirement, type RetireResult } from '../../src/contract/retirement.ts';
 import { Member } from '../../src/node/member.ts';
 import type { PeerMessage, Received, Respond, Transport } from '../../src/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { MemoryStore } from '../../src/testing/memory-store.ts';
+import { ManualClock } from '../support/member/manual-clock.ts';
 import { proposal } from '../support/paxos.ts';
-import { ManualClock } from './manual-clock.ts';
-import { MemoryStore } from './memory-store.ts';
 
+/** The time at which every cluster starts. */
+export const START_MS = Date.UTC(2026, 10, 15);
 /** How long a message takes. */
 const CARRY_MS = 1;
 
@@ -17,6 +20,8 @@ export class Cluster {
   readonly stores = new Map<string, MemoryStore>();
   /** Everything that was sent between members, by its type. */
   readonly sent: (readonly [from: string, to: string, type: Received['type']])[] = [];
+  /** By how much the wall clocks of some members are wrong. */
+  readonly skewsMs = new Map<string, number>();
   readonly #members = new Map<string, Member>();
   readonly #handlers = new Map<string, Handler>();
   readonly #silenced = new Set<string>();
@@ -36,7 +41,8 @@ export class Cluster {
         this.#sessions += 1;
         return (this.#sessions % 97) / 97;
       };
-      const ports = { store, transport: this.#transportOf(name), clock: this.clock, random };
+      const wallClock = () => START_MS + this.clock.now() + (this.skewsMs.get(name) ?? 0);
+      const ports = { store, transport: this.#transportOf(name), clock: this.clock, random, wallClock };
       this.#members.set(name, new Member(DEFAULT_SETTINGS, ports));
     }
     for (const member of this.#members.values()) member.start();
@@ -67,7 +73,7 @@ export class Cluster {
     const leaving = { hasLeft: false };
     const member = this.#members.get(name);
     void member
-      ?.leaveWrites()
+      ?.handOverWrites()
       .then(() => member.drain())
       .then(() => {
         leaving.hasLeft = true;
@@ -92,6 +98,20 @@ export class Cluster {
       answer.result = result;
     });
     return answer;
+  }
+
+  retire(at: string, name: string, body: object = {}): { result?: RetireResult } {
+    const answer: { result?: RetireResult } = {};
+    const rule = parseRetirement(name, body);
+    if (typeof rule === 'string') throw new Error(rule);
+    this.#members.get(at)?.retire(rule, (result) => {
+      answer.result = result;
+    });
+    return answer;
+  }
+
+  statusOf(member: string) {
+    return this.#members.get(member)?.status();
   }
 
   #transportOf(self: string): Transport {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { settled } from './manual-clock.ts';
 import { world } from './member-world.ts';
-import { processOf } from './process.ts';
 
 const KNOWN = { ballot: ballotOf(1), proposal: proposal('a') };
 const OTHER = { ballot: ballotOf(2, 'n3', 3), proposal: proposal('b') };

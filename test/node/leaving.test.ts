@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { StoreFailedError } from '../../src/contract/errors.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
-import { settled } from './manual-clock.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 import { world } from './member-world.ts';
-import { processOf } from './process.ts';
 
 // It ended as if its disk had failed (torture, seed 90013).
 test('a member that leaves while it looks for what it missed leaves in order', async () => {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { Pull } from '../../src/contract/journal.ts';
 import type { MemberEvent } from '../../src/events.ts';
+import type { Pull } from '../../src/formats/journal.ts';
 import { Member } from '../../src/node/member.ts';
 import { Listeners } from '../../src/observe/listeners.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import { RULES } from '../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
-import { contextOf } from './context.ts';
-import { settled } from './manual-clock.ts';
-import { processOf } from './process.ts';
+import { contextOf } from '../support/member/context.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 
 const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: `disk-of-${member}` }));
 

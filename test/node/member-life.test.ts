@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Opening } from '../../src/protocol/messages.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { settled } from './manual-clock.ts';
 import { world } from './member-world.ts';
-import { processOf } from './process.ts';
 
 const { lingerMs, drainTimeoutMs } = DEFAULT_SETTINGS;
 const WRITES = [{ name: 'r', proposal: proposal('v') }];

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../src/settings.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { settled } from './manual-clock.ts';
 import { world } from './member-world.ts';
-import { processOf } from './process.ts';
 
 const { operationTimeoutMs } = DEFAULT_SETTINGS;
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Presence, Stage } from '../../src/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { settled } from '../support/member/manual-clock.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { settled } from './manual-clock.ts';
 import { world } from './member-world.ts';
 
 const { joinListenMs, heartbeatMs } = DEFAULT_SETTINGS;

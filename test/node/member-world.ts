@@ -3,9 +3,9 @@ import { Member } from '../../src/node/member.ts';
 import type { PeerMessage, Respond, Transport } from '../../src/ports.ts';
 import type { Refusal } from '../../src/protocol/membership.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../src/settings.ts';
-import { type Asked, contextOf } from './context.ts';
-import { settled } from './manual-clock.ts';
-import { processOf } from './process.ts';
+import { type Asked, contextOf } from '../support/member/context.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 
 const MEMBERS: readonly string[] = ['n1', 'n2', 'n3'];
 

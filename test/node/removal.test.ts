@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Epoch } from '../../src/protocol/epochs.ts';
-import { settled } from './manual-clock.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { processOf } from '../support/member/process.ts';
 import { world } from './member-world.ts';
-import { processOf } from './process.ts';
 
 const NEXT: Epoch = {
   number: 1,

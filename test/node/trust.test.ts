@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
+import { openingOf, world } from '../core/messenger-world.ts';
+import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
-import { openingOf, world } from './messenger-world.ts';
-import { processOf } from './process.ts';
 
 const PREPARE: Request = { type: 'prepare', name: 'r', ballot: ballotOf(1, 'n1', 3) };
 const OPENING = openingOf('r');
@@ -17,7 +17,7 @@ const MESSAGES: Record<string, (sender: Credentials) => PeerMessage> = {
   open: (sender) => ({ type: 'open', sender, opening: OPENING, awaited: [] }),
   news: (sender) => ({ type: 'open', sender, opening: { ...OPENING, writes: [], chosen: [1] }, awaited: [] }),
   probe: (sender) => ({ type: 'probe', sender }),
-  charge: (sender) => ({ type: 'charge', sender, lookedAfter: true }),
+  charge: (sender) => ({ type: 'charge', sender, hasWriter: true }),
 };
 
 const STRANGERS: Record<string, Credentials> = {

@@ -1,0 +1,222 @@
+import { runbookOf } from '../contract/runbook.ts';
+import type { Emit } from '../events.ts';
+import {
+  crc32,
+  type JournalPosition,
+  PULLED_AROUND_BYTES,
+  PULLED_REGISTERS_MAX,
+  type Pull,
+  type Pulled,
+  type PulledRegister,
+  pulledBytes,
+} from '../formats/journal.ts';
+import type { Respond, Store, Transport } from '../ports.ts';
+import type { JournalEnd } from '../protocol/learner.ts';
+import type { Credentials } from '../protocol/membership.ts';
+import { PAGE_BYTES_MAX } from './link.ts';
+import type { PageFilter } from './source.ts';
+
+/** The number of registers whose states are loaded at once. */
+const LOADED_MAX = 64;
+/**
+ * A member's page of names covers this many times the values of a page with proposals. Otherwise large values would
+ * cost a round trip for every few names.
+ */
+const NAMES_PAGE_FACTOR = 8;
+/** Such a page goes on into further pages of the store if its registers have this size on average. */
+const LARGE_BYTES = 4_096;
+/** The number of pulls that can wait. Further ones are dropped, and their senders ask again. */
+const WAITING_MAX = 16;
+
+interface PagesContext {
+  readonly store: Store;
+  readonly transport: Pick<Transport, 'payloadBytesMax'>;
+  readonly credentials: () => Credentials;
+  /** Only a running member has these. */
+  readonly wallClock?: () => number;
+  readonly emit?: Emit;
+  readonly fail: (cause: unknown) => void;
+}
+
+/** Serves the journal of this member, one page at a time. */
+export class JournalPages {
+  readonly #context: PagesContext;
+  readonly #acceptor: { readonly journalEnd: JournalEnd };
+  #last: Promise<void> = Promise.resolve();
+  #waiting = 0;
+  #isStopped = false;
+  #hasReportedEarlier = false;
+
+  constructor(context: PagesContext, acceptor: { readonly journalEnd: JournalEnd }) {
+    this.#context = context;
+    this.#acceptor = acceptor;
+  }
+
+  /** Stops answering, because the store is about to close. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Answers a peer or a tool. */
+  pull(pull: Pull, respond: Respond): void {
+    if (this.#isStopped || this.#waiting >= WAITING_MAX) return;
+    this.#waiting += 1;
+    this.#last = this.#last.then(async () => {
+      try {
+        if (!this.#isStopped) this.#answer(pull, await this.read(pull), respond);
+      } catch (cause) {
+        if (!this.#isStopped) this.#context.fail(cause);
+      } finally {
+        this.#waiting -= 1;
+      }
+    });
+  }
+
+  /** Reads a page. See `Source`. */
+  async read(pull: Pull, filter: PageFilter = {}): Promise<Pulled> {
+    const page = await this.#read(pull, filter);
+    // Counted last: a rule that was applied meanwhile may have taken registers from the page.
+    const { entries } = this.#context.store.retired;
+    return {
+      type: 'pulled',
+      sender: this.#context.credentials(),
+      ...page,
+      ...(entries > 0 && { retirements: entries }),
+    };
+  }
+
+  #answer({ overlooksRetirement }: Pull, page: Pulled, respond: Respond): void {
+    if (!overlooksRetirement || page.retirements === undefined) respond(page);
+    else if (!this.#hasReportedEarlier) {
+      this.#hasReportedEarlier = true;
+      const what =
+        'A member or a command of a release before 0.2.0 asked for the journal. It gets no answer, because it would take retired registers for empty ones. Upgrade it.';
+      this.#context.emit?.({ type: 'trouble', what, runbook: runbookOf('other-version') });
+    }
+  }
+
+  async #read(pull: Pull, filter: PageFilter): Promise<Pick<Pulled, 'next' | 'end' | 'registers'>> {
+    const page = new Page(pull, this.#context.transport.payloadBytesMax);
+    let next = await this.#fill(page, pull, filter);
+    if (next === undefined)
+      return { next: { commit: pull.names === undefined ? pull.after.commit : 0, skip: 0 }, ...this.#end(pull) };
+    for (let parts = 1; parts < page.partsMax && next.skip === 0 && page.hasLargeValues; parts += 1) {
+      const further: JournalPosition | undefined = await this.#fill(page, { ...pull, after: next }, filter);
+      if (further === undefined) break;
+      next = further;
+    }
+    return page.endAt(next);
+  }
+
+  /** Adds one page of the store, as far as it fits. Returns the position after that; undefined at the end. */
+  async #fill(
+    page: Page,
+    { after, names: asked }: Pull,
+    { isWanted = () => true, last }: PageFilter,
+  ): Promise<JournalPosition | undefined> {
+    const { store } = this.#context;
+    const { upTo, names } =
+      asked === undefined ? await store.savedAfter(after.commit, last) : { upTo: 0, names: asked };
+    // Commits whose registers are all erased have no names either, but they are not the end.
+    if (names.length === 0 && upTo <= after.commit) return undefined;
+    const mayShift = asked === undefined && store.retired.entries > 0;
+    const positionAt = (skip: number): JournalPosition => ({
+      commit: after.commit,
+      skip,
+      ...(mayShift && { skipped: crc32(new TextEncoder().encode(names.slice(0, skip).join(' '))) }),
+    });
+    // If some of the skipped names were erased meanwhile, others have taken their places and must not be skipped.
+    const isShifted = mayShift && positionAt(after.skip).skipped !== after.skipped;
+    for (let skip = isShifted ? 0 : after.skip; skip < names.length; skip += LOADED_MAX) {
+      const some = names.slice(skip, skip + LOADED_MAX);
+      const held = await this.#load(some.filter((name) => !page.has(name) && isWanted(name)));
+      for (const [index, name] of some.entries()) {
+        const register = held.get(name);
+        if (register !== undefined && !page.add(register)) return positionAt(skip + index);
+      }
+    }
+    return { commit: upTo, skip: asked?.length ?? 0 };
+  }
+
+  #end(pull: Pull): Pick<Pulled, 'end' | 'registers'> {
+    const { store, wallClock } = this.#context;
+    const followed = this.#followed(pull);
+    const end = {
+      ...this.#acceptor.journalEnd,
+      registers: store.registers,
+      ...(followed && { followed: followed.commit }),
+      ...(pull.withTime && { timeMs: wallClock?.() }),
+    };
+    return { end, registers: followed?.undecided ?? [] };
+  }
+
+  /** Returns how far this store has followed the journal that a pull names. Its undecided registers must fit the page. */
+  #followed(pull: Pull): { readonly commit: number; readonly undecided: readonly PulledRegister[] } | undefined {
+    const { store, transport } = this.#context;
+    const mark = [...store.followed.values()].find(({ storeId }) => storeId === pull.followed);
+    if (mark?.further !== undefined) {
+      const undecided = mark.further.undecided.map((name) => ({ name, accepted: null, decided: false }));
+      const page = new Page(pull, transport.payloadBytesMax);
+      if (undecided.every((register) => page.add(register))) return { commit: mark.further.commit, undecided };
+    }
+    return mark && { commit: mark.commit, undecided: [] };
+  }
+
+  /** Loads the registers that have accepted a proposal, and are not retired. */
+  async #load(names: readonly string[]): Promise<ReadonlyMap<string, PulledRegister>> {
+    const held = new Map<string, PulledRegister>();
+    const { store } = this.#context;
+    for (const [name, { accepted, decided }] of await store.load(names)) {
+      if (accepted !== null && !store.retired.covers(name)) held.set(name, { name, accepted, decided });
+    }
+    return held;
+  }
+}
+
+/** A page that is being filled. */
+class Page {
+  /** The most pages of the store that it covers. */
+  readonly partsMax: number;
+  readonly #withProposals: boolean;
+  readonly #registers = new Map<string, PulledRegister>();
+  /** The room for registers with their proposals, which are loaded whether or not they are sent. */
+  #room: number;
+  /** The room for what is sent, within the size that the pull asks for. */
+  #roomOnLink: number;
+  #loadedBytes = 0;
+
+  constructor({ withProposals, bytes, names }: Pull, payloadBytesMax: number) {
+    const room = Math.min(PAGE_BYTES_MAX, payloadBytesMax) - PULLED_AROUND_BYTES;
+    // Only members state a size. Tools get the same registers with proposals and without.
+    const factor = withProposals || bytes === undefined ? 1 : NAMES_PAGE_FACTOR;
+    this.partsMax = names === undefined ? factor : 1;
+    this.#withProposals = withProposals;
+    this.#room = factor * room;
+    this.#roomOnLink = Math.min(room, bytes ?? room);
+  }
+
+  get hasLargeValues(): boolean {
+    return this.#loadedBytes > LARGE_BYTES * this.#registers.size;
+  }
+
+  has(name: string): boolean {
+    return this.#registers.has(name);
+  }
+
+  /** Adds a register. Returns false if the page is full. The first register always fits. */
+  add(register: PulledRegister): boolean {
+    if (this.has(register.name)) return true;
+    const sent = this.#withProposals ? register : { ...register, accepted: null };
+    this.#room -= pulledBytes(register);
+    this.#roomOnLink -= pulledBytes(sent);
+    const isFull = this.#room < 0 || this.#roomOnLink < 0 || this.#registers.size === PULLED_REGISTERS_MAX;
+    if (isFull && this.#registers.size > 0) return false;
+    this.#registers.set(register.name, sent);
+    this.#loadedBytes += pulledBytes(register);
+    return true;
+  }
+
+  endAt(next: JournalPosition): Pick<Pulled, 'next' | 'registers'> {
+    return { next, registers: [...this.#registers.values()] };
+  }
+}

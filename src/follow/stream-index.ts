@@ -1,0 +1,162 @@
+import { numberIn, timeIn } from '../protocol/marks.ts';
+import { type Retired, type Retirement, Retirements } from '../protocol/retirement.ts';
+
+/*
+ * JetStream purges by a subject filter, and up to a sequence. It cannot compare tokens with a mark. So this index keeps,
+ * for each name with a mark (a scope) and each 1,024 sequences, the lowest and the highest token below that name. Those
+ * tell which part of the stream a mark has passed, without reading it again.
+ *
+ * The index may claim messages that are gone. It never omits a live message below a scope, except in `unread`.
+ */
+
+const RUN_SEQUENCES = 1_024;
+/** With more new rules for whole names, reading the stream again is cheaper than two purges for each. */
+const PURGED_UNSEEN_MAX = 500;
+/** The forms of tokens that are no stem and number: those with a time, and those that no mark compares. */
+const TIME = ':time';
+const OTHER = ':other';
+
+/** The messages below one scope, within 1,024 sequences. */
+export interface Run {
+  first: number;
+  last: number;
+  /** Grows with each message, which shows whether one has arrived during a request. */
+  count: number;
+  readonly tokens: Map<string, { min: number; max: number }>;
+}
+
+/** Tracks where a stream has messages that are retired, or that a mark will retire. */
+export class StreamIndex {
+  /** The rules that it works with. They may be older than the store's. */
+  readonly rules = new Retirements();
+  /** Patterns that match retired names only, and may have messages. */
+  readonly patterns = new Set<string>();
+  /** The sequences up to `last` whose messages are not known, in order. */
+  unread: { from: number; readonly to: number }[] = [];
+  last = 0;
+  /** Set whenever there may be something new to erase. */
+  hasNews = true;
+  readonly #scopes = new Set<string>();
+  readonly #runs = new Map<string, Map<number, Run>>();
+
+  constructor(retired: Retired) {
+    this.rules.apply(retired.rules(), retired.entries);
+    for (const { kind, name } of this.rules.rules()) if (kind === 'time' || kind === 'number') this.#scopes.add(name);
+  }
+
+  /** The names that have a mark, and messages below them. */
+  get scopes(): readonly string[] {
+    return [...this.#runs.keys()];
+  }
+
+  /** Returns the runs of a scope, in order. */
+  runsOf(scope: string): readonly Run[] {
+    return [...(this.#runs.get(scope)?.values() ?? [])].sort((a, b) => a.first - b.first);
+  }
+
+  /** Applies the rules of further entries. A new mark needs the whole stream to be read again. */
+  apply(rules: readonly Retirement[], entries: number): void {
+    const wholes = rules.filter(({ kind }) => kind === 'name');
+    const marks = rules.filter((rule) => rule.kind === 'time' || rule.kind === 'number');
+    const isStale =
+      wholes.length > PURGED_UNSEEN_MAX ||
+      wholes.some(({ name }) => this.#mayHoldUpMark(name)) ||
+      marks.some((mark) => markOf(this.rules, mark.name, mark.kind === 'time' ? TIME : mark.stem) === 0);
+    this.rules.apply(rules, entries);
+    for (const { name } of marks) this.#scopes.add(name);
+    this.hasNews = true;
+    if (isStale) {
+      this.#runs.clear();
+      this.unread = [{ from: 1, to: this.last }];
+      return;
+    }
+    for (const { name } of wholes) this.patterns.add(name).add(`${name}.>`);
+    for (const scope of wholes.length === 0 ? [] : this.scopes) if (this.rules.covers(scope)) this.#runs.delete(scope);
+  }
+
+  /** Records that the stream has come this far. */
+  reach(sequence: number): void {
+    if (sequence <= this.last) return;
+    this.unread.push({ from: this.last + 1, to: sequence });
+    this.last = sequence;
+    this.hasNews = true;
+  }
+
+  /** Records a message. Repeating that is harmless. */
+  add(name: string, sequence: number): void {
+    this.reach(sequence - 1);
+    this.last = Math.max(this.last, sequence);
+    const isRetired = this.rules.covers(name);
+    let isPassed = false;
+    for (let end = name.indexOf('.'); end !== -1 && !isPassed; ) {
+      const scope = name.slice(0, end);
+      const start = end + 1;
+      end = name.indexOf('.', start);
+      if (!this.#scopes.has(scope)) continue;
+      const [form, value] = this.#read(scope, name.slice(start, end === -1 ? undefined : end));
+      isPassed = value < markOf(this.rules, scope, form);
+      // A message that another rule has retired need not hold up this scope.
+      if (isPassed || !isRetired) this.#record(scope, sequence, form, value);
+    }
+    if (isRetired && !isPassed) this.addPatternOf(name);
+    this.hasNews ||= isRetired;
+  }
+
+  /** Adds the widest pattern of retired names that matches a retired name. */
+  addPatternOf(name: string): void {
+    let end = name.indexOf('.');
+    while (end !== -1 && !this.rules.covers(name.slice(0, end))) end = name.indexOf('.', end + 1);
+    this.patterns.add(end === -1 ? name : `${name.slice(0, end)}.>`);
+  }
+
+  /** Records that the messages of a run that some marks have passed are purged, or are in `patterns`. */
+  trim(scope: string, { first, tokens }: Run, marks: Retired): void {
+    for (const [form, range] of tokens) {
+      range.min = Math.max(range.min, markOf(marks, scope, form));
+      if (range.min > range.max) tokens.delete(form);
+    }
+    const runs = this.#runs.get(scope);
+    if (tokens.size === 0) runs?.delete(Math.floor(first / RUN_SEQUENCES));
+    if (runs?.size === 0) this.#runs.delete(scope);
+  }
+
+  /** Returns whether a name may be the reason why its parent cannot be purged by sequence. */
+  #mayHoldUpMark(name: string): boolean {
+    const scope = name.slice(0, Math.max(0, name.lastIndexOf('.')));
+    return this.#runs.has(scope) && this.#read(scope, name.slice(scope.length + 1))[0] === OTHER;
+  }
+
+  #read(scope: string, token: string): readonly [form: string, value: number] {
+    const time = markOf(this.rules, scope, TIME) > 0 ? timeIn(token) : undefined;
+    if (time !== undefined) return [TIME, time];
+    const numbered = numberIn(token);
+    const hasMark = numbered !== undefined && markOf(this.rules, scope, numbered.stem) > 0;
+    return hasMark ? [numbered.stem, numbered.number] : [OTHER, 0];
+  }
+
+  #record(scope: string, sequence: number, form: string, value: number): void {
+    const runs = this.#runs.get(scope) ?? new Map<number, Run>();
+    const key = Math.floor(sequence / RUN_SEQUENCES);
+    const run: Run = runs.get(key) ?? { first: sequence, last: sequence, count: 0, tokens: new Map() };
+    const { min, max } = run.tokens.get(form) ?? { min: value, max: value };
+    run.tokens.set(form, { min: Math.min(min, value), max: Math.max(max, value) });
+    run.first = Math.min(run.first, sequence);
+    run.last = Math.max(run.last, sequence);
+    run.count += 1;
+    this.#runs.set(scope, runs.set(key, run));
+  }
+}
+
+/** Returns whether the marks of a scope have passed every message of a run. */
+export function isPassed(scope: string, { tokens }: Run, marks: Retired): boolean {
+  return [...tokens].every(([form, { max }]) => max < markOf(marks, scope, form));
+}
+
+/** Returns whether the marks of a scope have passed any message of a run. */
+export function isReached(scope: string, { tokens }: Run, marks: Retired): boolean {
+  return [...tokens].some(([form, { min }]) => min < markOf(marks, scope, form));
+}
+
+function markOf(marks: Retired, scope: string, form: string): number {
+  return form === OTHER ? 0 : (marks.markOf(scope, form === TIME ? undefined : form) ?? 0);
+}

@@ -1,0 +1,136 @@
+import type { PeerStatus } from '../contract/status.ts';
+import type { MemberContext } from '../core/context.ts';
+import type { MemberId } from '../protocol/ballot.ts';
+import type { Credentials, KnownStore, PeerRecord, Refusal } from '../protocol/membership.ts';
+
+/** The state of another member, as far as this one knows it. */
+export interface Peer {
+  /** Undefined until the two members have met, or a peer has introduced them. */
+  record: PeerRecord | undefined;
+  /** Whether the peer has confirmed that it accepts messages of this member. */
+  welcomed: boolean;
+  refusal: Refusal | undefined;
+  heardMs: number | undefined;
+  up: boolean;
+  /** The process that said goodbye. */
+  left: string | undefined;
+}
+
+/** The other members: by which store and process each is known, and which are up. */
+export class KnownPeers {
+  readonly #context: MemberContext;
+  readonly #peers: ReadonlyMap<MemberId, Peer>;
+
+  constructor(context: MemberContext) {
+    const { identity, peers } = context.store;
+    this.#context = context;
+    this.#peers = new Map(
+      identity.members
+        .filter((member) => member !== identity.member)
+        .map((member) => {
+          const record = peers.get(member);
+          return [
+            member,
+            { record, welcomed: false, refusal: undefined, heardMs: undefined, up: false, left: undefined },
+          ];
+        }),
+    );
+  }
+
+  get(member: MemberId): Peer | undefined {
+    return this.#peers.get(member);
+  }
+
+  count(holds: (peer: Peer) => boolean): number {
+    return [...this.#peers.values()].filter(holds).length;
+  }
+
+  /**
+   * Returns whether the sender of a message is the process that this member accepts for its id. Records that
+   * it was heard.
+   */
+  trusts(sender: Credentials): boolean {
+    const { rules, store } = this.#context;
+    const peer = this.#peers.get(sender.member);
+    if (peer?.record === undefined || !rules.isOfEpoch(store.identity.epoch, sender)) return false;
+    const { storeId, incarnation, session } = peer.record;
+    if (session !== sender.session || storeId !== sender.storeId || incarnation !== sender.incarnation) return false;
+    if (sender.commits > peer.record.commits) {
+      peer.record = { ...peer.record, commits: sender.commits };
+      this.#context.store.notePeerCommits(sender.member, sender.commits);
+    }
+    this.heard(sender.member, peer);
+    return true;
+  }
+
+  heard(member: MemberId, peer: Peer): void {
+    peer.heardMs = this.#context.clock.now();
+    if (peer.up) return;
+    peer.up = true;
+    this.#context.emit({ type: 'peer-up', member, incarnation: peer.record?.incarnation ?? 0 });
+  }
+
+  /** Notes that a process ends. */
+  leaves({ member, session }: Credentials): void {
+    const peer = this.#peers.get(member);
+    if (peer === undefined || peer.record?.session !== session) return;
+    peer.left = session;
+    this.#context.distance.forget(member);
+  }
+
+  /** Returns how many members are heard at present, this one included. */
+  countHeard(): number {
+    return 1 + this.count(isHeard);
+  }
+
+  /** Returns whether another member is heard at present. */
+  hears(member: MemberId): boolean {
+    const peer = this.#peers.get(member);
+    return peer !== undefined && isHeard(peer);
+  }
+
+  /** Marks peers as down that have been silent for too long. */
+  noticeSilence(): void {
+    const { clock, settings, emit } = this.#context;
+    const nowMs = clock.now();
+    for (const [member, peer] of this.#peers) {
+      if (!peer.up || peer.heardMs === undefined || nowMs - peer.heardMs < settings.peerSilentMs) continue;
+      peer.up = false;
+      this.#context.distance.forget(member);
+      emit({ type: 'peer-down', member, silentMs: Math.round(nowMs - peer.heardMs) });
+    }
+  }
+
+  up(): Map<MemberId, PeerRecord> {
+    const records = new Map<MemberId, PeerRecord>();
+    for (const [member, { up, record }] of this.#peers) if (up && record !== undefined) records.set(member, record);
+    return records;
+  }
+
+  /** Lists the members that have not welcomed this one. */
+  strangers(): MemberId[] {
+    return [...this.#peers].filter(([, { welcomed }]) => !welcomed).map(([member]) => member);
+  }
+
+  /** Lists the stores by which this member knows its peers. */
+  stores(): KnownStore[] {
+    return [...this.#peers].flatMap(([member, { record }]) =>
+      record === undefined ? [] : [{ member, storeId: record.storeId, enrolled: record.enrolled }],
+    );
+  }
+
+  statuses(): PeerStatus[] {
+    const nowMs = this.#context.clock.now();
+    return Array.from(this.#peers, ([member, { up, record, heardMs }]) => ({
+      member,
+      up,
+      // A member that a peer has only introduced has no known incarnation.
+      incarnation: record?.incarnation || null,
+      silentMs: heardMs === undefined ? null : Math.round(nowMs - heardMs),
+    }));
+  }
+}
+
+function isHeard({ up, left, record }: Peer): boolean {
+  return up && left !== record?.session;
+}

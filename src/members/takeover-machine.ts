@@ -1,0 +1,75 @@
+import { setup } from 'xstate';
+
+/** The work behind a takeover. The machine decides the order. */
+export interface TakeoverWork {
+  /** The random time that an outbid member waits, so that two members in charge do not keep outbidding each other. */
+  readonly pauseMs: number;
+  /** Starts to ask the members for their floors. `DUE` follows once this member should raise them. */
+  watch(): void;
+  /** Asks the members to raise their floors to a new ballot, and reads their journals. `READ` or `OUTBID` follows. */
+  raise(): void;
+  /** Lets the proposer open registers at that ballot. */
+  open(): void;
+  /** Gives the ballot up. */
+  abandon(): void;
+}
+
+export type TakeoverEvent =
+  /** This member takes the clients' writes. */
+  | { type: 'IN_CHARGE' }
+  /** This member takes them no more. */
+  | { type: 'RELIEVED' }
+  /** A majority answers, and the home has been away for long enough or has lost its round 0 to a floor. */
+  | { type: 'DUE' }
+  /** A majority has promised the ballot, and this member has read their journals. */
+  | { type: 'READ' }
+  /** A member has a higher floor, or runs a release that knows no floors. */
+  | { type: 'OUTBID' };
+
+/**
+ * Regains one round trip for the member in charge, by running phase 1 once for all registers: see `protocol/floor.ts`.
+ * Writes go on with both phases in every state but `opening`, and no member loses its vote.
+ */
+export const takeoverMachine = setup({
+  types: {
+    context: {} as { readonly work: TakeoverWork },
+    events: {} as TakeoverEvent,
+    input: {} as { readonly work: TakeoverWork },
+  },
+  actions: {
+    watch: ({ context }) => context.work.watch(),
+    raise: ({ context }) => context.work.raise(),
+    open: ({ context }) => context.work.open(),
+    abandon: ({ context }) => context.work.abandon(),
+  },
+  delays: { pause: ({ context }) => context.work.pauseMs },
+}).createMachine({
+  id: 'takeover',
+  context: ({ input }) => input,
+  initial: 'idle',
+  on: { RELIEVED: { target: '.idle', actions: 'abandon' } },
+  states: {
+    idle: {
+      description: 'Another member takes the writes.',
+      on: { IN_CHARGE: { target: 'watching', actions: 'watch' } },
+    },
+    watching: {
+      description: 'The home opens in round 0 until it hears of a floor. A stand-in waits for the home.',
+      on: { DUE: 'raising' },
+    },
+    raising: {
+      description: 'Phase 1 for all registers: raises the floor of a majority, and reads their journals.',
+      entry: 'raise',
+      on: { READ: 'opening', OUTBID: { target: 'pausing', actions: 'abandon' } },
+    },
+    opening: {
+      description: 'Opens registers at the floor, in one round trip.',
+      entry: 'open',
+      on: { OUTBID: { target: 'pausing', actions: 'abandon' } },
+    },
+    pausing: {
+      description: 'Waits for a random time before the next attempt.',
+      after: { pause: 'watching' },
+    },
+  },
+});

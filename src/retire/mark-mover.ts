@@ -1,0 +1,105 @@
+import type { MemberContext } from '../core/context.ts';
+import { batchBytesMaxOf } from '../core/messenger.ts';
+import { type KeptMark, stepOf } from '../protocol/marks.ts';
+import type { Retirement } from '../protocol/retirement.ts';
+import type { RuleLog } from './rule-log.ts';
+
+/** The pause between two looks at the marks. */
+const LOOK_MS = 250;
+/** The longest that this member counts on from the members' time before it asks for it again. */
+const TRUST_MS = 10_000;
+/** An upper bound for the bytes of one move in an entry, besides its name. */
+const AROUND_BYTES = 64;
+
+/**
+ * Moves the time marks of the names that have a `keep`, while this member takes the writes. Every member notes since when
+ * it has seen each mark where it is, because that limits the next move: see `movedMark`.
+ */
+export class MarkMover {
+  readonly #context: MemberContext;
+  readonly #log: RuleLog;
+  readonly #inCharge: { readonly takesWrites: boolean };
+  readonly #seen = new Map<string, { readonly beforeMs: number; readonly sinceMs: number }>();
+  /** When the members were last asked, by the monotonic clock, and how far their time was ahead of that clock. */
+  #asked = { atMs: Number.NEGATIVE_INFINITY, aheadMs: 0 };
+  #timer: unknown;
+  #isRunning = false;
+  #isStopped = false;
+
+  constructor(context: MemberContext, log: RuleLog, inCharge: { readonly takesWrites: boolean }) {
+    this.#context = context;
+    this.#log = log;
+    this.#inCharge = inCharge;
+  }
+
+  /** Starts to look at the marks, if there are any. Call it whenever the store may have applied a rule. */
+  wake(): void {
+    if (this.#marks().size === 0 || this.#isRunning || this.#isStopped) return;
+    const { clock, fail } = this.#context;
+    const again = () => {
+      this.#isRunning = false;
+      this.wake();
+    };
+    const look = () => this.#look().then(again, (cause: unknown) => this.#isStopped || fail(cause));
+    this.#isRunning = true;
+    this.#timer = clock.setTimeout(look, LOOK_MS);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#context.clock.clearTimeout(this.#timer);
+  }
+
+  /** How far the slowest mark is overdue, by this member's clock. Undefined if the members move no mark. */
+  get lagMs(): number | undefined {
+    const nowMs = this.#context.wallClock();
+    const lags = [...this.#marks().values()].map(({ beforeMs, keepMs }) => nowMs - keepMs - stepOf(keepMs) - beforeMs);
+    return lags.length === 0 ? undefined : Math.round(Math.max(0, ...lags));
+  }
+
+  /** This member's wall clock has no say in when the others are asked: if it were slow, the marks would be stuck. */
+  async #look(): Promise<void> {
+    const nowMs = this.#context.clock.now();
+    const { atMs, aheadMs } = this.#asked;
+    const isDue = this.#moves(nowMs - atMs > TRUST_MS ? Number.POSITIVE_INFINITY : nowMs + aheadMs).length > 0;
+    if (!isDue || !this.#inCharge.takesWrites || this.#log.earlierMember !== undefined) return;
+    const agreedMs = await this.#log.catchUp();
+    if (agreedMs === undefined || this.#isStopped) return;
+    this.#asked = { atMs: nowMs, aheadMs: agreedMs - nowMs };
+    const moves = this.#moves(agreedMs);
+    if (moves.length > 0) await this.#log.append(moves);
+  }
+
+  /** Lists the moves that are due at a time, as many as fit into an entry. */
+  #moves(timeMs: number): readonly Retirement[] {
+    const { rules, settings, transport } = this.#context;
+    const moves: Retirement[] = [];
+    let room = batchBytesMaxOf(settings, transport) / 4;
+    for (const [name, mark] of this.#marks()) {
+      const before = rules.movedMark(mark, timeMs);
+      if (before === undefined) continue;
+      moves.push({ kind: 'time', name, before });
+      room -= name.length + AROUND_BYTES;
+      if (room < 0) break;
+    }
+    return moves;
+  }
+
+  /** Lists the marks to move, and notes those that have moved. */
+  #marks(): ReadonlyMap<string, KeptMark> {
+    const { store, clock } = this.#context;
+    const { retired } = store;
+    const nowMs = clock.now();
+    const marks = new Map<string, KeptMark>();
+    for (const name of this.#seen.keys()) if (!retired.keeps.has(name)) this.#seen.delete(name);
+    for (const [name, keepMs] of retired.keeps) {
+      if (retired.covers(name)) continue;
+      const beforeMs = retired.markOf(name) ?? 0;
+      const seen = this.#seen.get(name);
+      const sinceMs = seen?.beforeMs === beforeMs ? seen.sinceMs : nowMs;
+      this.#seen.set(name, { beforeMs, sinceMs });
+      marks.set(name, { beforeMs, keepMs, restedMs: nowMs - sinceMs });
+    }
+    return marks;
+  }
+}

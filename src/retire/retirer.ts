@@ -1,0 +1,134 @@
+import { type Refused, refused } from '../contract/outcomes.ts';
+import type { RetireResult } from '../contract/retirement.ts';
+import type { MemberContext } from '../core/context.ts';
+import { batchBytesMaxOf } from '../core/messenger.ts';
+import type { Retirement } from '../protocol/retirement.ts';
+import { EntryDraft } from './entry-draft.ts';
+import type { RuleLog } from './rule-log.ts';
+
+/** The most requests that wait. */
+const WAITING_MAX = 10_000;
+/** An upper bound for the bytes of one request in an entry, besides twice its name. */
+const AROUND_BYTES = 192;
+/** The pause before the members are asked again. It doubles, up to a heartbeat. */
+const PAUSE_MS = 2;
+
+interface Waiting {
+  readonly rule: Retirement;
+  readonly done: (result: RetireResult) => void;
+  readonly timer: unknown;
+  /** Whether an entry with this rule was proposed. From then on the request is never refused. */
+  isProposed: boolean;
+}
+
+/** Carries out the requests of operators to retire registers. Requests that wait together share an entry of the log. */
+export class Retirer {
+  readonly #context: MemberContext;
+  readonly #log: RuleLog;
+  readonly #waiting = new Set<Waiting>();
+  #isWorking = false;
+
+  constructor(context: MemberContext, log: RuleLog) {
+    this.#context = context;
+    this.#log = log;
+  }
+
+  /** @param done called once, within `operationTimeoutMs`. */
+  retire(rule: Retirement, done: (result: RetireResult) => void): void {
+    const { clock, settings, life, fail } = this.#context;
+    const refusal = this.#refusal();
+    if (refusal !== undefined) {
+      done(refusal);
+      return;
+    }
+    const timer = clock.setTimeout(() => this.#settle(request, NO_MAJORITY), settings.operationTimeoutMs);
+    const request: Waiting = { rule, done, timer, isProposed: false };
+    this.#waiting.add(request);
+    if (!this.#isWorking) this.#work().catch((cause: unknown) => life.hasEnded || fail(cause));
+  }
+
+  /** Gives up the requests that wait. */
+  stop(): void {
+    for (const request of this.#waiting) this.#settle(request, STOPPED);
+  }
+
+  #refusal(): Refused | undefined {
+    const earlier = this.#log.earlierMember;
+    if (earlier !== undefined) {
+      return refused(
+        409,
+        `Member ${earlier} last ran a release before 0.2.0, which cannot retire registers. Nothing was retired. Upgrade it first, or remove it.`,
+      );
+    }
+    return this.#waiting.size < WAITING_MAX ? undefined : BUSY;
+  }
+
+  async #work(): Promise<void> {
+    this.#isWorking = true;
+    for (let attempt = 0; this.#waiting.size > 0; attempt += 1) {
+      const agreedMs = await this.#log.catchUp();
+      if (agreedMs !== undefined && (await this.#decideSome(agreedMs))) attempt = 0;
+      else await this.#pause(attempt);
+    }
+    this.#isWorking = false;
+  }
+
+  /** Gets the next requests into the log. Returns false if they have to be tried again. */
+  async #decideSome(agreedMs: number): Promise<boolean> {
+    const { retired } = this.#context.store;
+    const draft = new EntryDraft(retired, agreedMs);
+    const accepted: Waiting[] = [];
+    for (const request of this.#nextRequests()) {
+      const verdict = draft.add(request.rule);
+      if (typeof verdict === 'boolean') accepted.push(request);
+      else this.#settle(request, verdict);
+      request.isProposed ||= verdict === true;
+    }
+    if (draft.rules.length > 0 && !(await this.#log.append(draft.rules))) return false;
+    const { entries } = retired;
+    for (let attempt = 0; accepted.some((request) => this.#waiting.has(request)); attempt += 1) {
+      if (!(await this.#log.isApplied(entries))) await this.#pause(attempt);
+      else for (const request of accepted) this.#settle(request, { outcome: 'retired', isNew: request.isProposed });
+    }
+    return true;
+  }
+
+  /** Selects as many of the oldest requests as fit into an entry, one for each name. */
+  #nextRequests(): readonly Waiting[] {
+    const { settings, transport } = this.#context;
+    const next = new Map<string, Waiting>();
+    let room = batchBytesMaxOf(settings, transport) / 4;
+    for (const request of this.#waiting) {
+      const { name } = request.rule;
+      if (next.has(name)) continue;
+      room -= 2 * name.length + AROUND_BYTES;
+      if (room < 0 && next.size > 0) break;
+      next.set(name, request);
+    }
+    return [...next.values()];
+  }
+
+  #settle(request: Waiting, result: RetireResult): void {
+    if (!this.#waiting.delete(request)) return;
+    this.#context.clock.clearTimeout(request.timer);
+    request.done(result.outcome === 'refused' && request.isProposed ? { outcome: 'unknown' } : result);
+  }
+
+  #pause(attempt: number): Promise<void> {
+    const { clock, settings } = this.#context;
+    return new Promise((wake) => clock.setTimeout(wake, Math.min(settings.heartbeatMs, PAUSE_MS * 2 ** attempt)));
+  }
+}
+
+const NO_MAJORITY = refused(
+  503,
+  'No majority of the members answered in time. This request retired nothing: send it again.',
+);
+const STOPPED = refused(
+  503,
+  'This member stops, or the members are changing. This request retired nothing: send it again.',
+);
+const BUSY = refused(
+  429,
+  'Too many requests to retire are waiting. This one retired nothing: send it again after a pause.',
+);

@@ -1,0 +1,113 @@
+import type { Acceptor } from '../core/acceptor.ts';
+import type { MemberContext } from '../core/context.ts';
+import type { TaskResult } from '../core/task.ts';
+import type { Tasks } from '../core/tasks.ts';
+import { countsIn, GoneError, type Source } from '../follow/source.ts';
+import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
+import type { MemberId } from '../protocol/ballot.ts';
+import type { Replica } from '../protocol/epochs.ts';
+import { speaksVersion6 } from '../protocol/floor.ts';
+import { majority } from '../protocol/quorum.ts';
+import { retirementEntryOf, sameProposal } from '../protocol/register.ts';
+import type { Retirement } from '../protocol/retirement.ts';
+import { encodeEntry } from '../protocol/retirement-log.ts';
+
+export interface RuleLogParts {
+  readonly tasks: Pick<Tasks, 'write'>;
+  readonly acceptor: Pick<Acceptor, 'take'>;
+  /** Returns the journal of a store. Reading it applies its rules here. */
+  readonly sourceOf: (replica: Replica) => Source;
+}
+
+/** How long slower members may add their clocks, once a majority has answered. */
+const GRACE_MS = 50;
+/** The pause before a member that has not applied an entry yet is asked again. */
+const AGAIN_MS = 10;
+
+/** The log of retirement, as one member reads and extends it. */
+export class RuleLog {
+  readonly #context: MemberContext;
+  readonly #parts: RuleLogParts;
+
+  constructor(context: MemberContext, parts: RuleLogParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** A member that last ran a release which knows no retirement. One that was never met has no session. */
+  get earlierMember(): MemberId | undefined {
+    const { identity, peers } = this.#context.store;
+    return identity.members.find((member) => {
+      const session = peers.get(member)?.session ?? '';
+      return session !== '' && !speaksVersion6(session);
+    });
+  }
+
+  /**
+   * Applies the rules that a majority has applied, and asks for their clocks.
+   * @returns the time that they agree on; undefined if no majority answered.
+   */
+  async catchUp(): Promise<number | undefined> {
+    const { rules, members } = this.#context;
+    const timesMs = (await this.#ask(0, GRACE_MS)).flatMap(({ end }) => end?.timeMs ?? []);
+    return rules.agreedTime(timesMs, members);
+  }
+
+  /** Returns whether a majority has applied a number of entries. No value can be chosen for their names from then on. */
+  async isApplied(entries: number): Promise<boolean> {
+    return (await this.#ask(entries, 0)).length >= majority(this.#context.members);
+  }
+
+  /**
+   * Proposes the entry after the applied ones, and applies whichever is decided. Work out the rules and call this without
+   * waiting in between, so that they are checked against all earlier entries.
+   * @returns whether it is this one; undefined if it is not known in time.
+   */
+  async append(rules: readonly Retirement[]): Promise<boolean | undefined> {
+    const { store, credentials } = this.#context;
+    const name = retirementEntryOf(store.retired.entries + 1);
+    const proposal = { opId: credentials().session, value: encodeEntry(rules) };
+    const result = await new Promise<TaskResult>((settle) => this.#parts.tasks.write(name, proposal, settle));
+    if (result.type !== 'decided') return undefined;
+    await this.#parts.acceptor.take([{ type: 'decide', name, decision: result.decision }]);
+    return sameProposal(result.decision.proposal, proposal);
+  }
+
+  /** Asks all voters for the end of their journal. Collects the answers of those that have applied some entries. */
+  #ask(entries: number, graceMs: number): Promise<readonly Pulled[]> {
+    const { store, clock, members, settings, rules } = this.#context;
+    const { identity } = store;
+    const replicas = identity.members.flatMap((member) => {
+      const storeId = member === identity.member ? identity.storeId : store.peers.get(member)?.storeId;
+      return storeId === undefined ? [] : [{ member, storeId }];
+    });
+    return new Promise((resolve, reject) => {
+      const pages: Pulled[] = [];
+      let isOver = false;
+      const end = () => {
+        isOver = true;
+        clock.clearTimeout(timer);
+        resolve([...pages]);
+      };
+      let timer = clock.setTimeout(end, settings.phaseTimeoutMs);
+      // Once the epoch has ended, its members can copy entries that a majority of the next one has not applied.
+      const counts = async (source: Source) =>
+        (entries === 0 || (await countsIn(identity.epoch, source, rules))) && !isOver;
+      const askOne = async (replica: Replica): Promise<void> => {
+        const pull = { type: 'pull', after: JOURNAL_END, withProposals: false, withTime: true } as const;
+        const source = this.#parts.sourceOf(replica);
+        const page = await source(pull);
+        if (isOver || page.sender.epoch !== identity.epoch) return;
+        if ((page.retirements ?? 0) < entries) {
+          await new Promise((wake) => clock.setTimeout(wake, AGAIN_MS));
+          return await askOne(replica);
+        }
+        if (!(await counts(source)) || pages.push(page) !== majority(members)) return;
+        clock.clearTimeout(timer);
+        timer = clock.setTimeout(end, graceMs);
+      };
+      const orGone = (cause: unknown) => cause instanceof GoneError || Promise.reject(cause);
+      Promise.all(replicas.map((replica) => askOne(replica).catch(orGone))).then(end, reject);
+    });
+  }
+}

@@ -1,0 +1,65 @@
+import { Acceptor } from '../../src/core/acceptor.ts';
+import type { Job } from '../../src/core/acceptor-inbox.ts';
+import { DecisionCache } from '../../src/core/decision-cache.ts';
+import { InCharge } from '../../src/core/in-charge.ts';
+import { Learner } from '../../src/core/learner.ts';
+import { Messenger } from '../../src/core/messenger.ts';
+import { JournalPages } from '../../src/follow/journal-pages.ts';
+import { Peers } from '../../src/members/peers.ts';
+import { PrefixWatch } from '../../src/members/presence.ts';
+import type { Reconfiguration } from '../../src/members/reconfiguration.ts';
+import { Router } from '../../src/node/router.ts';
+import type { PeerMessage } from '../../src/ports.ts';
+import type { Opening } from '../../src/protocol/messages.ts';
+import { contextOf } from '../support/member/context.ts';
+import { processOf } from '../support/member/process.ts';
+import { ballotOf, proposal } from '../support/paxos.ts';
+
+const MEMBERS = ['n1', 'n2', 'n3'];
+
+/** The first opening of n1, of these names. */
+export function openingOf(...names: string[]): Opening {
+  const writes = names.map((name) => ({ name, proposal: proposal('v') }));
+  return { ballot: ballotOf(0, 'n1', 3), number: 1, writes, chosen: [] };
+}
+
+/** The messenger and the router of a member that has met the others. What its acceptor is asked is for the test to answer. */
+export function world({ self = 'n2', isAdmitted = true, enrolled = true, payloadBytesMax = 1_048_576 } = {}) {
+  const noted: (readonly string[])[] = [];
+  const markDecided = (names: readonly string[]) => void (names.length > 0 && noted.push(names));
+  const kit = contextOf({
+    self,
+    members: MEMBERS,
+    payloadBytesMax,
+    state: isAdmitted ? 'serving' : 'joining',
+    store: { enrolled, markDecided },
+  });
+  const { context, store } = kit;
+  for (const member of MEMBERS) if (member !== self) store.peers.set(member, { ...processOf(member), enrolled: true });
+  const peers = new Peers(context, () => undefined);
+  const presence = new PrefixWatch(context, peers);
+  const learned: string[] = [];
+  const learner = new Learner(context, new DecisionCache(1_000_000), (name) => learned.push(name));
+  const jobs: Job[] = [];
+  class Asked extends Acceptor {
+    override ask(job: Job): boolean {
+      return jobs.push(job) > 0;
+    }
+  }
+  /** What is said of who takes the writes. */
+  const charges: PeerMessage[] = [];
+  class Hearing extends InCharge {
+    override hear(message: PeerMessage): void {
+      charges.push(message);
+    }
+  }
+  const acceptor = new Asked(context, learner);
+  const inCharge = new Hearing(context, MEMBERS, peers);
+  const journal = new JournalPages(context, acceptor);
+  const reconfiguration = undefined as unknown as Reconfiguration;
+  const messenger = new Messenger(context, peers, acceptor);
+  const router = new Router(context, { peers, presence, acceptor, learner, inCharge, journal, reconfiguration }, 'n1');
+  const answers: PeerMessage[] = [];
+  const receive = (message: PeerMessage) => router.receive(message, (answer) => answers.push(answer));
+  return { ...kit, messenger, jobs, charges, learned, noted, answers, receive };
+}

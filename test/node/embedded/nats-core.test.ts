@@ -1,0 +1,97 @@
+import { type ConnectionOptions, connect } from '@nats-io/transport-node';
+import { headers, type NatsConnection } from 'nats';
+import { expect, test } from 'vitest';
+import { makeLearner } from '../../../src/cli/members/learner.ts';
+import { createRegisters } from '../../../src/index.ts';
+import { temporaryDirectory } from '../../cli/support.ts';
+import { Embedding, troublesIn } from '../../support/embedding.ts';
+import { startNatsServer } from '../../support/nats-server.ts';
+import { undo } from '../../support/undo.ts';
+
+/** Starts a cluster of one on a connection of `@nats-io/transport-node`. */
+async function embedded(config?: string) {
+  const embedding = await Embedding.begin(config === undefined ? {} : { config });
+  const lasting: ConnectionOptions = { maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, reconnectTimeWait: 50 };
+  const connectCore = async () => {
+    const connection = await connect({ servers: embedding.server.url, ...lasting });
+    undo.add(() => connection.close());
+    return connection;
+  };
+  const core = await connectCore();
+  undo.add(() => embedding.end());
+  const registers = createRegisters(core, { timeoutMs: 30_000 });
+  return { embedding, core, connectCore, registers, ...(await embedding.node(core)) };
+}
+
+/** Asks a service about itself. What differs between two runs is replaced with its type. */
+async function selfPortrait(client: NatsConnection): Promise<unknown> {
+  const isFixed = (key: string) => /^(type|name|version|description|subject|queue_group|num_errors)$/.test(key);
+  const ask = async (subject: string) => (await client.request(subject, '', { timeout: 30_000 })).string();
+  const { id } = JSON.parse(await ask('$SRV.PING')) as { id: string };
+  const subjects = ['PING', 'INFO', 'STATS'].flatMap((verb) => [verb, `${verb}.register`, `${verb}.register.${id}`]);
+  const answers = await Promise.all(subjects.map((subject) => ask(`$SRV.${subject}`)));
+  return JSON.parse(`[${answers.join()}]`, (key, value) =>
+    typeof value === 'object' || isFixed(key) ? value : typeof value,
+  );
+}
+
+test('a member on a connection of @nats-io serves, and is the same NATS service as on one of nats', async () => {
+  const { embedding, core, registers, node, events } = await embedded();
+  const written = await Promise.all(['a.1', 'a.2'].map((name, at) => registers.write(name, at)));
+  expect(written.map(({ outcome }) => outcome)).toEqual(['won', 'won']);
+  expect(await registers.write('a.1', 2)).toMatchObject({ outcome: 'lost', value: 0 });
+  const client = await embedding.connect();
+  const several = headers();
+  several.set('register-op-id', 'op-1');
+  several.set('Other', 'header');
+  const reply = await client.request('register.write.b', 'v', { headers: several, timeout: 30_000 });
+  expect([reply.headers?.get('Register-Outcome'), reply.headers?.get('Register-Op-Id')]).toEqual(['won', 'op-1']);
+  const portrait = await selfPortrait(client);
+  await node.drain();
+  expect(troublesIn(events)).toEqual([]);
+  await core.flush();
+  await expect(client.request('$SRV.PING', '', { timeout: 30_000 })).rejects.toMatchObject({ code: '503' });
+
+  await embedding.node(await embedding.connect());
+  expect(await registers.read('a.2')).toBe(1);
+  expect(portrait).toEqual(await selfPortrait(client));
+});
+
+test('it serves again after NATS has restarted, and stops when its connection is closed', async () => {
+  const { embedding, core, registers, node } = await embedded();
+  await registers.write('a', 1);
+  await embedding.server.kill();
+  await expect.poll(() => node.health().ready.every(({ isOk }) => isOk)).toBe(false);
+  const server = await startNatsServer({ port: embedding.server.port });
+  undo.add(() => server.stop());
+  expect(await registers.write('b', 2)).toMatchObject({ outcome: 'won' });
+  await core.close();
+  await expect(node.done).rejects.toMatchObject({ code: 'STELE_CONNECTION_CLOSED' });
+});
+
+test('an observer on one passes reads on', async () => {
+  const { embedding, connectCore, registers } = await embedded();
+  await registers.write('a', 1);
+  const dataDir = await temporaryDirectory();
+  await makeLearner(await embedding.connect(), { prefix: 'register' }, { member: 'o1', dataDir });
+  const { node } = await embedding.node(await connectCore(), { dataDir, observer: true });
+  const readMore = async () => {
+    expect([await registers.read('a'), await registers.read('b')]).toEqual([1, undefined]);
+    return await node.metrics();
+  };
+  await expect.poll(readMore).toMatch(/^stele_requests_total\{.*outcome="empty".*\} [1-9]/m);
+});
+
+const denying = (permissions: string) =>
+  `no_auth_user: u\nauthorization { users: [{ user: u, password: p, permissions: { ${permissions} } }] }`;
+
+test('it reports a subject that NATS denies', async () => {
+  const { registers, events } = await embedded(denying('publish: { deny: "register.decided.>" }'));
+  await registers.write('a', 1);
+  await expect.poll(() => troublesIn(events).join()).toMatch(/Permit its user to publish to register\.decided\.>/);
+});
+
+test('it stops if NATS denies its service a subscription', async () => {
+  const { node } = await embedded(denying('subscribe: { deny: "register.read.>" }'));
+  await expect(node.done).rejects.toMatchObject({ code: 'STELE_SERVICE_STOPPED' });
+});
