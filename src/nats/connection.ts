@@ -1,24 +1,16 @@
 import type { Msg, NatsConnection, Subscription } from 'nats';
-import { followClosed, followStatus } from '../contract/connection-status.ts';
 import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
-import { natsFaultOf } from '../contract/nats-errors.ts';
 import { asError } from '../contract/thrown.ts';
-import { listen, type OnFailure } from '../contract/way-in.ts';
+import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
+import { listen, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import {
   largestValueBytes,
   PAYLOAD_BYTES_DEFAULT,
   payloadBytesMaxOf,
   VALUE_AROUND_BYTES,
-} from '../contract/way-out.ts';
-
-/**
- * The part of a NATS connection that a member uses. A program may have another copy of the library than stele; only
- * these members have to match.
- */
-export type GivenConnection = Pick<
-  NatsConnection,
-  'publish' | 'subscribe' | 'request' | 'flush' | 'info' | 'status' | 'closed' | 'isClosed' | 'isDraining' | 'services'
->;
+} from '../nats-libraries/sending.ts';
+import type { GivenConnection } from './given-connection.ts';
 
 /** The options of a connection. The library keeps them, but its types do not show them. */
 interface WithOptions {
@@ -32,19 +24,15 @@ interface WithOptions {
 const LASTING = '{ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true }';
 
 /**
- * Checks a connection before anything is opened for it.
+ * Checks a connection before anything is opened for it. From here on it has the type of `nats` 2, whichever library
+ * made it: `nats-libraries/` and `addGuardedService` handle the differences.
  * @throws BadInputError for a value that is no connection.
  * @throws ConnectionClosedError for a connection that is closed or draining.
  */
 export function assertUsable(connection: GivenConnection): asserts connection is NatsConnection {
   if (typeof connection?.subscribe !== 'function' || typeof connection.isClosed !== 'function') {
     throw new BadInputError(
-      'The option nats is not a connection of the package nats. Pass the result of its connect().',
-    );
-  }
-  if (typeof connection.services?.add !== 'function') {
-    throw new BadInputError(
-      'The option nats is a connection without NATS services, such as one of @nats-io/nats-core 3. Nothing was opened or changed. Pass createNode a connection of the package nats 2. The rest of the program can keep its own, which createRegisters accepts.',
+      'The option nats is not a connection of the package nats or @nats-io/transport-node. Pass the result of its connect().',
     );
   }
   if (!connection.isClosed() && !connection.isDraining()) return;
@@ -166,7 +154,8 @@ export function receiveOn(
   subject: string,
   receive: (message: Msg) => unknown,
   onFailure: OnFailure,
+  queue?: string,
 ): Subscription {
   const callback = (error: Error | null, message: Msg) => (error === null ? receive(message) : undefined);
-  return listen(connection, subject, { callback }, onFailure);
+  return listen(connection, subject, { callback, ...(queue !== undefined && { queue }) }, onFailure);
 }

@@ -1,93 +1,48 @@
-import { type Msg, type NatsConnection, nuid } from 'nats';
+import { randomUUID } from 'node:crypto';
+import type { Msg } from 'nats';
 import { z } from 'zod';
-import { decisionsStreamOf, type StreamCheck, type StreamCheckRequest } from '../contract/decisions-stream.ts';
-import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../contract/headers.ts';
+import {
+  type StreamAddress,
+  type StreamCheck,
+  type StreamCheckRequest,
+  type StreamErasure,
+  streamAddressOf,
+} from '../contract/decisions-stream.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
-import { problemWithName } from '../contract/names.ts';
-import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
-import { ask } from '../contract/way-in.ts';
-import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
-import type { MemberEvent } from '../events.ts';
-import type { DecisionsStream, StreamExtent } from '../ports.ts';
+import { ask } from '../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
+import type { DecisionsStream, ErasableStream, StreamExtent, StreamFault } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
 import { receiveOn } from './connection.ts';
-import { traceOf } from './service/operations.ts';
-import { decisionLines } from './service/reply.ts';
+import {
+  createDecisionPublisher,
+  type DecisionPublisher,
+  type DecisionPublisherOptions,
+} from './decision-publisher.ts';
+import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
+import { sentenceOfFault, sentenceOfStreamElsewhere } from './stream-faults.ts';
 import { serveCommand } from './tools.ts';
-import type { Garbage } from './transport.ts';
-
-export interface DecisionPublisherOptions {
-  readonly connection: NatsConnection;
-  readonly prefix?: string;
-  /** Receives an error with a sentence as its message when a decision could not be published. */
-  readonly onFailure?: (error: Error) => void;
-  /** The counts of the decisions that were published, and of those that were not. */
-  readonly counts?: { published: number; unpublished: number };
-  /** Returns whether there is a stream of decisions, which then acknowledges each one to all members. */
-  readonly hasStream?: () => boolean;
-}
-
-/** Publishes the event if it is a decision. Returns whether something was sent. */
-export type DecisionPublisher = (event: MemberEvent) => boolean;
-
-/**
- * Creates a listener that publishes decisions on `register.decided.<name>`. Core NATS delivers each at most
- * once. A decision that two members reach is published twice, with the same `Nats-Msg-Id`.
- * @throws BadInputError for an invalid prefix.
- */
-export function createDecisionPublisher(options: DecisionPublisherOptions): DecisionPublisher {
-  const { connection, prefix, onFailure = () => undefined, hasStream = () => false } = options;
-  const { counts = { published: 0, unpublished: 0 } } = options;
-  const subjects = subjectsOf(prefix);
-  return (event) => {
-    if (event.type !== 'decided') return false;
-    const { name, decision } = event;
-    const { proposal } = decision;
-    const isAcknowledged = hasStream();
-    const expected = isAcknowledged ? `${EXPECTED_SEQUENCE_HEADER}: 0\r\n` : '';
-    // Names and operation ids were checked at the edge, so neither can contain a line break.
-    const headers = readyHeaders(
-      `${decisionLines(decision)}${MESSAGE_ID_HEADER}: ${subjects.messageIdOf(name)}\r\n${traceOf(proposal)}${expected}`,
-    );
-    const sent = isAcknowledged ? { headers, reply: subjects.storedOf(name) } : { headers };
-    const failure = send(connection, subjects.decidedOf(name), proposal.value, sent);
-    counts[failure === undefined ? 'published' : 'unpublished'] += 1;
-    if (failure !== undefined) onFailure(unpublished(name, failure));
-    return failure === undefined;
-  };
-}
-
-function unpublished(name: string, cause: Error): Error {
-  const why =
-    natsFaultOf(cause) === 'payload-too-large' ? 'it is larger than NATS carries (max_payload)' : cause.message;
-  return new Error(
-    `The decision on register ${name} was not published: ${why}. The register keeps it, and watchers can read it.`,
-    { cause },
-  );
-}
 
 const ANSWER_TIMEOUT_MS = 5_000;
+/** A purge of millions of messages takes a while. */
+const PURGE_TIMEOUT_MS = 60_000;
 const STREAM_NOT_FOUND = 10_059;
-const WRONG_LAST_SEQUENCE = 10_071;
-const PAST_ALL_SUBJECTS = 2 ** 31 - 1;
 const NO_MESSAGE = 404;
-const NO_RESPONDERS = 503;
-/** The interval at which a lasting refusal of the stream is reported. */
-const REFUSAL_TOLD_MS = 60_000;
 
-export interface NatsDecisionsStreamOptions extends Omit<DecisionPublisherOptions, 'hasStream'> {
+export interface NatsDecisionsStreamOptions
+  extends Omit<DecisionPublisherOptions, 'hasStream' | 'probes'>,
+    Pick<AcknowledgementsOptions, 'onGarbage' | 'onTrouble'> {
   readonly member: MemberId;
+  /** The JetStream domain of the stream. Undefined for that of the member's NATS server. */
+  readonly domain?: string | undefined;
   /** Returns whether NATS is known to deny requests to JetStream. */
   readonly isDenied: () => boolean;
-  /** Receives messages that were dropped because they could not be read or answered. */
-  readonly onGarbage: (garbage: Garbage) => void;
   /** Also counts the decisions, of any member, that the stream rejects. */
   readonly counts: { published: number; unpublished: number; refusedByStream: number };
-  /** Receives the reason for such a rejection, as a sentence, unless it was reported recently. */
-  readonly onRefused: (why: string) => void;
 }
 
 /** Handles messages of the stream and of the command line. */
@@ -95,29 +50,38 @@ export interface StreamListener {
   /** Called in the order of the sequences. */
   onStored(name: string, sequence: number): void;
   check(request: StreamCheckRequest): Promise<StreamCheck>;
+  erasure(): Promise<StreamErasure | undefined>;
 }
 
 /**
  * The stream of decisions in JetStream. It uses the API of JetStream directly, because the library would listen for
  * answers on `_INBOX.>`, which members may not.
  */
-export class NatsDecisionsStream implements DecisionsStream {
+export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   /** Publishes the decisions of the member, whether or not there is a stream. */
   readonly publisher: DecisionPublisher;
   readonly #options: NatsDecisionsStreamOptions;
   readonly #subjects: Subjects;
-  readonly #stream: string;
+  readonly #stream: StreamAddress;
+  readonly #acknowledgements: StreamAcknowledgements;
   #isThere = false;
-  #hasHeardStranger = false;
-  /** The reason why the stream rejects decisions. Undefined once it has accepted one. */
-  #refusal: string | undefined;
-  #refusalToldMs = Number.NEGATIVE_INFINITY;
+  /** Whether the next decision asks for an acknowledgement, to detect a stream that requests do not reach. */
+  #isProbeDue = false;
 
   constructor(options: NatsDecisionsStreamOptions) {
     this.#options = options;
-    this.publisher = createDecisionPublisher({ ...options, hasStream: () => this.#isThere });
+    const hasStream = () => this.#isThere;
+    this.publisher = createDecisionPublisher({ ...options, hasStream, probes: () => this.#takeProbe() });
     this.#subjects = subjectsOf(options.prefix);
-    this.#stream = decisionsStreamOf(this.#subjects);
+    this.#stream = streamAddressOf(this.#subjects, options.domain);
+    const { connection, domain } = options;
+    this.#acknowledgements = new StreamAcknowledgements({
+      ...options,
+      stream: this.#stream.name,
+      hasStream,
+      domainOf: () =>
+        domain ?? (connection.info?.jetstream ? (connection.info as { domain?: string }).domain : undefined),
+    });
   }
 
   get payloadBytesMax(): number {
@@ -133,8 +97,9 @@ export class NatsDecisionsStream implements DecisionsStream {
     const subjects = this.#subjects;
     const stored = subjects.storedOf('');
     const onStored = (message: Msg) => {
-      const sequence = this.#sequenceIn(message);
-      if (sequence !== undefined) listener.onStored(message.subject.slice(stored.length), sequence);
+      const name = message.subject.slice(stored.length);
+      const sequence = this.#acknowledgements.receive(name, message);
+      if (sequence !== undefined) listener.onStored(name, sequence);
     };
     const subscription = receiveOn(connection, `${stored}>`, onStored, (error) => this.#drop(`${stored}>`, error));
     const checks = subjects.streamCheckOf(member);
@@ -155,21 +120,80 @@ export class NatsDecisionsStream implements DecisionsStream {
   }
 
   async look(): Promise<StreamExtent | undefined> {
-    const extent = await this.#look();
+    const unexpected = this.#acknowledgements.takeUnexpected();
+    if (this.#options.isDenied()) {
+      this.#isThere = false;
+      return undefined;
+    }
+    const info = await this.#askForInfo();
+    const extent = info && extentOf(info);
+    // A stream acknowledged a decision between two requests that found none, so requests do not reach it.
+    if (extent === undefined && unexpected !== undefined)
+      this.#acknowledgements.tell(sentenceOfStreamElsewhere(this.#stream.name, unexpected.domain));
     this.#isThere = extent !== undefined;
+    this.#isProbeDue = !this.#isThere;
     return extent;
   }
 
+  #takeProbe(): boolean {
+    const isDue = this.#isProbeDue;
+    this.#isProbeDue = false;
+    return isDue;
+  }
+
   publish(name: string, decision: Decision): boolean {
+    this.#acknowledgements.duplicates.delete(name);
     return this.publisher({ type: 'decided', name, decision });
   }
 
-  async #look(): Promise<StreamExtent | undefined> {
-    if (this.#options.isDenied()) return undefined;
+  wasDuplicate(name: string): boolean {
+    return this.#acknowledgements.duplicates.has(name);
+  }
+
+  report(fault: StreamFault): void {
+    // If JetStream has given a reason, that was reported already.
+    if (fault.type === 'ignored' && this.#acknowledgements.refusal !== undefined) return;
+    this.#acknowledgements.tell(sentenceOfFault(fault, this.#stream.name, this.#subjects), fault.type);
+    if (fault.type !== 'lost')
+      this.#options.counts.refusedByStream += fault.type === 'blocked' ? fault.names.length : 1;
+  }
+
+  async inspect(): ReturnType<ErasableStream['inspect']> {
+    const info = this.#options.isDenied() ? undefined : await this.#askForInfo();
+    return info && { ...extentOf(info), deniesPurge: info.config.deny_purge === true };
+  }
+
+  async nextFrom(sequence: number): ReturnType<ErasableStream['nextFrom']> {
+    const request = { seq: sequence, next_by_subj: this.#subjects.decidedOf('>') };
+    const { headers } = await this.#askToErase('DIRECT.GET', request, ANSWER_TIMEOUT_MS);
+    if (headers?.code === NO_MESSAGE) return undefined;
+    const found = Number(headers?.get('Nats-Sequence'));
+    if (headers && found >= sequence)
+      return { name: this.#subjects.nameIn(headers.get('Nats-Subject')), sequence: found };
+    throw new Error(`JetStream did not return message ${sequence} of the stream of decisions: ${headers?.description}`);
+  }
+
+  async purge(pattern: string, before?: number): Promise<number> {
+    const request = { filter: this.#subjects.decidedOf(pattern), seq: before };
+    const answer = await this.#askToErase('STREAM.PURGE', request, PURGE_TIMEOUT_MS);
+    const { error, purged = 0 } = answer.json<Pick<StreamInfo, 'error'> & { readonly purged?: number }>();
+    if (error !== undefined) throw new Error(`JetStream did not purge the stream of decisions: ${error.description}`);
+    return purged;
+  }
+
+  #askToErase(verb: string, request: object, timeoutMs: number): Promise<Msg> {
+    const { api, name } = this.#stream;
+    return this.#ask(`${api}.${verb}.${name}`, JSON.stringify(request), timeoutMs).catch((cause: unknown) => {
+      const sentence = `JetStream gave no answer. If NATS restricts the members, permit them to publish to ${api}.STREAM.PURGE.${name} and ${api}.DIRECT.GET.${name}.`;
+      throw new Error(sentence, { cause });
+    });
+  }
+
+  async #askForInfo(): Promise<StreamInfo | undefined> {
     try {
-      const answer = await this.#ask(`$JS.API.STREAM.INFO.${this.#stream}`);
-      const { error, created, state } = answer.json<StreamInfo>();
-      if (error === undefined) return { created, lastSequence: state.last_seq };
+      const answer = await this.#ask(`${this.#stream.api}.STREAM.INFO.${this.#stream.name}`);
+      const { error, ...info } = answer.json<StreamInfo>();
+      if (error === undefined) return info;
       if (error.err_code === STREAM_NOT_FOUND) return undefined;
       throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
     } catch (error) {
@@ -179,28 +203,9 @@ export class NatsDecisionsStream implements DecisionsStream {
     }
   }
 
-  async find(pattern: string, namesMax: number): ReturnType<DecisionsStream['find']> {
-    if (!this.#isThere) return undefined;
-    const subjectsFrom = async (offset: number) => {
-      const request = JSON.stringify({ subjects_filter: this.#subjects.decidedOf(pattern), offset });
-      return (await this.#ask(`$JS.API.STREAM.INFO.${this.#stream}`, request)).json<StreamInfo>();
-    };
-    // Counts first: an answer with all subjects could take megabytes of the connection that votes share.
-    if (((await subjectsFrom(PAST_ALL_SUBJECTS)).total ?? 0) > namesMax) return undefined;
-    const { error, created, state, total } = await subjectsFrom(0);
-    if (error !== undefined || state.messages !== state.last_seq) return undefined;
-    const names = Object.keys(state.subjects ?? {}).map((subject) => this.#subjects.nameIn(subject));
-    if (names.length !== total) return undefined;
-    return {
-      created,
-      lastSequence: state.last_seq,
-      names: names.filter((name) => problemWithName(name) === undefined),
-    };
-  }
-
   async placeOf(name: string): ReturnType<DecisionsStream['placeOf']> {
     const subject = this.#subjects.decidedOf(name);
-    const { headers } = await this.#ask(`$JS.API.DIRECT.GET.${this.#stream}.${subject}`);
+    const { headers } = await this.#ask(`${this.#stream.api}.DIRECT.GET.${this.#stream.name}.${subject}`);
     if (headers?.get('Nats-Subject') === subject) {
       // Releases of the server write the same time with other separators, and with or without a zone of zeros.
       const stamp = headers.get('Nats-Time-Stamp').replace(/\D/g, '').replace(/0+$/, '');
@@ -212,97 +217,57 @@ export class NatsDecisionsStream implements DecisionsStream {
     );
   }
 
-  async #ask(subject: string, payload?: string): Promise<Msg> {
-    const reply = this.#subjects.answerTo(this.#options.member, nuid.next());
+  async #ask(subject: string, payload?: string, timeout = ANSWER_TIMEOUT_MS): Promise<Msg> {
+    const reply = this.#subjects.answerTo(this.#options.member, randomUUID());
     try {
-      const options = { timeout: ANSWER_TIMEOUT_MS, noMux: true, reply };
+      const options = { timeout, noMux: true, reply };
       const request = () => this.#options.connection.request(subject, payload, options);
       return await ask(this.#options.connection, request, (error) => this.#drop(subject, error));
     } catch (error) {
       if (natsFaultOf(error) !== 'timeout') throw error;
-      const api = `$JS.API.STREAM.INFO.${this.#stream} and $JS.API.DIRECT.GET.${this.#stream}.>`;
-      const sentence = `JetStream gave no answer. If NATS restricts the members, permit them to publish to ${api}.`;
+      const { api, name } = this.#stream;
+      const sentence = `JetStream gave no answer. If NATS restricts the members, permit them to publish to ${api}.STREAM.INFO.${name} and ${api}.DIRECT.GET.${name}.>.`;
       throw new Error(sentence, { cause: error });
     }
   }
 
-  /**
-   * Returns the sequence at which this stream stored a message, if its acknowledgement has one. A duplicate may refer
-   * to a message that was lost since, and a refusal to one that is never stored: the next sweep asks for those.
-   */
-  #sequenceIn(message: Msg): number | undefined {
-    const { subject, data } = message;
-    if (data.length === 0) {
-      // NATS reports that no stream received it.
-      if (this.#isThere && message.headers?.code === NO_RESPONDERS)
-        this.#refuse('JetStream is off, or the stream is gone');
-      return undefined;
-    }
-    const { stream, seq, duplicate, error } = Object(jsonIn(data)) as PublishAck;
-    if (typeof stream !== 'string') {
-      // It may arrive with every decision, so it is explained once.
-      this.#options.onGarbage({ subject, reason: this.#hasHeardStranger ? undefined : STRANGER });
-      this.#hasHeardStranger = true;
-      return undefined;
-    }
-    if (stream !== this.#stream || duplicate === true) return undefined;
-    if (error !== undefined) {
-      if (!isHeld(error)) this.#refuse(error.description ?? 'JetStream gave no reason');
-      return undefined;
-    }
-    this.#refusal = undefined;
-    return Number.isSafeInteger(seq) ? seq : undefined;
-  }
-
-  #refuse(why: string): void {
-    const nowMs = performance.now();
-    const isNews = this.#refusal !== why || nowMs - this.#refusalToldMs > REFUSAL_TOLD_MS;
-    this.#refusal = why;
-    this.#options.counts.refusedByStream += 1;
-    if (!isNews) return;
-    this.#refusalToldMs = nowMs;
-    this.#options.onRefused(refusedSentence(this.#stream, why));
-  }
-
   async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
+    if (ERASURE.safeParse(jsonIn(data)).success) {
+      return await listener.erasure().then(
+        (erasure) => ({ erasure }),
+        (error: unknown) => ({ error: asError(error).message }),
+      );
+    }
     const { data: request } = CHECK.safeParse(jsonIn(data));
     if (request === undefined) return { error: 'The request is ill-formed. Use "stele stream" of the same release.' };
     return await listener.check(request).then(
-      (check) => (this.#refusal === undefined ? check : { ...check, refusal: this.#refusal }),
-      (error: unknown) => ({ error: asError(error).message }),
+      (check) => ({ ...check, refusal: this.#acknowledgements.refusal }),
+      (error: unknown) => ({ error: natsFaultOf(error) === 'no-responders' ? UNREACHED : asError(error).message }),
     );
   }
 }
 
-const STRANGER =
-  'it is not from JetStream, whose acknowledgements arrive here. Another program responds to the decisions that members publish: find that subscriber, and stop it.';
-
-/** An acknowledgement of JetStream. */
-interface PublishAck {
-  readonly stream?: string;
-  readonly seq?: number;
-  readonly duplicate?: boolean;
-  readonly error?: { readonly err_code?: number; readonly description?: string };
-}
-
-/**
- * Returns whether JetStream rejected a decision because it already has one for that register: another member was
- * first.
- */
-function isHeld({ err_code, description = '' }: NonNullable<PublishAck['error']>): boolean {
-  return err_code === WRONG_LAST_SEQUENCE || description.includes('per subject');
-}
-
-function refusedSentence(stream: string, why: string): string {
-  return `The stream ${stream} rejects decisions (${why}), so its readers miss them. The registers keep them, and the members retry. Check the limits of the stream and of its account, and the disks of the NATS servers.`;
-}
+const UNREACHED =
+  'its requests do not reach the stream. If it runs on a leaf node, start it with the --jetstream-domain of the stream.';
 
 const CHECK: z.ZodType<StreamCheckRequest> = z.object({ after: z.int().nonnegative(), repairs: z.boolean() });
+
+const ERASURE = z.object({ erasure: z.literal(true) });
 
 interface StreamInfo {
   readonly error?: { readonly err_code: number; readonly description: string };
   readonly created: string;
-  readonly state: { readonly last_seq: number; readonly messages: number; readonly subjects?: object };
-  /** The number of subjects that match the filter of the request. */
-  readonly total?: number;
+  readonly config: {
+    readonly retention: string;
+    readonly discard: string;
+    readonly max_age: number;
+    readonly deny_purge?: boolean;
+  };
+  readonly state: { readonly last_seq: number; readonly messages: number };
+}
+
+function extentOf({ created, config, state }: StreamInfo): StreamExtent {
+  // If an operator has told the stream to drop old messages, those are not lost, and must not be published again.
+  const keepsAll = config.retention === 'limits' && config.discard === 'new' && config.max_age === 0;
+  return { created, lastSequence: state.last_seq, holes: keepsAll ? state.last_seq - state.messages : undefined };
 }

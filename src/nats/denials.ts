@@ -1,8 +1,8 @@
 import type { NatsConnection } from 'nats';
-import { followStatus } from '../contract/connection-status.ts';
 import { decisionsStreamOf } from '../contract/decisions-stream.ts';
-import { type Denied, deniedIn } from '../contract/nats-errors.ts';
 import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../contract/subjects.ts';
+import { followStatus } from '../nats-libraries/connection-status.ts';
+import { type Denied, deniedIn } from '../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 
 /** The subjects that a user may use, in the notation of NATS. */
@@ -17,22 +17,27 @@ export interface Permissions {
  */
 const ANSWERS = ['_INBOX.>', '_R_.>'];
 
+/** The question with which a member finds those of earlier releases. */
+const STATISTICS = `$SRV.STATS.${SERVICE_NAME}`;
+
 /** Lists the permissions that a member needs, and no others. */
 export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX): Permissions {
   const stream = decisionsStreamOf({ prefix });
-  const { write, writes, batchWrites, read, reads, batchReads, decidedOf, inboxOf } = subjectsOf(prefix);
-  const requests = [write, writes, batchWrites, read, reads, batchReads];
+  const { write, writes, batchWrites, read, reads, batchReads, decidedOf, inboxOf, retireOf } = subjectsOf(prefix);
+  const requests = [write, writes, batchWrites, read, reads, batchReads, retireOf('>')];
   return {
     // The sender is the last part of each subject between members, and the recipient the first.
     publish: [
       `_${prefix}.*.*.*.${member}`,
       decidedOf('>'),
       ...ANSWERS,
-      // Finds the members of earlier releases.
-      `$SRV.STATS.${SERVICE_NAME}`,
+      STATISTICS,
       // The state of the stream of decisions.
       `$JS.API.STREAM.INFO.${stream}`,
       `$JS.API.DIRECT.GET.${stream}.>`,
+      // Erasing retired decisions from it.
+      `$JS.API.DIRECT.GET.${stream}`,
+      `$JS.API.STREAM.PURGE.${stream}`,
     ],
     subscribe: [`_${prefix}.${member}.>`, `_${prefix}.@.>`, ...requests, inboxOf(member, '>'), '$SRV.>'],
   };
@@ -73,18 +78,32 @@ export function denialOf(
   member: MemberId,
   prefix = DEFAULT_PREFIX,
 ): Denial | undefined {
-  const { isInternal, isTo, statusOf, firstHellos } = subjectsOf(prefix);
-  if (subject === firstHellos || isQuestion(operation, subject)) return undefined;
+  return operation === 'subscribe' ? ofSubscription(subject, member, prefix) : ofPublication(subject, member, prefix);
+}
+
+function ofSubscription(subject: string, member: MemberId, prefix: string): Denial | undefined {
+  const { isInternal, isTo, statusOf, inboxOf, firstHellos, retireOf } = subjectsOf(prefix);
+  // A cluster that never retires needs no permission for it, and `stele retire` names the missing one.
+  if (subject === firstHellos || subject === retireOf('>')) return undefined;
   const isService = subject.startsWith(`${prefix}.`) || subject === statusOf(member);
-  if (operation === 'subscribe') {
-    if (subject.startsWith('$SRV.')) {
-      return denial('$SRV.>', '"stele status" and "nats micro ls" do not show this member. Clients are not affected.');
-    }
-    if (isService) return denial(subject, 'Clients cannot reach this member.');
-    if (!isInternal(subject)) return undefined;
-    const effect = 'It receives no messages from other members, so it cannot take part in the cluster.';
-    return { isBetweenMembers: true, subjects: `_${prefix}.${isTo(member, subject) ? member : '@'}.>`, effect };
+  if (subject.startsWith('$SRV.')) {
+    return denial('$SRV.>', '"stele status" and "nats micro ls" do not show this member. Clients are not affected.');
   }
+  if (isService) return denial(subject, 'Clients cannot reach this member.');
+  if (subject.startsWith(inboxOf(member, ''))) {
+    const effect =
+      'It gets no answers to its own requests: a member needs them to fill the stream of decisions and to find clusters of earlier releases, and an observer to pass reads on.';
+    return denial(inboxOf(member, '>'), effect);
+  }
+  if (!isInternal(subject)) return undefined;
+  const effect = 'It receives no messages from other members, so it cannot take part in the cluster.';
+  return { isBetweenMembers: true, subjects: `_${prefix}.${isTo(member, subject) ? member : '@'}.>`, effect };
+}
+
+function ofPublication(subject: string, member: MemberId, prefix: string): Denial | undefined {
+  const { isInternal, firstHellos } = subjectsOf(prefix);
+  if (subject === firstHellos || isStreamQuestion(subject)) return undefined;
+  if (isForErasing(subject)) return denial(subject, 'The stream of decisions keeps the values of retired registers.');
   if (subject.startsWith(`${prefix}.decided.`)) {
     const effect = 'The decisions of this member are not published, so subscribers miss them. The registers keep them.';
     return denial(`${prefix}.decided.>`, effect);
@@ -92,6 +111,10 @@ export function denialOf(
   if (isInternal(subject)) {
     const effect = 'It cannot send messages to other members, so it cannot take part in the cluster.';
     return { isBetweenMembers: true, subjects: `_${prefix}.*.*.*.${member}`, effect };
+  }
+  if (subject.startsWith('$SRV.')) {
+    const effect = 'It may not notice a cluster of an earlier release on its prefix. Clients are not affected.';
+    return subject === STATISTICS ? denial(subject, effect) : undefined;
   }
   if (subject.startsWith('_R_.')) {
     const effect =
@@ -105,16 +128,14 @@ export function denialOf(
   return denial('_INBOX.>', effect);
 }
 
-/**
- * Returns whether a member asks a question that matters in some clusters only. Those with a stream of decisions learn
- * of a denial from `stele stream repair`, and those with members of earlier releases from `EarlierMembers`.
- */
-function isQuestion(operation: Denied['operation'], subject: string): boolean {
-  return operation === 'publish' && (isStreamQuestion(subject) || subject.startsWith('$SRV.'));
+/** A denial of these is not reported: they matter only with a stream, and `stele stream repair` then names it. */
+function isStreamQuestion(subject: string): boolean {
+  return /^\$JS\.([^.]+\.)?API\./.test(subject) && !isForErasing(subject);
 }
 
-function isStreamQuestion(subject: string): boolean {
-  return subject.startsWith('$JS.API.');
+/** Without these, a member still keeps the stream complete. */
+function isForErasing(subject: string): boolean {
+  return /^\$JS\.([^.]+\.)?API\.(STREAM\.PURGE|DIRECT\.GET)\.[^.]+$/.test(subject);
 }
 
 function denial(subjects: string, effect: string): Denial {
@@ -170,7 +191,8 @@ export class Denials {
     const { member, prefix, isObserver, onDenied } = this.#options;
     if (isStreamQuestion(denied.subject)) this.#streamDeniedMs = performance.now();
     const found = denialOf(denied, member, prefix);
-    if (found === undefined) return;
+    // An observer decides nothing, so it need not look for other clusters.
+    if (found === undefined || (isObserver && denied.subject === STATISTICS)) return;
     const { subjects, effect, isBetweenMembers } = found;
     this.#isBetweenMembers ||= isBetweenMembers;
     const key = `${denied.operation} ${subjects}`;

@@ -1,9 +1,10 @@
-import { type Msg, type NatsConnection, nuid } from 'nats';
+import { randomUUID } from 'node:crypto';
+import type { Msg, NatsConnection } from 'nats';
 import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
-import { natsFaultOf } from '../contract/nats-errors.ts';
 import type { ReadResult } from '../contract/outcomes.ts';
 import { subjectsOf } from '../contract/subjects.ts';
-import { after, ask, type OnFailure } from '../contract/way-in.ts';
+import { after, ask, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { PassOn } from '../ports.ts';
 import { type MemberId, parseBallot } from '../protocol/ballot.ts';
 
@@ -13,7 +14,7 @@ const ASK_AGAIN_MS = 100;
 export interface PassOnOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
-  /** The observer. */
+  /** The observer, or the member that cannot answer. */
   readonly member: MemberId;
   readonly timeoutMs: number;
   /** Receives errors that `done` threw. */
@@ -21,8 +22,7 @@ export interface PassOnOptions {
 }
 
 /**
- * Passes the reads of an observer on to members. NATS chooses the member: over a leaf node or a gateway, one on its
- * own side first.
+ * Passes reads on to members. NATS chooses the member: over a leaf node or a gateway, one on its own side first.
  */
 export function createPassOn({ connection, prefix, member, timeoutMs, onFailure }: PassOnOptions): PassOn {
   const { passedReadOf, inboxOf } = subjectsOf(prefix);
@@ -31,7 +31,7 @@ export function createPassOn({ connection, prefix, member, timeoutMs, onFailure 
     for (const endMs = performance.now() + timeoutMs; ; await pause()) {
       const timeout = endMs - performance.now();
       if (timeout < ASK_AGAIN_MS || connection.isClosed()) return { outcome: 'unavailable' };
-      const options = { timeout, noMux: true, reply: inboxOf(member, nuid.next()) };
+      const options = { timeout, noMux: true, reply: inboxOf(member, randomUUID()) };
       try {
         return resultOf(await ask(connection, () => connection.request(subject, name, options), onFailure));
       } catch (error) {

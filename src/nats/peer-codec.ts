@@ -1,10 +1,12 @@
 import { ENTRIES_MAX, Malformed, UnknownKind } from '../codec/malformed.ts';
 import {
   credentials,
+  floor,
   hello,
   INTRODUCTION_4,
   member,
   name,
+  OPENING_5,
   opened,
   opening,
   refusal,
@@ -13,14 +15,15 @@ import {
   token,
 } from '../codec/protocol.ts';
 import { Reader } from '../codec/reader.ts';
-import { type BinaryCodec, flag, list, oneOf, rest, struct, tagged, whole } from '../codec/schema.ts';
+import { type BinaryCodec, flag, list, oneOf, rest, struct, tagged, type Variants, whole } from '../codec/schema.ts';
 import { Writer } from '../codec/writer.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
-import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../contract/journal.ts';
+import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../formats/journal.ts';
 import type { Follows, PeerMessage, Presence, Received, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
+import { type FloorReport, isFloor } from '../protocol/floor.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
 
 /**
@@ -28,6 +31,8 @@ import { MEMBERS_MAX } from '../protocol/membership.ts';
  * unknown versions.
  */
 export const WIRE_VERSION = 5;
+/** The version that adds floors. */
+const FLOOR_VERSION = 6;
 /** The earlier version whose members are recognized. */
 const PRESENCE_VERSION = 4;
 /** The high half of the first byte marks a message between members. Its low half is the version. */
@@ -40,19 +45,23 @@ const replica = struct<Replica>({ member, storeId: token('the id of a store') })
 const follows = struct<Follows>({
   storeId: token('the id of a store'),
   commit: whole(0, 'a commit'),
-  open: list(name, 'registers that are open'),
+  undecided: list(name, 'registers that are undecided'),
 });
 
 /** A presence as it is sent, without the facts that others add. */
 type SentPresence = Omit<Presence, 'isEarlier'>;
 
-const message = tagged<Exclude<PeerMessage, Pulled | Presence> | SentPresence>('a message', {
+type Sent = Exclude<PeerMessage, Pulled | Presence> | SentPresence;
+
+const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
+
+const KINDS_5: Variants<Exclude<Sent, { type: 'raise' | 'floor' }>> = {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  open: [3, { sender, opening, awaited: list(member, 'members that are awaited', MEMBERS_MAX) }],
+  open: [3, { sender, opening: OPENING_5, awaited }],
   opened: [4, { sender, opened }],
   probe: [5, { sender }],
-  charge: [6, { sender, lookedAfter: flag('whether the writes are looked after') }],
+  charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
   hello: [7, { sender, hello }],
   welcome: [8, { sender, hello }],
   refusal: [9, { sender, refusal }],
@@ -63,7 +72,16 @@ const message = tagged<Exclude<PeerMessage, Pulled | Presence> | SentPresence>('
     { sender, epoch: struct<Epoch>({ number: whole(0, 'an epoch'), replicas: list(replica, 'members', MEMBERS_MAX) }) },
   ],
   presence: [10, { sender, hello, stage }],
+};
+
+const message = tagged<Sent>('a message', {
+  ...KINDS_5,
+  open: [3, { sender, opening, awaited }],
+  raise: [14, { sender, ballot: floor }],
+  floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
 });
+/** `encode` never gives it a message about a floor. */
+const message5 = tagged('a message', KINDS_5) as typeof message;
 
 /** The schemas of one version of the messages. */
 interface Encoding {
@@ -77,7 +95,10 @@ interface Encoding {
  * members use it once all of them support it. From version 6 on, members skip unknown fields at the end of a message,
  * and unknown kinds of messages.
  */
-const ENCODINGS: ReadonlyMap<number, Encoding> = new Map([[WIRE_VERSION, { message, request, reply }]]);
+const ENCODINGS: ReadonlyMap<number, Encoding> = new Map([
+  [WIRE_VERSION, { message: message5, request, reply }],
+  [FLOOR_VERSION, { message, request, reply }],
+]);
 export const VERSIONS: readonly number[] = [...ENCODINGS.keys()];
 
 /** The message that members of every version read: a presence, which identifies another cluster on their prefix. */
@@ -96,14 +117,15 @@ export class PeerCodec {
    * Encodes a message as one or more payloads. Requests and replies are independent of each other, so they
    * are split where a payload would exceed `bytesMax`. A single entry, or a message of another type, makes
    * one payload that may exceed it.
-   * @param version one of `VERSIONS`.
+   * @param wanted one of `VERSIONS`. A message about a floor takes at least the version that has floors.
    * @throws BadInputError for a batch with more entries than other members would read.
    */
-  encode(one: Received, bytesMax: number, version = WIRE_VERSION): Uint8Array[] {
+  encode(one: Received, bytesMax: number, wanted = WIRE_VERSION): Uint8Array[] {
     if (one.type === 'pull') return [encodePull(one)];
     if (one.type === 'pulled') return [encodePulled(one)];
     // A failed earlier call may have left bytes behind.
     this.#writer.clear();
+    const version = isAboutFloor(one) ? Math.max(wanted, FLOOR_VERSION) : wanted;
     const { message, request, reply } = encodingOf(version);
     try {
       const putHead = (head: Exclude<PeerMessage, Pulled>) => () => message.put(this.#writer, head);
@@ -176,6 +198,10 @@ export class PeerCodec {
   }
 }
 
+function isAboutFloor(one: PeerMessage): boolean {
+  return one.type === 'open' ? isFloor(one.opening.ballot) : one.type === 'raise' || one.type === 'floor';
+}
+
 /** Returns the version to answer a message in. */
 export function answerVersionTo(payload: Uint8Array): number {
   const version = (payload[0] ?? 0) - VERSION_FAMILY;
@@ -193,7 +219,7 @@ export class OtherVersionError extends BadInputError {
 
   constructor(version: number) {
     super(
-      `Its sender uses version ${version} of the messages between members, but this member uses version ${WIRE_VERSION}, so they ignore each other. Nothing is lost: a majority with one version keeps serving. Run the same release of stele on all members, as docs/UPGRADES.md describes.`,
+      `Its sender uses version ${version} of the messages between members, but this member uses version ${VERSIONS.join(' or ')}, so they ignore each other. Nothing is lost: a majority with one version keeps serving. Run the same release of stele on all members, as docs/UPGRADES.md describes.`,
     );
     this.version = version;
   }
@@ -229,7 +255,7 @@ const HELLO = 'hello';
 
 /**
  * Finds the latest version of the messages that all members of an epoch support. A hello lists the versions of its
- * sender, in the part of its subject that names the kind of message. Members of 60744a5 ignore that part, and read
+ * sender, in the part of its subject that names the kind of message. Members of 0.1.3 ignore that part, and read
  * the hello itself as before.
  */
 export class WireVersions {

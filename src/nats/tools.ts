@@ -1,6 +1,8 @@
 import type { Msg } from 'nats';
-import { CHANGE } from '../contract/epoch.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
+import { refused } from '../contract/outcomes.ts';
+import { parseRetirement, type RetireResult } from '../contract/retirement.ts';
+import { CHANGE } from '../formats/epoch.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -8,11 +10,12 @@ import {
   type TraceRequest,
   WATCH,
   WATCH_LEASE_MS,
-} from '../contract/trace.ts';
-import { every } from '../contract/way-in.ts';
-import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
+} from '../formats/trace.ts';
+import { every } from '../nats-libraries/guarded-callbacks.ts';
+import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
+import type { Retirement } from '../protocol/retirement.ts';
 import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
@@ -21,12 +24,14 @@ import { Replies, type RepliesOptions } from './service/reply.ts';
 /**
  * Answers the requests of a command with JSON.
  * @param handle answers now or later. `shorter` is sent if NATS does not carry the body.
+ * @param queue the queue group, if one member is to get each request.
  * @returns a function that stops it.
  */
 export function serveCommand(
   options: RepliesOptions,
   subject: string,
   handle: (request: Msg, answer: (body: object, shorter?: object) => void) => unknown,
+  queue?: string,
 ): () => void {
   const replies = new Replies(options);
   const replyOf = (body: object) => ({ payload: Buffer.from(JSON.stringify(body)) });
@@ -34,7 +39,7 @@ export function serveCommand(
     handle(request, (body, shorter) =>
       replies.send(request, { ...replyOf(body), ...(shorter && { ifTooLarge: () => replyOf(shorter) }) }),
     );
-  const subscription = receiveOn(options.connection, subject, receive, options.onFailure);
+  const subscription = receiveOn(options.connection, subject, receive, options.onFailure, queue);
   return () => subscription.unsubscribe();
 }
 
@@ -53,6 +58,27 @@ export function serveChanges(
       'The request for other members is ill-formed. Nothing was changed. Use "stele members" of the same release.';
     answer({ problem: data === undefined ? illFormed : change(data.epoch, data) });
   });
+}
+
+/**
+ * Handles requests to retire registers. NATS passes each to one member. The name is in the subject, so that permissions
+ * can limit it, and the answer is a `RetireResult` as JSON.
+ * @returns a function that stops it.
+ */
+export function serveRetiring(
+  options: RepliesOptions,
+  retire: (rule: Retirement, done: (result: RetireResult) => void) => void,
+): () => void {
+  const { retireOf, queue, mayAnswerOn } = options.subjects;
+  const handle = ({ subject, reply, data }: Msg, answer: (body: object) => void) => {
+    // Any user can name this subject as the reply subject of a request to some service, or to JetStream. The answers that
+    // arrive that way have no inbox of their own.
+    if (!mayAnswerOn(reply) || !subject.startsWith(retireOf(''))) return;
+    const rule = parseRetirement(subject.slice(retireOf('').length), jsonIn(data));
+    if (typeof rule === 'string') answer(refused(400, `${rule} Nothing was retired.`));
+    else retire(rule, answer);
+  };
+  return serveCommand(options, retireOf('>'), handle, queue);
 }
 
 /** The number of pages that can watch a member at the same time. Others are ignored until one leaves. */

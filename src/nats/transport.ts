@@ -1,15 +1,15 @@
 import type { Msg, NatsConnection, Subscription } from 'nats';
 import { BadInputError } from '../contract/errors.ts';
 import { problemWithMemberId } from '../contract/names.ts';
-import { natsFaultOf } from '../contract/nats-errors.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
-import { after, attempt, listen, type OnFailure } from '../contract/way-in.ts';
-import { payloadBytesMaxOf, send } from '../contract/way-out.ts';
+import { after, attempt, listen, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected } from './connection.ts';
-import { EARLIER_UNKNOWN, EarlierMembers } from './other-releases.ts';
+import { EarlierWatch } from './earlier-releases/earlier-watch.ts';
 import {
   answerVersionTo,
   isEarlier,
@@ -95,9 +95,7 @@ export class NatsTransport implements Transport {
   readonly #retries = new Set<() => void>();
   /** The members that use another version, until they send a hello in this one. */
   readonly #otherVersions = new Map<MemberId, number>();
-  readonly #earlierMembers: EarlierMembers;
-  #onEarlierMember: (presence: Presence) => void = () => undefined;
-  #hasToldOfEarlier = false;
+  readonly #earlier: EarlierWatch;
   #requests = 0;
   #closed = false;
 
@@ -120,8 +118,14 @@ export class NatsTransport implements Transport {
     this.#onGarbage = onGarbage;
     this.#onBroken = onBroken;
     this.#connected = followConnected(connection);
-    const onFound = (presence: Presence) => attempt(() => this.#onEarlierMember(presence), onBroken);
-    this.#earlierMembers = new EarlierMembers({ connection, subjects: this.#subjects, member, session, onFound });
+    this.#earlier = new EarlierWatch(
+      { connection, subjects: this.#subjects, member, session },
+      {
+        isUp: () => !this.#closed && this.#connected.isUp && !connection.isDraining(),
+        receiveOn: (subject, receive) => this.#subscriptions.has(subject) || this.#subscribe(subject, receive),
+        drop: (subject, reason) => onGarbage({ subject, reason }),
+      },
+    );
     try {
       // Answers have one token more than the message of NATS that nobody listens.
       this.#subscribe(this.#subjects.replyTo(member, session, '>'), (raw) => this.#onAnswer(raw));
@@ -140,7 +144,7 @@ export class NatsTransport implements Transport {
   }
 
   serve(handler: (message: Received, respond: Respond) => void): void {
-    const { toMember, toCluster, presenceOf, pullOf, answerBy, isTo, senderIn, earlierHellosTo } = this.#subjects;
+    const { toMember, toCluster, presenceOf, pullOf, answerBy, isTo, senderIn } = this.#subjects;
     const receive = (raw: Msg) => {
       const message = this.#decode(raw);
       if (message === undefined) return;
@@ -160,7 +164,7 @@ export class NatsTransport implements Transport {
     for (const other of this.#others) this.#subscribe(toCluster('*', other), receive);
     this.#subscribe(presenceOf('*'), receive);
     if (this.#options.answersTools ?? true) this.#subscribe(pullOf(this.#member), (raw) => this.#onPull(raw, handler));
-    for (const hello of earlierHellosTo(this.#member)) this.#subscribe(hello, () => this.#onEarlierHello(hello));
+    this.#earlier.start();
   }
 
   tell(message: PeerMessage): void {
@@ -181,8 +185,7 @@ export class NatsTransport implements Transport {
   }
 
   announce(message: Presence, onAnswer: (answer: PeerMessage) => void): () => void {
-    this.#onEarlierMember = onAnswer;
-    this.#findEarlierMembers(false);
+    this.#earlier.look((presence) => attempt(() => onAnswer(presence), this.#onBroken));
     return this.#ask(this.#subjects.presenceOf(this.#member), message, { onAnswer, onNobody: undefined });
   }
 
@@ -251,28 +254,6 @@ export class NatsTransport implements Transport {
     return failure;
   }
 
-  #onEarlierHello(subject: string): void {
-    if (this.#earlierMembers.isDenied) {
-      this.#onGarbage({ subject, reason: this.#hasToldOfEarlier ? undefined : EARLIER_UNKNOWN });
-      this.#hasToldOfEarlier = true;
-    } else this.#findEarlierMembers(true);
-  }
-
-  #findEarlierMembers(isHeard: boolean): void {
-    const { inbox } = this.#earlierMembers;
-    if (this.#closed || !this.#connected.isUp || this.#connection.isDraining()) return;
-    if (!this.#subscriptions.has(inbox)) this.#subscribe(inbox, ({ data }) => this.#onStatistics(data));
-    this.#earlierMembers.ask(isHeard);
-  }
-
-  #onStatistics(statistics: Uint8Array): void {
-    const { firstHellos } = this.#subjects;
-    // A member that may not ask would learn nothing from the hellos of another cluster, and may not receive them
-    // either.
-    if (!this.#subscriptions.has(firstHellos)) this.#subscribe(firstHellos, () => this.#onEarlierHello(firstHellos));
-    this.#earlierMembers.hear(statistics);
-  }
-
   #reportUnsent(subject: string, why: string): void {
     this.#onGarbage({ subject, reason: `A message could not be sent and was dropped: ${why}` });
   }
@@ -289,8 +270,7 @@ export class NatsTransport implements Transport {
    * has dropped the subscription.
    */
   #onDenied(subject: string, receive: (raw: Msg) => void, error: Error): void {
-    // Earlier releases did not need these permissions, and work without them.
-    if (subject === this.#earlierMembers.inbox || subject === this.#subjects.firstHellos) return;
+    if (this.#earlier.isOptional(subject)) return;
     if (natsFaultOf(error) !== 'permissions') {
       this.#onGarbage({ subject, reason: `NATS rejected a subscription: ${error.message}` });
     }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect, type Msg } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import type { MemberEvent } from '../../src/events.ts';
-import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
+import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';
 
@@ -55,7 +55,7 @@ test('of two clusters with two prefixes, one stream keeps the decisions of both,
     await rm(storeDir, { recursive: true, force: true });
   });
   const streams = await connection.jetstreamManager();
-  await streams.streams.add({ name: 'decisions', subjects: ['*.decided.>'] });
+  await streams.streams.add({ name: 'decisions', subjects: ['register.decided.>', 'eu.decided.>'] });
   for (const prefix of ['register', 'eu']) {
     const publish = createDecisionPublisher({ connection, prefix });
     publish(decided('orders.17', Buffer.from(prefix)));

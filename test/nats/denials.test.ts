@@ -48,6 +48,15 @@ test('a member with the permissions that it needs serves, publishes and says not
   expect(troublesIn(events)).toEqual([]);
 });
 
+test.each([
+  ['publish to $SRV.STATS.register', needed('$SRV.STATS.register')],
+  ['subscribe to _INBOX.n1.>', needed().replace('"_INBOX.n1.>",', '')],
+])('one that may not %s says so, once, and serves', async (act, permissions) => {
+  const { client, events } = await begin(permissions);
+  expect(await settleWrite(client, 'a', 'v', 'op')).toMatchObject({ outcome: 'won' });
+  await expect.poll(() => troublesIn(events)).toEqual([expect.stringContaining(`Permit its user to ${act}.`)]);
+});
+
 test('one that may not publish decisions says so, once, and serves', { timeout: 30_000 }, async () => {
   const { client, events } = await begin(needed('register.decided.>'));
   for (const name of ['a', 'b', 'c', 'd']) {

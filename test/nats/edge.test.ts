@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { listenToEnd } from '../../src/contract/way-in.ts';
+import { listenToEnd } from '../../src/nats-libraries/guarded-callbacks.ts';
 import { natsServer } from '../cli/support.ts';
 import { undo } from '../support/undo.ts';
 
@@ -34,8 +34,15 @@ test.each(['nats', 'client', 'cli'])(
 );
 
 test('no timer of a member, of the library or of the command line can end the process', async () => {
-  // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
-  expect(await strayCalls('.', TIMERS)).toEqual(['./observe/listeners.ts: setImmediate(']);
+  expect((await strayCalls('.', TIMERS)).sort()).toEqual([
+    // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
+    './observe/listeners.ts: setImmediate(',
+    // Recipes cannot import the guard, so this callback catches its own errors.
+    './recipes/idempotent/lease.ts: setTimeout(',
+    // Registers in memory run only in tests, which an error should fail.
+    './testing/real-time.ts: setImmediate(',
+    './testing/real-time.ts: setTimeout(',
+  ]);
 });
 
 test('whoever listens to the end hears of an error, a denial and a close, and the connection reads on', async () => {

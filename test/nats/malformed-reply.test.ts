@@ -1,8 +1,8 @@
 import * as core from '@nats-io/transport-node';
 import * as nats from 'nats';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ask } from '../../src/contract/way-in.ts';
 import { createRegisters } from '../../src/index.ts';
+import { ask } from '../../src/nats-libraries/guarded-callbacks.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 /** A name of a header may have no blank, and both libraries throw where they read one. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createOpIds, problemWithOpId } from '../../src/contract/names.ts';
+import { problemWithOpId } from '../../src/contract/names.ts';
+import { createOpIds } from '../../src/contract/op-ids.ts';
 
 test('no two operation ids are the same, of one session or of two, and all are well-formed', () => {
   const sources = [createOpIds(), createOpIds()];

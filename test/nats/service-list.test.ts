@@ -16,19 +16,20 @@ test('pages of a list come on the subjects of reads, each with the field that as
   const first = await ask('register.read', { list: '>' });
   expect(first).toMatchObject({
     outcome: 'listed',
-    body: { registers: [{ register: 'orders.1' }, { register: 'other.1' }], after: '2' },
+    body: { registers: [{ register: 'orders.1' }, { register: 'orders.2' }], after: 'orders.2' },
   });
-  const last = await ask('register.read', { list: '>', after: '2' });
-  expect(last.body).toEqual({ registers: [{ register: 'orders.2' }] });
-  expect((await ask('register.batch.read.orders', { list: 'orders.>' })).body).toMatchObject({
+  const last = await ask('register.read', { list: '>', after: 'orders.2' });
+  expect(last.body).toEqual({ registers: [{ register: 'other.1' }] });
+  expect((await ask('register.batch.read.orders', { list: 'orders.>', limit: 1 })).body).toEqual({
     registers: [{ register: 'orders.1' }],
+    after: 'orders.1',
   });
 });
 
 test('with values each register is as a read of it gives it', async () => {
   const { text } = await ask('register.read', { list: '>', values: true });
-  const { text: read } = await ask('register.read', [{ register: 'orders.1' }, { register: 'other.1' }]);
-  expect(text).toBe(`{"registers":${read},"after":"2"}`);
+  const { text: read } = await ask('register.read', [{ register: 'orders.1' }, { register: 'orders.2' }]);
+  expect(text).toBe(`{"registers":${read},"after":"orders.2"}`);
 });
 
 test('a scope lists nothing outside', async () => {
@@ -43,6 +44,10 @@ test.each([
   ['reserved', { list: '_x.>' }],
   ['"values" must be true or false', { list: 'a', values: 'yes' }],
   ['"after" is not a string', { list: 'a', after: 3 }],
+  ['"limit" must be a whole number', { list: 'a', limit: 0 }],
+  ['"limit" must be a whole number', { list: 'a', limit: 1.5 }],
+  ['"limit" must be a whole number', { list: 'a', limit: '10' }],
+  ['Did you mean "limit"', { list: 'a', limti: 10 }],
   ['Did you mean "after"', { list: 'a', afer: 'x' }],
   ['Did you mean "values"', { list: 'a', value: true }],
 ])('a request that cannot be one says why: %s', async (why, body) => {

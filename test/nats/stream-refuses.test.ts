@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { compareJournals } from '../../src/cli/journal/compare.ts';
+import { compareJournals } from '../../src/cli/stream/compare.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
@@ -37,7 +37,7 @@ test('a stream that takes nothing is told of with the reason, counted, and waite
     .poll(() => said.join(''), { timeout: 20_000 })
     .toMatch(/waiting for JetStream.*maximum messages exceeded/);
   await streams.update(STREAM, { max_msgs: -1 });
-  expect(await repaired).toMatchObject([{ member: 'n1' }]);
+  expect(await repaired).toMatchObject({ journals: [{ member: 'n1' }] });
   expect(await stored()).toBe(5);
   expect(troublesIn(events)).toHaveLength(1);
 });

@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { WriteResult } from '../../src/contract/outcomes.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
 import { KeptService } from '../../src/nats/service/kept-service.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';
@@ -28,6 +29,21 @@ async function endpoints(): Promise<unknown> {
 }
 
 const envelope = (register: string) => JSON.stringify({ register, value: 1 });
+
+test('a service never subscribes to requests outside its queue group, where it would get a second copy', async () => {
+  const connection = await connect({ servers: world.server.url });
+  onTestFinished(() => connection.close());
+  const subscribe = vi.spyOn(connection, 'subscribe');
+  const settings = { valueBytesMax: 100 };
+  const options = { connection, member: new FakeMember(), settings, newOpId: () => 'op', version: '1.2.3' };
+  const service = await startRegisterService(options);
+  service.open();
+  service.takeWrites(true);
+  const queues = subscribe.mock.calls.flatMap(([subject, given]) =>
+    /^register\./.test(subject) ? [given?.queue] : [],
+  );
+  expect(new Set(queues)).toEqual(new Set([subjectsOf().queue]));
+});
 
 describe('a service whose writes are switched off', () => {
   test('shows the same endpoints as before', async () => {

@@ -1,10 +1,9 @@
 import { encodeResults, type FrameResult, resultsBytes } from '../../contract/frame.ts';
-import { parseJsonBytes } from '../../contract/json-bytes.ts';
+import { base64Of, parseJsonBytes } from '../../contract/json-bytes.ts';
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import { type ListResult, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { ADDED_BYTES_MAX } from '../connection.ts';
-import { base64Of } from './batch-fields.ts';
 import {
   type Heading,
   headersOf,
@@ -15,6 +14,9 @@ import {
   type ServiceReply,
   terseReply,
 } from './reply.ts';
+
+/** Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply. */
+export type BytesMax = () => number;
 
 /** The result of one entry of an envelope. */
 export interface EntryResult {

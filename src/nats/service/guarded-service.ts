@@ -1,8 +1,9 @@
-import type { Msg, MsgHdrs, NatsConnection, Service, ServiceConfig, ServicesAPI, Subscription } from 'nats';
-import { followClosed } from '../../contract/connection-status.ts';
+import type { Msg, MsgHdrs, NatsConnection, ServicesAPI, Subscription } from 'nats';
 import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/headers.ts';
-import { listen, type OnFailure } from '../../contract/way-in.ts';
+import { followClosed } from '../../nats-libraries/connection-status.ts';
+import { listen, type OnFailure } from '../../nats-libraries/guarded-callbacks.ts';
 import type { Replies, ServiceReply } from './reply.ts';
+import { type NatsService, ProtocolService, type ServiceOptions } from './services-protocol.ts';
 
 /**
  * The NATS library answers the requests of the services protocol (`$SRV.PING`, `$SRV.INFO`, `$SRV.STATS`)
@@ -24,15 +25,22 @@ export interface Guards {
 }
 
 /** Adds a NATS service that no failed answer can end. */
-export async function addGuardedService(guards: Guards, config: ServiceConfig): Promise<Service> {
-  // The library offers no other way to create a service over a connection that is not its own. A test fails
-  // if a later version closes this way.
-  const Services = guards.connection.services.constructor as new (connection: NatsConnection) => ServicesAPI;
+export async function addGuardedService(guards: Guards, options: ServiceOptions): Promise<NatsService> {
   let unfollow: () => unknown = () => undefined;
   const closed = new Promise<void>((resolve) => {
     unfollow = followClosed(guards.connection, () => resolve());
   });
-  const service = await new Services(guarded(guards, closed)).add(config);
+  // The library offers no other way to create a service over a connection that is not its own. A test fails
+  // if a later version closes this way. `@nats-io/nats-core` has no services.
+  const Services = guards.connection.services?.constructor as
+    | (new (
+        connection: NatsConnection,
+      ) => ServicesAPI)
+    | undefined;
+  const connection = guarded(guards, closed);
+  const service = await (Services === undefined
+    ? new ProtocolService(connection, options, guards.onFailure)
+    : new Services(connection).add(options));
   void service.stopped.finally(unfollow);
   return service;
 }

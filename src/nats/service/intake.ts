@@ -1,7 +1,7 @@
 import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import { type Answered, type ReadResult, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
-import { attempt, type OnFailure } from '../../contract/way-in.ts';
+import { attempt, type OnFailure } from '../../nats-libraries/guarded-callbacks.ts';
 import { bareReply, type Replies, type SendReply, type ServiceReply } from './reply.ts';
 
 /** The time for requests in one turn of the event loop. */
@@ -99,33 +99,24 @@ export interface AnsweringOptions {
   readonly refuse: (refusal: Refused) => ServiceReply;
   readonly onFailure: (error: unknown) => void;
   readonly onAnswered: OnAnswered;
-  /** Whether another member may have the request too. Then only outcomes that settle it are sent. */
-  readonly isHelping?: boolean;
-  /** Returns whether another copy of a write may run. Then a busy member must not say that nothing was started. */
-  readonly isShared: (message: ServiceMsg, receivedMs: number) => boolean;
 }
 
-/** Outcomes after which a client has to ask again. */
-const UNSETTLED: ReadonlySet<string> = new Set(['refused', 'unavailable']);
-
 /** Handles a request, and answers it now or later. */
-export type CarryOut = (message: ServiceMsg, answer: SendReply, isShared: boolean) => void;
+export type CarryOut = (message: ServiceMsg, answer: SendReply) => void;
 
 /**
  * Returns a handler that answers each request once, whatever happens. If something throws, the answer is
  * `ifBroken`.
  */
 export function answering(options: AnsweringOptions, ifBroken: WriteResult | ReadResult, carryOut: CarryOut) {
-  const { replies, underWay, intake, onFailure, onAnswered, isShared, isHelping = false } = options;
-  const isWanted = (message: ServiceMsg, results: readonly Answered[]) =>
-    replies.isWanted(message) && !(isHelping && results.some(({ outcome }) => UNSETTLED.has(outcome)));
+  const { replies, underWay, intake, onFailure, onAnswered } = options;
   const brokenReply = () => bareReply(ifBroken, undefined);
   // Built once, because a flooded member has no time for more.
   const busyReply = options.refuse(BUSY);
   const refuse = (message: ServiceMsg, receivedMs: number): void => {
     const { headers } = busyReply;
     const reply = headers === undefined ? busyReply : { ...busyReply, headers: copyOf(headers) };
-    if (!isHelping) replies.send(message, isShared(message, receivedMs) ? brokenReply() : reply);
+    replies.send(message, reply);
     onAnswered([BUSY], performance.now() - receivedMs);
     underWay.end();
   };
@@ -134,12 +125,12 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      if (isWanted(message, results)) replies.send(message, replyOf(make, brokenReply, onFailure));
+      if (replies.isWanted(message)) replies.send(message, replyOf(make, brokenReply, onFailure));
       onAnswered(results, performance.now() - receivedMs);
       underWay.end();
     };
     try {
-      carryOut(message, answer, isShared(message, receivedMs));
+      carryOut(message, answer);
     } catch (error) {
       onFailure(error);
       answer(brokenReply, [ifBroken]);

@@ -1,9 +1,9 @@
-import { followStatus } from '../../contract/connection-status.ts';
 import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
-import { deniedIn, natsFaultOf } from '../../contract/nats-errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { asError } from '../../contract/thrown.ts';
-import { after } from '../../contract/way-in.ts';
+import { followStatus } from '../../nats-libraries/connection-status.ts';
+import { after } from '../../nats-libraries/guarded-callbacks.ts';
+import { deniedIn, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 
@@ -28,6 +28,7 @@ export class KeptService {
   #hasLasted = false;
   #isOpen = false;
   #takesWrites = false;
+  #takesReads = true;
   #isStopped = false;
   #stopRetry: () => void = () => undefined;
   #unfollow: () => void = () => undefined;
@@ -55,6 +56,13 @@ export class KeptService {
     if (this.#isOpen) this.#begin((service) => service.takeWrites(takes));
   }
 
+  /** Stops taking reads, or takes them again. See `RegisterService`. */
+  takeReads(takes: boolean): void {
+    if (takes === this.#takesReads) return;
+    this.#takesReads = takes;
+    if (this.#isOpen) this.#begin((service) => service.takeReads(takes));
+  }
+
   /** Stops taking requests. Resolves once all earlier ones are answered. */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -77,6 +85,7 @@ export class KeptService {
   #openNow(): void {
     this.#begin((service) => {
       service.takeWrites(this.#takesWrites);
+      service.takeReads(this.#takesReads);
       service.open();
     });
   }

@@ -1,13 +1,5 @@
-import type { ServiceMsg } from 'nats';
 import type { FrameEntry } from '../../contract/frame.ts';
-import { headerBytesOf } from '../../contract/headers.ts';
-import {
-  isWithin,
-  problemWithBlanksAround,
-  problemWithName,
-  problemWithOpId,
-  problemWithPattern,
-} from '../../contract/names.ts';
+import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
 import {
   type ListRequest,
   type ListResult,
@@ -17,41 +9,11 @@ import {
   refused,
   type WriteResult,
 } from '../../contract/outcomes.ts';
-import { largestValueBytes } from '../../contract/way-out.ts';
+import { problemWithPattern } from '../../contract/patterns.ts';
+import { largestValueBytes } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
 import type { Proposal } from '../../protocol/register.ts';
-
-/*
- * Trace context (https://www.w3.org/TR/trace-context/): the headers `traceparent` and `tracestate` of a write are
- * passed on with its decision. They travel beside the proposal, because neither the protocol nor the store needs
- * them.
- */
-
-const PARENT = /\r\ntraceparent:[ \t]*([^\r]*?)[ \t]*\r\n/i;
-/** The header is ignored if it has capitals, the version ff or an id of zeros, as the standard demands. */
-const PARENT_VALUE = /^(?!ff)[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}$/;
-const STATE = /\r\ntracestate:[ \t]*([\x20-\x7e]{1,512})(?=\r\n)/i;
-/** The length of the shortest headers with a trace. Most requests have less: an operation id, or nothing. */
-const HEADER_BYTES_MIN = `NATS/1.0\r\ntraceparent:${'-'.repeat(55)}\r\n\r\n`.length;
-
-/** Remembers the trace of a proposal for as long as the proposal is in memory. */
-const linesOfTraces = new WeakMap<Proposal, string>();
-
-/** Returns the header lines of the trace that a request belongs to; undefined if it has none that is well-formed. */
-export function traceIn(request: ServiceMsg): string | undefined {
-  const bytes = headerBytesOf(request);
-  if (bytes === undefined || bytes.length < HEADER_BYTES_MIN) return undefined;
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-  const parent = PARENT.exec(text)?.[1];
-  if (parent === undefined || !PARENT_VALUE.test(parent)) return undefined;
-  const state = STATE.exec(text)?.[1];
-  return `traceparent: ${parent}\r\n${state === undefined ? '' : `tracestate: ${state}\r\n`}`;
-}
-
-/** Returns the header lines to publish with the decision for a proposal. They are empty if it has no trace here. */
-export function traceOf(proposal: Proposal): string {
-  return linesOfTraces.get(proposal) ?? '';
-}
+import { setTrace } from './trace-context.ts';
 
 /** A write as a request states it. Its name and operation id have not been checked. */
 export interface WriteRequest {
@@ -82,7 +44,6 @@ export interface OperationsOptions {
   readonly scope?: string;
   /** The trace that the writes belong to, as header lines: see `traceIn`. */
   readonly trace?: string | undefined;
-  readonly isShared?: boolean;
   readonly tracer?: Tracing | undefined;
   /** Receives errors that the member threw. */
   readonly onFailure: (error: unknown) => void;
@@ -108,11 +69,6 @@ export class Operations {
   /** Returns the same operations as part of a trace, or unchanged if there is none. */
   tracedBy(trace: string | undefined): Operations {
     return trace === undefined ? this : new Operations({ ...this.#options, trace });
-  }
-
-  /** Returns the same operations for writes that another member may run too. What this one cannot start is unknown. */
-  shared(): Operations {
-    return new Operations({ ...this.#options, isShared: true });
   }
 
   write({ name, value, opId: given }: WriteRequest, done: OnWritten): void {
@@ -166,11 +122,10 @@ export class Operations {
   }
 
   #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
-    const { member, trace, isShared, tracer, onFailure } = this.#options;
-    if (trace !== undefined) linesOfTraces.set(proposal, trace);
+    const { member, trace, tracer, onFailure } = this.#options;
+    if (trace !== undefined) setTrace(proposal, trace);
     try {
-      const done = isShared ? (result: WriteResult) => settle(inDoubt(result)) : settle;
-      member.write(name, proposal, tracer?.isOn ? tracer.onRequest(name, done, proposal) : done);
+      member.write(name, proposal, tracer?.isOn ? tracer.onRequest(name, settle, proposal) : settle);
     } catch (error) {
       onFailure(error);
       // The write may have started, so it does not count as refused.
@@ -204,10 +159,6 @@ export class Operations {
     const { scope } = this.#options;
     return scope === undefined || isWithin(scope, String(name)) ? undefined : outside(scope, String(name));
   }
-}
-
-function inDoubt(result: WriteResult): WriteResult {
-  return result.outcome === 'refused' && (result.code === 429 || result.code === 503) ? { outcome: 'unknown' } : result;
 }
 
 function outside(scope: string, name: string): Refused {

@@ -1,5 +1,5 @@
-import { Match, type Msg, type MsgHdrs, type NatsConnection, type ServiceMsg } from 'nats';
-import { inAscii } from '../../characters.ts';
+import type { Msg, MsgHdrs, NatsConnection, ServiceMsg } from 'nats';
+import { inAscii } from '../../contract/characters.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import {
   BALLOT_HEADER,
@@ -10,11 +10,11 @@ import {
   OUTCOME_HEADER,
   readyHeaders,
 } from '../../contract/headers.ts';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Answered, Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import { payloadBytesMaxOf, respond } from '../../contract/way-out.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf, respond } from '../../nats-libraries/sending.ts';
 import { type Ballot, formatBallot, sameBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
 
@@ -202,7 +202,8 @@ function headersIn(message: ServiceMsg): MsgHdrs | undefined {
 }
 
 function opIdAmong(head: MsgHdrs | undefined): string | undefined {
-  const values = head?.values(OP_ID_HEADER, Match.IgnoreCase) ?? [];
+  const names = head?.keys().filter((name) => name.toLowerCase() === OP_ID_HEADER.toLowerCase()) ?? [];
+  const values = names.flatMap((name) => head?.values(name) ?? []);
   if (values.length > 1)
     throw new BadInputError(`There are ${values.length} ${OP_ID_HEADER} headers. Send one, or none.`);
   return values[0];

@@ -6,12 +6,11 @@ import {
   frameEntriesMax,
   frameVersionOf,
 } from '../../contract/frame.ts';
-import { bytesOfBase64, decodeUtf8 } from '../../contract/json-bytes.ts';
 import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import { type ListRequest, type ListResult, refused } from '../../contract/outcomes.ts';
-import { assertNoMisspelt, isKnownField, memberSlices, shownField, type Verb } from './batch-fields.ts';
+import { refused } from '../../contract/outcomes.ts';
 import {
   BallotTexts,
+  type BytesMax,
   bodyBytesMax,
   type EntryResult,
   envelopeReply,
@@ -19,12 +18,20 @@ import {
   frameReply,
   frameResultOf,
   leastReplyBytes,
-  PAGE_AROUND_BYTES,
-  pageReply,
   wholeReply,
 } from './batch-reply.ts';
-import type { OnEntry, Operations, WriteRequest } from './operations.ts';
+import {
+  type Entry,
+  type Envelope,
+  fieldIn,
+  fieldsOf,
+  parseEnvelope,
+  valueTextOf,
+  writeRequestOf,
+} from './envelope.ts';
+import type { OnEntry, Operations } from './operations.ts';
 import { bareReply, type SendReply } from './reply.ts';
+import { answerList, listBodyIn } from './request-list.ts';
 
 /** Handles `register.batch.write.<scope>`, whose body is a frame or an envelope. */
 export function writeByBatch(operations: Operations, payload: Uint8Array, bytesMax: BytesMax, answer: SendReply): void {
@@ -60,9 +67,9 @@ export function readByEnvelope(
   bytesMax: BytesMax,
   answer: SendReply,
 ): void {
-  const given = givenIn(payload);
-  if (given !== undefined) {
-    void list(operations, given, bytesMax, answer);
+  const listBody = listBodyIn(payload);
+  if (listBody !== undefined) {
+    void answerList(operations, listBody, bytesMax, answer);
     return;
   }
   answerEnvelope(payload, bytesMax, 'unavailable', answer, (entry, settle) => {
@@ -70,9 +77,6 @@ export function readByEnvelope(
     operations.read(register, (result) => settle({ register, result, opId: undefined, sent: undefined }));
   });
 }
-
-/** Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply. */
-type BytesMax = () => number;
 
 /**
  * Runs each entry of a frame, and answers when all are done.
@@ -191,190 +195,8 @@ function refusalOf(error: unknown) {
   throw error;
 }
 
-function fieldIn({ fields }: Entry, field: string): unknown {
-  return typeof fields === 'object' && fields !== null ? (fields as Record<string, unknown>)[field] : undefined;
-}
-
 /** Returns the operation id for the reply, which does not repeat an invalid one. */
 function opIdShown(entry: Entry): string | undefined {
   const opId = fieldIn(entry, 'opId');
   return typeof opId === 'string' && opId.length <= OP_ID_LENGTH_MAX ? opId : undefined;
-}
-
-/** The most registers in one request. */
-const ENVELOPE_ENTRIES_MAX = 1_000;
-
-/** A parsed request body. Its entries have not been checked. */
-interface Envelope {
-  /** Whether the body was an array. Then the reply is one too. */
-  readonly batch: boolean;
-  readonly entries: readonly Entry[];
-}
-
-interface Entry {
-  readonly fields: unknown;
-  /** The exact text of the entry's `value`. */
-  readonly valueText: string | undefined;
-  /** A field that the entry has more than once. */
-  readonly repeated: string | undefined;
-}
-
-const EXAMPLE = 'send {"register":"orders.17"}, with a "value" or "base64" to write it, or an array of these';
-
-/**
- * Parses the body of a request.
- * @throws BadInputError if no entry of it can be run.
- */
-function parseEnvelope(payload: Uint8Array): Envelope {
-  const text = textOf(payload);
-  const body = parseJson(text);
-  if (typeof body !== 'object' || body === null) {
-    throw new BadInputError(`The body is neither an object nor an array: ${EXAMPLE}.`);
-  }
-  const batch = Array.isArray(body);
-  const all: readonly unknown[] = batch ? body : [body];
-  if (all.length > ENVELOPE_ENTRIES_MAX) {
-    throw new BadInputError(
-      `The array has ${all.length} entries; the limit is ${ENVELOPE_ENTRIES_MAX}. Nothing was started. Send it in parts.`,
-    );
-  }
-  const repeated = new Map<number, string>();
-  const slices = memberSlices(text, 'value', (index, key) => {
-    if (isKnownField(key)) repeated.set(index, key);
-  });
-  const entries = all.map((fields, index) => ({ fields, valueText: slices[index], repeated: repeated.get(index) }));
-  return { batch, entries };
-}
-
-/**
- * Parses one entry.
- * @throws BadInputError for an entry that is not an object, has a misspelt field, or has a field twice.
- */
-function fieldsOf({ fields, repeated }: Entry, verb: Verb): Record<string, unknown> {
-  if (!isObject(fields)) throw new BadInputError(`The entry is not an object: ${EXAMPLE}.`);
-  assertNoMisspelt(fields, verb);
-  if (repeated === undefined) return fields;
-  throw new BadInputError(`The entry has the field ${shownField(repeated)} more than once. Send it once.`);
-}
-
-/**
- * Returns the write of an entry.
- * @throws BadInputError for an entry without exactly one value.
- */
-function writeRequestOf(entry: Entry): WriteRequest {
-  const { register: name, base64, opId } = fieldsOf(entry, 'write');
-  const valueText = valueTextOf(entry);
-  if (valueText !== undefined && (base64 ?? undefined) !== undefined) {
-    throw new BadInputError('The entry has both "value" and "base64". Send one of them.');
-  }
-  if (valueText !== undefined) return { name, value: Buffer.from(valueText), opId };
-  if (base64 === undefined) {
-    throw new BadInputError('The entry has no value. Send "value" with any JSON, or "base64" with bytes.');
-  }
-  const value = typeof base64 === 'string' ? bytesOfBase64(base64) : undefined;
-  if (value === undefined) {
-    throw new BadInputError('The field "base64" is ill-formed. Send a string of the standard alphabet, padded with =.');
-  }
-  return { name, value, opId };
-}
-
-/**
- * Returns the text of an entry's value. Many languages write null for a field that is left out, so a null beside a
- * "base64" is no value.
- */
-function valueTextOf(entry: Entry): string | undefined {
-  return entry.valueText === 'null' && fieldIn(entry, 'base64') !== undefined ? undefined : entry.valueText;
-}
-
-function textOf(payload: Uint8Array): string {
-  try {
-    return decodeUtf8(payload);
-  } catch {
-    throw new BadInputError('The body is not valid UTF-8. Send JSON text, and bytes of a value as "base64".');
-  }
-}
-
-function parseJson(text: string): unknown {
-  // RFC 8259 §8.1 forbids a byte order mark, and it is invisible in the parser's message.
-  if (text.startsWith('\ufeff')) {
-    throw new BadInputError(
-      'The body is not JSON, because it begins with a byte order mark (U+FEFF). Send it without one.',
-    );
-  }
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    const why = error instanceof Error ? ` (${error.message})` : '';
-    throw new BadInputError(`The body is not JSON${why}: ${EXAMPLE}.`, error);
-  }
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-/** The most bytes of registers in a page, as long as NATS carries that much. */
-const PAGE_BYTES_MAX = 262_144;
-
-/** The body of a request for a list. */
-interface ListBody {
-  readonly fields: Readonly<Record<string, unknown>>;
-  readonly text: string;
-}
-
-/**
- * Parses a request for a list. Returns undefined for a request about registers by name. Entries may have any unknown
- * field, also this one.
- */
-function givenIn(payload: Uint8Array): ListBody | undefined {
-  const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length);
-  if (!bytes.includes('"list"')) return undefined;
-  try {
-    const text = bytes.toString();
-    const fields = JSON.parse(text);
-    const isList = !Array.isArray(fields) && Object.hasOwn(fields, 'list') && !Object.hasOwn(fields, 'register');
-    return isList ? { fields, text } : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-async function list(operations: Operations, given: ListBody, bytesMax: BytesMax, answer: SendReply): Promise<void> {
-  let result: ListResult;
-  let withValues = false;
-  try {
-    const request = requestOf(given, Math.min(PAGE_BYTES_MAX, bytesMax() - PAGE_AROUND_BYTES));
-    withValues = request.withValues;
-    result = await operations.list(request);
-  } catch (error) {
-    if (!(error instanceof BadInputError)) throw error;
-    result = refused(400, error.message);
-  }
-  const settled = result;
-  answer(
-    () => (settled.outcome === 'refused' ? wholeReply(settled) : pageReply(settled, withValues, bytesMax())),
-    [settled],
-  );
-}
-
-/**
- * Validates a request for a list.
- * @throws BadInputError for a misspelt field, a repeated one, or one of another type.
- */
-function requestOf({ fields, text }: ListBody, bytesMax: number): ListRequest {
-  assertNoMisspelt(fields, 'list');
-  memberSlices(text, 'list', (_, key) => {
-    throw new BadInputError(`The request has the field ${shownField(key)} more than once. Send it once.`);
-  });
-  // Many languages write null for a field that is left out.
-  const [pattern, values, after] = [fields.list, fields.values ?? false, fields.after ?? undefined];
-  if (typeof pattern !== 'string')
-    throw new BadInputError('The field "list" is not a pattern. Send one such as "orders.>".');
-  if (typeof values !== 'boolean') throw new BadInputError('The field "values" must be true or false.');
-  if (after !== undefined && typeof after !== 'string') {
-    throw new BadInputError(
-      'The field "after" is not a string. Send the "after" of the previous page, or leave it out.',
-    );
-  }
-  return { pattern, withValues: values, after, bytesMax };
 }

@@ -1,19 +1,20 @@
-import type { Msg, NatsConnection, Service, ServiceMsg } from 'nats';
-import { BadInputError, NatsUnfitError } from '../../contract/errors.ts';
-import { decodeEntries, isFrame } from '../../contract/frame.ts';
+import type { NatsConnection, ServiceMsg } from 'nats';
+import { NatsUnfitError } from '../../contract/errors.ts';
 import { type MemberApi, type Refused, refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
-import { every } from '../../contract/way-in.ts';
-import { payloadBytesMaxOf } from '../../contract/way-out.ts';
+import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
-import { receiveOn, watchPayloadLimit } from '../connection.ts';
+import { watchPayloadLimit } from '../connection.ts';
 import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
 import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
-import { Operations, traceIn } from './operations.ts';
-import { bareReply, opIdIn, Replies, type SendReply, type ServiceReply, statusReply, valueReply } from './reply.ts';
+import { Operations } from './operations.ts';
+import { bareReply, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
+import { readBySubject, writeBySubject } from './request-subject.ts';
+import type { NatsService } from './services-protocol.ts';
+import { traceIn } from './trace-context.ts';
 
 export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
@@ -22,10 +23,6 @@ export interface RegisterServiceOptions {
   readonly settings: { readonly valueBytesMax: number };
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
   readonly newOpId: () => string;
-  /** Returns whether the member also takes the writes of a silent one, to which NATS still sends a share of them. */
-  readonly coversSilent?: () => boolean;
-  /** Knows when another member takes the writes of this one too. */
-  readonly shared?: SharedWrites;
   readonly tracer?: Tracing;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
@@ -59,6 +56,8 @@ export interface RegisterService {
   open(): void;
   /** Starts or stops taking writes, once the service is open. */
   takeWrites(takes: boolean): void;
+  /** Stops taking reads and lists, or takes them again. */
+  takeReads(takes: boolean): void;
   /** Stops taking requests. Resolves once all earlier ones are answered. The connection stays open. */
   stop(): Promise<void>;
 }
@@ -68,11 +67,14 @@ export interface RegisterService {
  * queue group, named after the prefix, so each request reaches one of them: any member for a read, and the
  * one in charge for a write. The statistics (`$SRV.STATS.register`) contain the member's status from the
  * start.
+ *
+ * Never subscribe to writes outside the queue group. A member may say that nothing was started only because no other
+ * member has a copy of the request.
  * @throws BadInputError for an invalid prefix.
  */
 export async function startRegisterService(options: RegisterServiceOptions): Promise<RegisterService> {
   const { connection, prefix, member, settings, newOpId, tracer, version, onFailure = () => undefined } = options;
-  const { counterOf = () => () => undefined, isObserver = false, coversSilent = () => false } = options;
+  const { counterOf = () => () => undefined, isObserver = false } = options;
   const subjects = subjectsOf(prefix);
   const payloadBytesMax = () => payloadBytesMaxOf(connection);
   const replies = new Replies({ connection, subjects, onFailure });
@@ -81,11 +83,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const status = (): ServiceStatus => ({ ...member.status(), prefix: subjects.prefix });
   const { member: id, incarnation } = status();
   const writes = new Switch();
-  const strayWrites = new Switch();
-  const strayReads = new Switch();
-  const isWrite = (subject: string) => [subjects.write, subjects.writes, subjects.batchWrites].includes(subject);
+  const reads = new Switch();
+  reads.turn(true);
+  const switchOf = (subject: string) => {
+    if ([subjects.write, subjects.writes, subjects.batchWrites].includes(subject)) return writes;
+    const isRead = [subjects.read, subjects.reads, subjects.batchReads, subjects.passedReadOf('*')].includes(subject);
+    return isRead ? reads : undefined;
+  };
   const service = await addGuardedService(
-    { connection, replies, onFailure, switchOf: (subject) => (isWrite(subject) ? writes : undefined) },
+    { connection, replies, onFailure, switchOf },
     {
       name: SERVICE_NAME,
       version,
@@ -96,9 +102,6 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   );
   let stopping = false;
-  const { shared = new SharedWrites(connection) } = options;
-  /** The number of checks in a row at which it covered a silent member. */
-  let looks = 0;
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
@@ -109,19 +112,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
-    const isShared = (message: ServiceMsg, receivedMs: number) =>
-      op === 'write' && (looks > 0 || shared.includes(receivedMs)) && hasOpIds(message, form);
-    const parts = { isShared, replies, underWay, intake, refuse, onFailure, onAnswered };
+    const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
     const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
-    if (op === 'read') {
-      const help = answering({ ...parts, isHelping: true }, IF_BROKEN.read, carryOut);
-      strayReads.subscription(() => receiveOn(connection, subject, (stray) => help(stray as ServiceMsg), onFailure));
-    } else if (form !== 'envelope') {
-      const takeStray = (stray: Msg) => {
-        if (hasOpIds(stray as ServiceMsg, form)) take(stray as ServiceMsg);
-      };
-      strayWrites.subscription(() => receiveOn(connection, subject, takeStray, onFailure));
-    }
     service.addEndpoint(form === 'subject' ? op : `${op}-${form}`, {
       subject,
       queue: subjects.queue,
@@ -137,17 +129,16 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     },
   });
   const openWrites = () => {
-    const operationsOf = (message: ServiceMsg, isShared: boolean) =>
-      (isShared ? operations.shared() : operations).tracedBy(traceIn(message));
-    endpoint('write', 'subject', subjects.writes, (message, answer, isShared) =>
-      writeBySubject(operationsOf(message, isShared), subjects.nameIn(message.subject), message, answer),
+    const operationsOf = (message: ServiceMsg) => operations.tracedBy(traceIn(message));
+    endpoint('write', 'subject', subjects.writes, (message, answer) =>
+      writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
     );
-    endpoint('write', 'envelope', subjects.write, (message, answer, isShared) =>
-      writeByEnvelope(operationsOf(message, isShared), message.data, room(message), answer),
+    endpoint('write', 'envelope', subjects.write, (message, answer) =>
+      writeByEnvelope(operationsOf(message), message.data, room(message), answer),
     );
-    endpoint('write', 'batch', subjects.batchWrites, (message, answer, isShared) =>
+    endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
       writeByBatch(
-        operationsOf(message, isShared).within(subjects.scopeIn(message.subject)),
+        operationsOf(message).within(subjects.scopeIn(message.subject)),
         message.data,
         room(message),
         answer,
@@ -171,103 +162,21 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       readBySubject(operations, message.string(), answer),
     );
   };
-  let stopLooking: () => void = () => undefined;
-  const cover = (covers: boolean) => {
-    const hasEnded = looks > 0 && !covers;
-    looks = covers ? looks + 1 : 0;
-    strayWrites.turn(covers);
-    strayReads.turn(looks >= LOOKS_BEFORE_READS);
-    if (hasEnded) shared.expect();
-  };
-  const takeWrites = (takes: boolean) => {
-    writes.turn(takes);
-    stopLooking();
-    cover(false);
-    if (takes) stopLooking = every(LOOK_MS, () => cover(coversSilent()), onFailure);
-  };
+  const takeWrites = (takes: boolean) => writes.turn(takes);
   const stopOnce = () => {
     takeWrites(false);
     stopping = true;
     return stop(service, connection, underWay);
   };
-  return { stopped: service.stopped, open, takeWrites, stop: stopOnce };
-}
-
-/** The interval at which a member in charge checks whether another one gets a share of the writes. */
-const LOOK_MS = 200;
-/**
- * The number of such checks before it also takes all reads, which is more work. A member that is only busy has time
- * to come back.
- */
-const LOOKS_BEFORE_READS = 5;
-
-/** The time in which a stand-in steps back, and the last writes that it shared have had their turn. */
-const SHARED_MS = 3_000;
-
-/** Knows whether writes may arrive that another member runs too. */
-export class SharedWrites {
-  readonly #connection: Pick<NatsConnection, 'flush'>;
-  #flushes = 0;
-  #untilMs = 0;
-
-  constructor(connection: Pick<NatsConnection, 'flush'>) {
-    this.#connection = connection;
-  }
-
-  /** Returns whether a write that arrived at this time may be one of them. */
-  includes(receivedMs: number): boolean {
-    return this.#flushes > 0 || receivedMs < this.#untilMs;
-  }
-
-  /** Expects them among all that NATS has for this member by now. After a freeze, that can take long to read. */
-  expect(): void {
-    const onRead = () => {
-      this.#flushes -= 1;
-      this.#untilMs = performance.now() + SHARED_MS;
-    };
-    this.#flushes += 1;
-    this.#connection.flush().then(onRead, onRead);
-  }
-}
-
-/** Returns whether two members may run the same writes. Without an operation id, one would lose to the other. */
-function hasOpIds(message: ServiceMsg, form: Form): boolean {
-  try {
-    if (form === 'subject') return opIdIn(message) !== undefined;
-    return form === 'batch' && isFrame(message.data) && decodeEntries(message.data).every(({ opId }) => opId !== '');
-  } catch {
-    // The member that gets it in the queue group refuses it.
-    return false;
-  }
-}
-
-/** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
-function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: SendReply): void {
-  let opId: string | undefined;
-  try {
-    opId = opIdIn(message);
-  } catch (error) {
-    if (!(error instanceof BadInputError)) throw error;
-    const refusal = refused(400, error.message);
-    answer(() => bareReply(refusal, undefined), [refusal]);
-    return;
-  }
-  // The payload is a view of everything that arrived with it. A copy frees that.
-  const value = new Uint8Array(message.data);
-  operations.write({ name, value, opId }, (result, idOfWrite) => answer(() => valueReply(result, idOfWrite), [result]));
-}
-
-/** Handles `register.read.<name>`. The payload of the reply is the value. */
-function readBySubject(operations: Operations, name: string, answer: SendReply): void {
-  operations.read(name, (result) => answer(() => valueReply(result, undefined), [result]));
+  return { stopped: service.stopped, open, takeWrites, takeReads: (takes) => reads.turn(takes), stop: stopOnce };
 }
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
 function atInbox(refuse: (refusal: Refused) => ServiceReply, carryOut: CarryOut): CarryOut {
-  return (message, answer, isShared) => {
+  return (message, answer) => {
     const problem = problemWithReplySubject(message.reply ?? '');
     if (problem === undefined) {
-      carryOut(message, answer, isShared);
+      carryOut(message, answer);
       return;
     }
     const refusal = refused(400, problem);
@@ -288,7 +197,7 @@ export function problemWithReplySubject(reply: string): string | undefined {
 /** The outcome to report if something threw. */
 const IF_BROKEN = { write: { outcome: 'unknown' }, read: { outcome: 'unavailable' } } as const;
 
-async function stop(service: Service, connection: NatsConnection, underWay: UnderWay): Promise<void> {
+async function stop(service: NatsService, connection: NatsConnection, underWay: UnderWay): Promise<void> {
   await service.stop();
   await underWay.none();
   if (!connection.isClosed()) await connection.flush().catch(() => undefined);

@@ -1,11 +1,11 @@
 import type { NatsConnection } from 'nats';
 import { z } from 'zod';
-import { jsonIn } from '../contract/json-bytes.ts';
-import { SERVICE_NAME, type Subjects } from '../contract/subjects.ts';
-import { send } from '../contract/way-out.ts';
-import type { Presence } from '../ports.ts';
-import type { MemberId } from '../protocol/ballot.ts';
-import { UNKNOWN_STORE } from '../protocol/epochs.ts';
+import { jsonIn } from '../../contract/json-bytes.ts';
+import { SERVICE_NAME, type Subjects } from '../../contract/subjects.ts';
+import { send } from '../../nats-libraries/sending.ts';
+import type { Presence } from '../../ports.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { UNKNOWN_STORE } from '../../protocol/epochs.ts';
 
 /**
  * The statistics of a service. Those of a member have its status, which names an epoch from messages of version 5 on.

@@ -1,0 +1,26 @@
+import type { ServiceMsg } from 'nats';
+import { BadInputError } from '../../contract/errors.ts';
+import { refused } from '../../contract/outcomes.ts';
+import type { Operations } from './operations.ts';
+import { bareReply, opIdIn, type SendReply, valueReply } from './reply.ts';
+
+/** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
+export function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: SendReply): void {
+  let opId: string | undefined;
+  try {
+    opId = opIdIn(message);
+  } catch (error) {
+    if (!(error instanceof BadInputError)) throw error;
+    const refusal = refused(400, error.message);
+    answer(() => bareReply(refusal, undefined), [refusal]);
+    return;
+  }
+  // The payload is a view of everything that arrived with it. A copy frees that.
+  const value = new Uint8Array(message.data);
+  operations.write({ name, value, opId }, (result, idOfWrite) => answer(() => valueReply(result, idOfWrite), [result]));
+}
+
+/** Handles `register.read.<name>`. The payload of the reply is the value. */
+export function readBySubject(operations: Operations, name: string, answer: SendReply): void {
+  operations.read(name, (result) => answer(() => valueReply(result, undefined), [result]));
+}
