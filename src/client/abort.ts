@@ -35,14 +35,15 @@ function callAll(this: AbortSignal): void {
  * Waits for an attempt until the signal is aborted. A request that was sent cannot be taken back.
  * @param call the attempt, if it may still wait in the client. Without it, the attempt was already sent.
  */
-export async function untilAborted(signal: AbortSignal, attempt: Promise<Attempt>, call?: Call): Promise<Attempt> {
-  let letGo: () => void = () => undefined;
-  const aborted = new Promise<Attempt>((resolve) => {
-    letGo = onAbort(signal, () => resolve({ type: 'aborted', hasLeft: call?.recall() ?? true }));
+export function untilAborted(signal: AbortSignal, attempt: Promise<Attempt>, call?: Call): Promise<Attempt> {
+  return new Promise((resolve, reject) => {
+    const letGo = onAbort(signal, () => {
+      letGo();
+      resolve({ type: 'aborted', isSent: call?.abandon() ?? true });
+    });
+    attempt.then((result) => {
+      letGo();
+      resolve(result);
+    }, reject);
   });
-  try {
-    return await Promise.race([attempt, aborted]);
-  } finally {
-    letGo();
-  }
 }

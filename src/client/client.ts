@@ -1,27 +1,26 @@
-import { decisionsStreamOf } from '../contract/decisions-stream.ts';
-import { BadInputError, RefusedError } from '../contract/errors.ts';
-import {
-  isWithin,
-  problemWithBlanksAround,
-  problemWithName,
-  problemWithOpId,
-  problemWithPattern,
-} from '../contract/names.ts';
+import type { StreamAddress } from '../contract/decisions-stream.ts';
+import { BadInputError, RefusedError, RetiredError } from '../contract/errors.ts';
+import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../contract/names.ts';
+import { problemWithPattern } from '../contract/patterns.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import type { Connection } from './connection.ts';
-import { type Kept, readDecisions } from './decisions/feed.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
-import { startWatch, subscriptionOver, waitUntilDecided } from './decisions/watch.ts';
+import { type Kept, readDecisions } from './decisions/reader.ts';
+import { waitUntilDecided } from './decisions/wait.ts';
+import { startWatch } from './decisions/watch.ts';
+import { awaitable, Loop, subscriptionOver } from './loops.ts';
 import { eachOf } from './many.ts';
 import { bytesTold, type ClientOperations } from './operations.ts';
 import {
   assertBytes,
-  assertDuration,
+  assertMany,
+  assertOptions,
   type CallOptions,
   type Codec,
   type DecisionsOptions,
   type ListOptions,
   type MirrorOptions,
+  type RetireOptions,
   type WaitOptions,
   type WatchOptions,
   type WriteOptions,
@@ -32,35 +31,39 @@ import type {
   FailedOutcome,
   ListedOutcome,
   ReadOutcome,
+  RetireOutcome,
+  RetirePreview,
   Watch,
   WatchItem,
   WriteEntry,
   WriteOutcome,
 } from './outcomes.ts';
+import { Outgoing } from './outgoing.ts';
 import type { Many, RegisterClient } from './registers.ts';
 import type { Answer } from './requests/attempt.ts';
-import {
-  assertFits,
-  encoded,
-  fitted,
-  type InputOf,
-  type OutputOf,
-  readBack,
-  type StandardSchema,
-  valueOfBytes,
-} from './values.ts';
+import { untilItsTurn } from './requests/refetches.ts';
+import { UNKNOWN_VALUE_BYTES } from './requests/window.ts';
+import { previewOf } from './retiring/preview.ts';
+import { ruleOf } from './retiring/rule.ts';
+import { assertSchema, fitted, type InputOf, type OutputOf, outputOf, type StandardSchema } from './schemas.ts';
+import { valueOfBytes } from './values.ts';
 
 const MIRROR_BYTES_MAX = 100_000_000;
+/** The longest time that writes wait for a reader of new decisions to find its start. */
+const READER_START_MS = 500;
 
 /** The parts that all registers over one connection share, typed or not. */
 export interface Shared {
   readonly connection: Connection;
   readonly subjects: Subjects;
+  readonly stream: StreamAddress;
   readonly operations: ClientOperations;
   readonly codec: Codec;
   readonly newOpId: () => string;
   /** Functions that end the open subscriptions. A subscription that waits for a result fails with the error. */
   readonly subscriptions: Set<(error: unknown) => void>;
+  /** The starts of readers of new decisions, which writes wait for. */
+  readonly startingReaders: Set<Promise<void>>;
 }
 
 /** The scope and the schema of typed registers. */
@@ -78,20 +81,51 @@ export class Client implements RegisterClient {
     this.#shape = shape;
   }
 
-  async write(name: string, value: unknown, options: WriteOptions = {}): Promise<WriteOutcome> {
-    const { operations, codec, newOpId } = this.#shared;
+  write(name: string, value: unknown, options: WriteOptions = {}): Promise<WriteOutcome> {
+    return this.#write(name, value, options);
+  }
+
+  /**
+   * Writes a register.
+   * @param sends takes the size of the value. Only `writeMany` passes it.
+   */
+  async #write(
+    name: string,
+    value: unknown,
+    given: WriteOptions,
+    sends?: (bytes: number) => void,
+  ): Promise<WriteOutcome> {
+    const { operations, codec, newOpId, startingReaders } = this.#shared;
+    const schema = this.#shape?.schema;
+    this.#assertCall(name, given);
+    const options = { signal: given.signal, timeoutMs: given.timeoutMs, opId: given.opId };
     const { opId = newOpId() } = options;
-    this.#assertCall(name, options);
     if (options.opId !== undefined) assertFine(problemWithOpId(opId) ?? problemWithBlanksAround(opId));
-    if (this.#shape !== undefined) await assertFits(this.#shape.schema, name, value);
-    const sent = encoded(codec, value);
-    const answer = await operations.write({ name, opId, value: sent.bytes }, options);
+    let outgoing: Outgoing;
+    try {
+      outgoing = new Outgoing(codec, name, value);
+    } catch (error) {
+      // The issues of a schema say more than the error of the codec.
+      if (schema !== undefined) await outputOf(schema, name, value);
+      throw error;
+    }
+    const { bytes } = outgoing;
+    sends?.(bytes.length);
+    const output = schema === undefined ? undefined : await outgoing.fit(schema);
+    if (startingReaders.size > 0) await Promise.all(startingReaders);
+    const write = () => operations.write({ name, opId, value: bytes }, options);
+    const answer = await (sends === undefined ? write() : untilItsTurn(write));
     if (answer.outcome !== 'won') return { outcome: 'lost', ...(await this.#decidedBy(name, answer)), opId };
     // The value that won is the one that was sent, even if the reply had no room for it.
-    const { bytes } = sent;
-    const { ballot } = answer;
-    const won = { outcome: 'won', name, value: readBack(codec, sent), bytes, ballot, winner: opId, opId } as const;
-    return this.#shape === undefined ? won : await this.#fitted(won);
+    const won = schema === undefined ? outgoing.stored() : output;
+    return { outcome: 'won', name, value: won, bytes, ballot: answer.ballot, winner: opId, opId };
+  }
+
+  async encodeExactly(name: string, value: unknown): Promise<Uint8Array> {
+    this.#assertCall(name, {});
+    const outgoing = new Outgoing(this.#shared.codec, name, value);
+    await outgoing.assertExact(this.#shape?.schema);
+    return outgoing.bytes;
   }
 
   async find(name: string, options: CallOptions = {}): Promise<Decided | undefined> {
@@ -111,28 +145,58 @@ export class Client implements RegisterClient {
   }
 
   writeMany(entries: Many<WriteEntry>, options: CallOptions = {}): AsyncIterable<WriteOutcome | FailedOutcome> {
+    assertMany('entries', entries);
+    assertOptions(options);
+    const loop = new Loop(options?.signal);
+    const { signal } = loop;
+    const timeoutMs = options?.timeoutMs;
     // Programs without types may pass null for an entry. It fails like one without a name.
     const nameOf = (entry: WriteEntry) => entry?.name;
-    const write = (entry: WriteEntry) => this.write(nameOf(entry), entry?.value, { ...options, opId: entry?.opId });
-    return eachOf(entries, nameOf, write);
+    const write = (entry: WriteEntry, sends: (bytes: number) => void) =>
+      this.#write(nameOf(entry), entry?.value, { signal, timeoutMs, opId: entry?.opId }, sends);
+    const taken = Array.isArray(entries) ? entries.map(copyOfEntry) : entries;
+    return awaitable(loop.once(eachOf(taken, nameOf, write, { loop })));
   }
 
   readMany(names: Many<string>, options: CallOptions = {}): AsyncIterable<ReadOutcome | FailedOutcome> {
-    const read = async (name: string): Promise<ReadOutcome> => {
-      const found = await this.find(name, options);
-      return found === undefined ? { outcome: 'empty', name, value: undefined } : { outcome: 'decided', ...found };
-    };
-    return eachOf(names, (name) => name, read);
+    assertMany('names', names);
+    assertOptions(options);
+    const loop = new Loop(options?.signal);
+    return loop.once(this.#readEach(Array.isArray(names) ? [...names] : names, loop, options?.timeoutMs));
   }
 
-  list(
-    pattern?: string,
-    { values = false, ...options }: ListOptions = {},
-  ): AsyncIterable<ListedOutcome | ReadOutcome | FailedOutcome> {
+  #readEach(
+    names: Many<string>,
+    loop: Loop,
+    timeoutMs: number | undefined,
+  ): AsyncGenerator<ReadOutcome | FailedOutcome, void> {
+    const options = { signal: loop.signal, timeoutMs };
+    const read = async (name: string): Promise<ReadOutcome> => {
+      const found = await untilItsTurn(() => this.find(name, options));
+      return found === undefined ? { outcome: 'empty', name, value: undefined } : { outcome: 'decided', ...found };
+    };
+    return eachOf(names, (name) => name, read, { loop, expectedBytes: UNKNOWN_VALUE_BYTES });
+  }
+
+  list(pattern?: string, options: ListOptions = {}): AsyncIterable<ListedOutcome | ReadOutcome | FailedOutcome> {
     const listed = this.#checked(pattern);
-    assertDuration('timeoutMs', options.timeoutMs);
-    const names = this.#shared.operations.list(listed, options);
-    return values ? this.readMany(names, options) : eachListed(names);
+    assertOptions(options);
+    const loop = new Loop(options.signal);
+    const names = this.#shared.operations.list(listed, { ...options, signal: loop.signal });
+    if (!options.values) return loop.once(eachListed(names, loop));
+    return loop.once(withoutRetired(this.#readEach(names, loop, options.timeoutMs)));
+  }
+
+  retire(name: string, options?: RetireOptions & { readonly dryRun?: false | undefined }): Promise<RetireOutcome>;
+  retire(name: string, options: RetireOptions & { readonly dryRun: true }): Promise<RetirePreview>;
+  retire(name: string, options?: RetireOptions): Promise<RetireOutcome | RetirePreview>;
+  async retire(name: string, options: RetireOptions = {}): Promise<RetireOutcome | RetirePreview> {
+    this.#assertCall(name, options);
+    const { operations } = this.#shared;
+    const asked = ruleOf(name, options);
+    const call = { signal: options.signal, timeoutMs: options.timeoutMs };
+    if (options.dryRun) return await previewOf(asked.rule, (pattern) => operations.list(pattern, call));
+    return await operations.retire(asked, call);
   }
 
   waitFor(name: string, options: WaitOptions = {}): Promise<Decided> {
@@ -152,19 +216,23 @@ export class Client implements RegisterClient {
 
   watch(pattern?: string, options?: WatchOptions): Watch {
     const watched = this.#published(pattern);
-    assertDuration('timeoutMs', options?.timeoutMs);
+    assertOptions(options);
     if (!((options?.queueMax ?? 1) > 0))
       assertFine('The option queueMax must be a number above 0. Nothing is watched.');
-    const watch = startWatch(this.#shared.connection, watched, options);
-    return this.#shape === undefined ? watch : (subscriptionOver(this.#eachFitted(watch), watch.stop) as Watch);
+    if (this.#shape === undefined) return startWatch(this.#shared.connection, watched, options);
+    const watch = startWatch(this.#shared.connection, watched, options ?? {});
+    return subscriptionOver(this.#eachFitted(watch), watch.stop, options?.signal) as Watch;
   }
 
-  decisions({ pattern, ...options }: DecisionsOptions = {}): Decisions {
-    return readDecisions(this.#shared.connection, this.#published(pattern), options);
+  decisions(options: DecisionsOptions = {}): Decisions {
+    assertOptions(options);
+    return readDecisions(this.#shared.connection, this.#published(options.pattern), options);
   }
 
-  async mirror(pattern?: string, { bytesMax = MIRROR_BYTES_MAX }: MirrorOptions = {}): Promise<RegisterClient> {
+  async mirror(pattern?: string, options: MirrorOptions = {}): Promise<RegisterClient> {
     const published = this.#published(pattern);
+    assertOptions(options);
+    const { bytesMax = MIRROR_BYTES_MAX } = options;
     assertBytes('bytesMax', bytesMax);
     const cache = new DecidedCache(bytesMax);
     const operations = this.#shared.operations.withCache(cache);
@@ -183,8 +251,13 @@ export class Client implements RegisterClient {
     schema: Schema,
   ): RegisterClient<InputOf<Schema>, OutputOf<Schema>> {
     assertFine(problemWithName(scope));
+    assertSchema(schema);
     // Every value passes the schema when it is written and when it is read.
     return new Client(this.#shared, { scope, schema }) as RegisterClient<InputOf<Schema>, OutputOf<Schema>>;
+  }
+
+  untyped(): RegisterClient {
+    return this.#shape === undefined ? this : new Client(this.#shared);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -194,15 +267,28 @@ export class Client implements RegisterClient {
 
   /** Returns where the decisions that match a pattern are published and kept, and how to read them. */
   #published(pattern?: string): Kept {
-    const { subjects } = this.#shared;
+    const { subjects, stream } = this.#shared;
     return {
-      stream: decisionsStreamOf(subjects),
+      stream,
       subject: subjects.decidedOf(this.#checked(pattern)),
       nameIn: subjects.nameIn,
       decode: this.#decode,
       shape: (decided) => this.#fitted(decided),
       hold: this.#hold,
+      onStarting: (started) => void this.#delayWrites(started),
     };
+  }
+
+  async #delayWrites(started: Promise<void>): Promise<void> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const over = Promise.race([
+      started,
+      new Promise<void>((resolve) => (timer = setTimeout(resolve, READER_START_MS))),
+    ]);
+    this.#shared.startingReaders.add(over);
+    await over;
+    clearTimeout(timer);
+    this.#shared.startingReaders.delete(over);
   }
 
   /**
@@ -223,10 +309,10 @@ export class Client implements RegisterClient {
     return () => void this.#shared.subscriptions.delete(end);
   };
 
-  #assertCall(name: string, { timeoutMs }: CallOptions): void {
+  #assertCall(name: string, options: CallOptions): void {
     assertFine(problemWithName(name));
     this.#assertWithin(name);
-    assertDuration('timeoutMs', timeoutMs);
+    assertOptions(options);
   }
 
   #assertWithin(name: string): void {
@@ -255,8 +341,29 @@ export class Client implements RegisterClient {
   }
 }
 
-async function* eachListed(names: AsyncIterable<string>): AsyncGenerator<ListedOutcome, void> {
-  for await (const name of names) yield { outcome: 'listed', name, value: undefined };
+async function* eachListed(names: AsyncIterable<string>, loop: Loop): AsyncGenerator<ListedOutcome, void> {
+  loop.begin();
+  try {
+    for await (const name of names) {
+      loop.signal.throwIfAborted();
+      yield { outcome: 'listed', name, value: undefined };
+    }
+    loop.signal.throwIfAborted();
+  } finally {
+    loop.end();
+  }
+}
+
+/** Leaves out the registers that were retired after they were listed. */
+async function* withoutRetired(
+  outcomes: AsyncIterable<ReadOutcome | FailedOutcome>,
+): AsyncGenerator<ReadOutcome | FailedOutcome, void> {
+  for await (const one of outcomes) if (one.outcome !== 'failed' || !RetiredError.is(one.error)) yield one;
+}
+
+/** Copies an entry of an array, which may also be invalid or a promise of an entry. */
+function copyOfEntry(entry: WriteEntry): WriteEntry {
+  return typeof entry?.name === 'string' ? { name: entry.name, value: entry.value, opId: entry.opId } : entry;
 }
 
 function assertFine(problem: string | undefined): void {

@@ -1,7 +1,4 @@
-/**
- * The parts of a connection to NATS that the library uses. Every copy of `nats` 2 has them, and no type is imported
- * from it, so a program may have another copy than stele.
- */
+/** The parts of a connection to NATS that the library uses. A program may have another copy of `nats` than stele. */
 export interface Connection {
   readonly info?: { readonly headers?: boolean; readonly max_payload?: number };
   request(subject: string, payload?: Uint8Array, options?: NatsRequestOptions): Promise<Message>;

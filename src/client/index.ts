@@ -1,20 +1,23 @@
+import { streamAddressOf } from '../contract/decisions-stream.ts';
 import { BadInputError } from '../contract/errors.ts';
-import { createOpIds } from '../contract/names.ts';
+import { createOpIds } from '../contract/op-ids.ts';
+import { Retirements } from '../contract/retirement.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { Client } from './client.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache } from './decisions/mirror.ts';
 import { ClientOperations } from './operations.ts';
-import { assertBytes, assertDuration, type RegistersOptions } from './options.ts';
+import { assertBytes, assertDuration, assertOptions, type RegistersOptions } from './options.ts';
 import type { RegisterClient } from './registers.ts';
+import { FirstTry } from './requests/first-try.ts';
 import { Requester } from './requests/requester.ts';
 import { EXACT_JSON } from './values.ts';
 
 export type { Connection } from './connection.ts';
 export type * from './options.ts';
 export type * from './outcomes.ts';
-export type { Many, RegisterClient, Registers } from './registers.ts';
-export type { StandardSchema } from './values.ts';
+export type { ClientMethods, Many, RegisterClient, Registers } from './registers.ts';
+export type { StandardSchema } from './schemas.ts';
 
 const TIMEOUT_MS = 5_000;
 const TRY_TIMEOUT_MS = 1_000;
@@ -27,6 +30,16 @@ const TRY_TIMEOUT_MS = 1_000;
  * const { outcome } = await registers.write('orders.17', { owner: 'alice' });
  */
 export function createRegisters(connection: Connection, options: RegistersOptions = {}): RegisterClient {
+  return createClient(connection, options, () => new Requester(connection));
+}
+
+/** Creates a client with any requester. That of `stele/testing` injects faults. */
+export function createClient(
+  connection: Connection,
+  options: RegistersOptions,
+  newRequester: () => Requester,
+): RegisterClient {
+  assertOptions(options);
   const {
     prefix,
     timeoutMs = TIMEOUT_MS,
@@ -37,18 +50,30 @@ export function createRegisters(connection: Connection, options: RegistersOption
   const { cacheBytesMax } = options;
   const subjects = subjectsOf(prefix);
   assertConnection(connection);
-  assertDuration('timeoutMs', timeoutMs);
   assertDuration('tryTimeoutMs', tryTimeoutMs);
   assertBytes('cacheBytesMax', cacheBytesMax);
   const cache = cacheBytesMax === undefined ? undefined : new DecidedCache(cacheBytesMax);
-  const requester = new Requester(connection);
+  const requester = newRequester();
+  const firstTry = options.tryTimeoutMs === undefined ? new FirstTry() : undefined;
+  const retired = new Retirements();
   return new Client({
     connection,
     subjects,
-    operations: new ClientOperations({ requester, subjects, timeoutMs, tryTimeoutMs, scopeOf, cache }),
+    stream: streamAddressOf(subjects, options.jetstreamDomain),
+    operations: new ClientOperations({
+      requester,
+      subjects,
+      timeoutMs,
+      tryTimeoutMs,
+      firstTry,
+      scopeOf,
+      cache,
+      retired,
+    }),
     codec,
     newOpId: createOpIds(),
     subscriptions: new Set(),
+    startingReaders: new Set(),
   });
 }
 

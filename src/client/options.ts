@@ -26,12 +26,46 @@ export function assertBytes(option: string, bytes: number | undefined): void {
   );
 }
 
+/**
+ * Checks the options of a call, and the two that most calls have.
+ * @throws BadInputError for anything but an object, such as a pattern or a duration in its place.
+ */
+export function assertOptions(options: unknown): void {
+  if (options === undefined || options === null) return;
+  if (typeof options !== 'object' || Array.isArray(options) || isSignal(options)) {
+    const given = typeof options === 'object' ? 'an array or a signal' : `a ${typeof options}`;
+    throw new BadInputError(
+      `The options are ${given}. Pass an object that names each, such as { pattern }, { opId }, { timeoutMs } or { signal }. Nothing was sent.`,
+    );
+  }
+  const { signal, timeoutMs } = options as CallOptions;
+  assertDuration('timeoutMs', timeoutMs);
+  if (signal === undefined || isSignal(signal)) return;
+  throw new BadInputError('The option signal is not an AbortSignal. Pass controller.signal. Nothing was sent.');
+}
+
+function isSignal(value: unknown): boolean {
+  return typeof (value as Partial<AbortSignal> | null)?.addEventListener === 'function';
+}
+
+/**
+ * Checks the source of `writeMany` or `readMany`.
+ * @throws BadInputError if it is not iterable, or is a string, whose characters would pass for items.
+ */
+export function assertMany(what: string, items: unknown): void {
+  if (typeof items === 'object' && items !== null && (Symbol.iterator in items || Symbol.asyncIterator in items))
+    return;
+  throw new BadInputError(`The ${what} must be an array or another iterable, also for a single one. Nothing was sent.`);
+}
+
 export interface RegistersOptions {
   /** The subject prefix of the service. `register` by default. */
   readonly prefix?: string;
+  /** The JetStream domain of the stream of decisions, if it is across a leaf node. By default that of the server. */
+  readonly jetstreamDomain?: string | undefined;
   /** The time for an operation with all retries. 5,000 ms by default. */
   readonly timeoutMs?: number;
-  /** The time for one attempt. 1,000 ms by default. */
+  /** The time for one attempt. By default 1,000 ms, and 800 ms for the first one while answers are quick. */
   readonly tryTimeoutMs?: number;
   /** The size of the cache of decided registers, in bytes. No cache by default. */
   readonly cacheBytesMax?: number;
@@ -63,9 +97,14 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/** The options of `list`. */
 export interface ListOptions extends CallOptions {
   /** Whether to read the values too. */
   readonly values?: boolean | undefined;
+  /** The most registers to list: 1 or more. All by default. */
+  readonly limit?: number | undefined;
+  /** Lists only the names that sort after this one. It need not exist, or match the pattern. */
+  readonly after?: string | undefined;
 }
 
 export interface WriteOptions extends CallOptions {
@@ -74,6 +113,19 @@ export interface WriteOptions extends CallOptions {
    * write.
    */
   readonly opId?: string | undefined;
+}
+
+/** The options of `retire`. Without `before` and `keep`, the name and all names below it are retired. */
+export interface RetireOptions extends CallOptions {
+  /**
+   * Retires `<name>.<token>`, and all names below that, for the tokens before a mark: a number (`5000`), a stem and a
+   * number (`'epoch-40'`), or a time (`'2026-11-01'`, or a `Date`). A time covers dates, UUIDv7s and ULIDs.
+   */
+  readonly before?: number | string | Date;
+  /** Makes the members keep a time mark this far behind the present, such as `'7d'`. `'forever'` stops the mark. */
+  readonly keep?: string;
+  /** Whether to count the covered registers only, and change nothing. */
+  readonly dryRun?: boolean | undefined;
 }
 
 export interface WaitOptions {
@@ -88,7 +140,7 @@ export interface WatchOptions {
   readonly timeoutMs?: number | undefined;
   /** Ends the loop, which throws its reason. */
   readonly signal?: AbortSignal | undefined;
-  /** The number of decisions that can wait for the loop. More of them become a gap. 10,000 by default. */
+  /** The number of decisions that can wait for the loop. More become a gap. By default 10,000, or 32 MiB of values. */
   readonly queueMax?: number | undefined;
 }
 
@@ -101,10 +153,15 @@ export interface DecisionsOptions {
    */
   readonly durable?: string | undefined;
   /**
-   * The first decision (`start`, the default), new ones only (`now`), or a sequence. Has no effect on a known
+   * The first decision (`start`, the default), those after this call (`now`), or a sequence. Has no effect on a known
    * `durable`.
    */
   readonly from?: 'start' | 'now' | number | undefined;
+  /**
+   * How a `durable` learns that a decision was processed. With `auto`, the default, asking for the next one
+   * acknowledges it. With `manual`, only its `ack()` does: use that if anything reads ahead, as `writeMany` does.
+   */
+  readonly ack?: 'auto' | 'manual' | undefined;
   /** Ends the loop, which throws its reason. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,3 +1,5 @@
+import type { Provided, TypeOf, UnnoticedGap } from './earlier-types.ts';
+
 /** A decided register. */
 export interface Decided<Value = unknown> {
   readonly name: string;
@@ -51,13 +53,24 @@ export interface FailedOutcome {
   readonly error: unknown;
 }
 
-/** A decision that `watch` yields. */
-export interface WatchedDecision<Value = unknown> extends Decided<Value> {
-  /**
-   * `decided`. It has no type, so that a function for decisions accepts every item of a loop, as in the first release.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: nothing else accepts a gap, and keeps a decision a `WatchItem`.
-  readonly type: any;
+/** The outcome of `retire`. */
+export interface RetireOutcome {
+  /** False if this call changed nothing for certain, because earlier rules covered as much. */
+  readonly isNew: boolean;
+}
+
+/** The outcome of `retire` with `dryRun`. */
+export interface RetirePreview {
+  /** The number of decided registers that the rule would retire now. */
+  readonly covered: number;
+  /** The first ten of their names. */
+  readonly examples: string[];
+}
+
+/** A decision that `watch` yields. Leave out `Kind`. */
+export interface WatchedDecision<Value = unknown, Kind = 'decided'> extends Decided<Value> {
+  /** `decided`. */
+  readonly type: TypeOf<Kind>;
   /** The same as `winner`. */
   readonly opId: string;
 }
@@ -73,22 +86,14 @@ export interface WatchGap {
   readonly toMs: number;
 }
 
-export type WatchItem<Value = unknown, Gap = WatchGap> =
-  | (Decided<Value> & { readonly type: 'decided'; readonly opId: string })
-  | Gap;
+/** An item of `watch`. */
+export type WatchItem<Value = unknown, Gap = WatchGap> = WatchedDecision<Value> | Gap;
 
-/** A gap in a loop that may take every item for a decision: such a loop gets none. */
-export interface UnnoticedGap extends WatchGap {
-  readonly name: never;
-  readonly value: never;
-  readonly bytes: never;
-  readonly ballot: never;
-  readonly winner: never;
-  readonly opId: never;
-}
-
-/** A decision in the stream of decisions. */
-export interface KeptDecision<Value = unknown> extends Decided<Value> {
+/**
+ * A decision in the stream of decisions. `ack()` tells JetStream that it was processed, which a loop with the option
+ * `ack: 'manual'` must do for each.
+ */
+export interface KeptDecision<Value = unknown> extends Decided<Value>, Provided<{ ack(): void }> {
   /** The sequence in the stream, which rises. */
   readonly sequence: number;
 }

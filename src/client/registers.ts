@@ -1,8 +1,10 @@
+import type { Provided } from './earlier-types.ts';
 import type {
   CallOptions,
   DecisionsOptions,
   ListOptions,
   MirrorOptions,
+  RetireOptions,
   WaitOptions,
   WatchOptions,
   WriteOptions,
@@ -13,26 +15,30 @@ import type {
   FailedOutcome,
   ListedOutcome,
   ReadOutcome,
+  RetireOutcome,
+  RetirePreview,
   Watch,
   WriteEntry,
   WriteOutcome,
 } from './outcomes.ts';
-import type { InputOf, OutputOf, StandardSchema } from './values.ts';
+import type { InputOf, OutputOf, StandardSchema } from './schemas.ts';
 
 /** Items in a collection, or items that arrive over time. */
 export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
 
 /**
- * Write-once registers over NATS. Disposing of them ends all loops and waits, and leaves the connection open. Later
- * releases add methods to `RegisterClient` only, so objects that implement this type keep compiling.
+ * Write-once registers over NATS. Disposing of them ends all watches, readers of the stream and waits, and leaves the
+ * connection open.
  */
 export interface Registers<Input = unknown, Value = unknown> extends AsyncDisposable {
   /**
    * Writes a register, and retries until the outcome is known or `timeoutMs` have passed.
    * @param name 1 to 255 bytes: dot-separated tokens of `A-Z a-z 0-9 _ = / -`, not starting with `_`.
-   * @param value bytes, or a value that JSON can hold. `NaN`, a `Map` and a `BigInt` are invalid.
+   * @param value bytes, or a value for JSON, as it is at the call. A `Date` becomes text; `NaN`, `-0`, a `Map` and a
+   * `BigInt` are invalid.
    * @throws BadInputError for an invalid name, value or operation id.
-   * @throws RefusedError if the service or NATS refused the write. Nothing was written.
+   * @throws RefusedError if the service or NATS refused the write. This call wrote nothing.
+   * @throws RetiredError if the name is retired.
    * @throws UnknownOutcomeError if there was no certain answer. Write the same value with its `opId` to settle it.
    * @throws AnswerTooLargeError if the write lost to a value that is larger than NATS carries.
    * @example
@@ -46,6 +52,7 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
    * `undefined` if it is empty.
    * @throws BadInputError for an invalid name.
    * @throws RefusedError if the service or NATS refused the read.
+   * @throws RetiredError if the name is retired.
    * @throws UnavailableError if there was no answer in time. Read again.
    * @throws AnswerTooLargeError if the value is larger than NATS carries.
    * @example
@@ -70,8 +77,8 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
 
   /**
    * Writes many registers, up to 2,000 at a time, and yields their outcomes in order. If one fails, its outcome is
-   * `failed`, and the others continue.
-   * @param options for each write.
+   * `failed`, and the others continue. The writes begin with the loop; `await` runs it and returns all outcomes.
+   * @param options `timeoutMs` applies to each write. `signal` ends the loop, which throws its reason.
    * @example
    * for await (const { outcome } of registers.writeMany([{ name: 'orders.1', value: 1 }])) console.log(outcome);
    */
@@ -98,9 +105,8 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   waitFor(name: string, options?: WaitOptions): Promise<Decided<Value>>;
 
   /**
-   * Yields new decisions, each at most once, or twice if two members reached it. After a lost connection or in a slow
-   * loop, some can be missing. A watch with options, or a loop that looks at the `type` of its first item, then gets
-   * an item of type `gap`.
+   * Yields new decisions, usually once each. Old ones come again when the members fill a stream of decisions. After a
+   * lost connection or in a slow loop some can be missing, which an item of type `gap` reports. Test `type` first.
    * @param pattern a name, with `*` for one token and `>` at the end for all that follow. All registers by default.
    * @throws BadInputError for an invalid pattern. The loop throws a RefusedError if NATS forbids it or the connection
    * is closed.
@@ -114,7 +120,7 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
 
   /**
    * Yields all decisions in the stream that `stele stream create` makes, and waits for new ones. Asking for the next
-   * one acknowledges the last one. A decision can come twice: deduplicate by name.
+   * one acknowledges the last one, unless `ack` is `manual`. A decision can come twice: deduplicate by name.
    * @throws BadInputError for invalid options, or if the `durable` reads another pattern.
    * @throws RefusedError if there is no stream (404), NATS forbids to read it (403), JetStream does not answer, or
    * the connection is closed.
@@ -138,8 +144,9 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   mirror(pattern?: string, options?: MirrorOptions): Promise<Registers<Input, Value>>;
 
   /**
-   * Returns the registers at or below a name, with values of one type. Writing a value that does not match the schema
-   * throws a BadInputError with `issues`, and reading one a ValueError with its `bytes`.
+   * Returns the registers at or below a name, with values of one type. Writing a value whose stored form does not
+   * match the schema throws a BadInputError with `issues`, and reading one a ValueError with its `bytes`. A write that
+   * leaves a generated default to the schema is refused too.
    * @param schema any Standard Schema, such as one of zod, valibot or arktype. Registers hold its input, and reads
    * return its output.
    * @example
@@ -149,20 +156,58 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   typed<Schema extends StandardSchema>(scope: string, schema: Schema): Registers<InputOf<Schema>, OutputOf<Schema>>;
 }
 
-/** The registers that `createRegisters` returns. Later releases may add methods here. */
-export interface RegisterClient<Input = unknown, Value = unknown> extends Registers<Input, Value> {
+/** The methods that a `RegisterClient` has beyond those of `Registers`. A test double may leave them out. */
+export interface ClientMethods<Input = unknown, Value = unknown> {
   /**
-   * Lists the decided registers that match a pattern, in no particular order. Misses none that was decided before the
-   * loop began. If there are more than 100,000, one may come twice. With `values`, the items are those of `readMany`.
+   * Lists the decided registers that match a pattern, in the byte order of their names and each once. Misses none that
+   * was decided before the loop began. With `values`, the items are those of `readMany`.
    * @param pattern as in `watch`.
-   * @param options for each page, and for each read.
-   * @throws BadInputError for an invalid pattern. The loop throws the errors of `read`.
+   * @param options `limit` and `after` select a part of the list. `timeoutMs` is for each page, and for each read.
+   * @throws BadInputError for an invalid pattern or option. The loop throws the errors of `read`.
    * @example
    * for await (const { name } of registers.list('orders.>')) console.log(name);
+   * for await (const { name } of registers.list('orders.>', { after: 'orders.17', limit: 100 })) console.log(name);
    * for await (const { name, value } of registers.list('orders.>', { values: true })) console.log(name, value);
    */
   list(pattern?: string, options?: ListOptions): AsyncIterable<ListedOutcome | ReadOutcome<Value> | FailedOutcome>;
 
+  /**
+   * Returns the bytes that `write` would store for a value, if a read returns that value unchanged. It sends nothing.
+   * @throws BadInputError as `write` does, and for a value that would come back changed, such as a `Date` under JSON.
+   * @example
+   * await registers.write('orders.17', await registers.encodeExactly('orders.17', order));
+   */
+  encodeExactly(name: string, value: Input): Promise<Uint8Array>;
+
+  /**
+   * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
+   * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`.
+   * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
+   * a member runs an earlier release (409), or the limit of rules is reached (413).
+   * @throws UnknownOutcomeError if there was no certain answer. Call it again.
+   * @example
+   * await registers.retire('orders.2024'); // that name, and all below it
+   * await registers.retire('ledger', { before: 5000 }); // ledger.0 to ledger.4999
+   */
+  retire(name: string, options?: RetireOptions & { readonly dryRun?: false | undefined }): Promise<RetireOutcome>;
+  /**
+   * Counts the registers that a rule would retire, and changes nothing. It needs the right to list them, and throws the
+   * errors of `list`.
+   * @example
+   * const { covered, examples } = await registers.retire('pay', { keep: '7d', dryRun: true });
+   */
+  retire(name: string, options: RetireOptions & { readonly dryRun: true }): Promise<RetirePreview>;
+  /** Does either, as `dryRun` says. */
+  retire(name: string, options?: RetireOptions): Promise<RetireOutcome | RetirePreview>;
+
+  /** Returns the same registers without the scope and the schema of `typed`. */
+  untyped(): RegisterClient;
+}
+
+/** The registers that `createRegisters` returns. */
+export interface RegisterClient<Input = unknown, Value = unknown>
+  extends Registers<Input, Value>,
+    Provided<ClientMethods<Input, Value>> {
   /** As in `Registers`. */
   mirror(pattern?: string, options?: MirrorOptions): Promise<RegisterClient<Input, Value>>;
 

@@ -1,8 +1,7 @@
-import { BadInputError, ValueError, type ValueIssue } from '../contract/errors.ts';
+import { BadInputError } from '../contract/errors.ts';
 import { asError } from '../contract/thrown.ts';
 import { parseExactly } from './exact-json.ts';
 import type { Codec } from './options.ts';
-import type { Decided } from './outcomes.ts';
 
 /**
  * Converts a value to one that JSON can hold: null, booleans, text, finite numbers except -0, and arrays and objects
@@ -11,14 +10,11 @@ import type { Decided } from './outcomes.ts';
  * @throws BadInputError for anything that `JSON.stringify` would silently lose or change, such as "value.total is
  * NaN".
  */
-export function plainJsonOf(value: unknown): unknown {
+function plainJsonOf(value: unknown): unknown {
   return present('value', plainAt('value', '', value, new Set()));
 }
 
-/**
- * Converts the value at a path.
- * @returns the value itself if nothing in it changes.
- */
+/** Converts the value at a path to a copy. It reads each member once, so a getter cannot change a checked value. */
 function plainAt(path: string, key: string, value: unknown, above: Set<object>): unknown {
   const given = givenBy(path, key, value);
   switch (typeof given) {
@@ -66,31 +62,26 @@ function assertKind(path: string, value: object): void {
 }
 
 function plainArray(path: string, array: readonly unknown[], above: Set<object>): object {
-  let plain = 'toJSON' in array ? Array.from(array) : undefined;
+  const plain: unknown[] = [];
   for (let index = 0; index < array.length; index += 1) {
     const at = `${path}[${index}]`;
     if (!(index in array)) throw unfit(`${at} is missing`);
-    const item = present(at, plainAt(at, String(index), array[index], above));
-    if (item === array[index]) continue;
-    plain ??= Array.from(array);
-    plain[index] = item;
+    plain.push(present(at, plainAt(at, String(index), array[index], above)));
   }
   const named = Object.keys(array)[array.length];
   if (named !== undefined) throw unfit(`${path} is an array with a property ${JSON.stringify(named)}`);
-  return plain ?? array;
+  return plain;
 }
 
 function plainObject(path: string, value: object, above: Set<object>): object {
-  const members = Object.entries(value);
-  // The result of toJSON may have that method too, which JSON does not call again.
-  let isSame = !('toJSON' in value);
-  for (const member of members) {
-    const [key, held] = member;
-    const at = /^[A-Za-z_$][\w$]*$/.test(key) ? `${path}.${key}` : `${path}[${JSON.stringify(key)}]`;
-    member[1] = plainAt(at, key, held, above);
-    isSame &&= member[1] === held;
-  }
-  return isSame ? value : Object.fromEntries(members);
+  const plain: Record<string, unknown> = { ...value };
+  for (const key of Object.keys(plain)) plain[key] = plainAt(pathOf(path, key), key, plain[key], above);
+  return plain;
+}
+
+/** Returns the path of a member, as in source code. */
+export function pathOf(path: string, key: string): string {
+  return /^[A-Za-z_$][\w$]*$/.test(key) ? `${path}.${key}` : `${path}[${JSON.stringify(key)}]`;
 }
 
 /** Checks that a value is not undefined. Only members of objects may be: JSON leaves them out. */
@@ -184,55 +175,13 @@ function bytesOf(value: unknown): Uint8Array | undefined {
   return isBuffer(value) ? new Uint8Array(new Uint8Array(value)) : undefined;
 }
 
+/** Returns whether a value is written as it is, without the codec. */
+export function isBytes(value: unknown): boolean {
+  return ArrayBuffer.isView(value) || isBuffer(value);
+}
+
 /** Recognizes a buffer, also of another realm. */
 function isBuffer(value: unknown): value is ArrayBufferLike {
   if (typeof value !== 'object') return false;
   return ['[object ArrayBuffer]', '[object SharedArrayBuffer]'].includes(Object.prototype.toString.call(value));
-}
-
-/** The parts of a Standard Schema (standardschema.dev) that are used. No library is imported for it. */
-export interface StandardSchema<Input = unknown, Output = Input> {
-  readonly '~standard': {
-    readonly validate: (value: unknown) => Validated<Output> | Promise<Validated<Output>>;
-    /** For the compiler only; absent at run time. */
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
-
-type Validated<Output> =
-  | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly ValueIssue[] };
-
-type TypesOf<Schema extends StandardSchema> = NonNullable<Schema['~standard']['types']>;
-export type InputOf<Schema extends StandardSchema> = TypesOf<Schema>['input'];
-export type OutputOf<Schema extends StandardSchema> = TypesOf<Schema>['output'];
-
-/**
- * Checks a value that is to be written.
- * @throws BadInputError if it does not match the schema.
- */
-export async function assertFits(schema: StandardSchema, name: string, value: unknown): Promise<void> {
-  const { issues } = await schema['~standard'].validate(value);
-  if (issues === undefined) return;
-  const why = `The value for register ${name} does not fit its schema, so nothing was sent: ${sentenceOf(issues)}`;
-  throw new BadInputError(why, undefined, issues);
-}
-
-/**
- * Returns the output of the schema for the value of a register.
- * @throws ValueError if the value does not match.
- */
-export async function fitted(schema: StandardSchema, { name, value, bytes }: Decided): Promise<unknown> {
-  const validated = await schema['~standard'].validate(value);
-  if (validated.issues === undefined) return validated.value;
-  const why = `Register ${name} has a value that does not fit the schema: ${sentenceOf(validated.issues)} The error has its bytes.`;
-  throw new ValueError(name, bytes, validated.issues, why);
-}
-
-function sentenceOf(issues: readonly ValueIssue[]): string {
-  return issues.map(({ message, path = [] }) => `${path.map(keyOf).join('.') || 'value'}: ${message}`).join('; ');
-}
-
-function keyOf(part: PropertyKey | { readonly key: PropertyKey }): string {
-  return String(typeof part === 'object' ? part.key : part);
 }

@@ -1,4 +1,5 @@
 import type { Registers } from '../index.ts';
+import { assertId } from './arguments.ts';
 
 /** The owner of a name. */
 export interface Claim {
@@ -17,6 +18,7 @@ export interface Claim {
  * const { isOurs, owner } = await claim(registers, 'users.ada', 'account-17');
  */
 export async function claim(registers: Registers, name: string, owner: string): Promise<Claim> {
+  assertId('The owner', owner);
   const { value } = await registers.write(name, owner);
   return { owner: value as string, isOurs: value === owner };
 }

@@ -1,4 +1,5 @@
 import { type Registers, WaitTimeoutError } from '../index.ts';
+import { assertCount, refuse } from './arguments.ts';
 
 /** The outcome of a transaction, the same for all participants. */
 export type Fate = 'committed' | 'aborted';
@@ -15,6 +16,8 @@ export type Fate = 'committed' | 'aborted';
  * const fate = await commit(registers, 'transfers.17', Promise.all([debit.prepare(), credit.prepare()]));
  */
 export async function commit(registers: Registers, transaction: string, prepared: Promise<unknown>): Promise<Fate> {
+  if (typeof prepared?.then !== 'function')
+    refuse('The argument prepared', prepared, 'a promise, such as of Promise.all');
   const wish = await prepared.then(
     () => 'committed',
     () => 'aborted',
@@ -31,6 +34,7 @@ export async function commit(registers: Registers, transaction: string, prepared
  * again.
  */
 export async function fateOf(registers: Registers, transaction: string, patienceMs: number): Promise<Fate> {
+  assertCount('The argument patienceMs', patienceMs);
   try {
     return fateIn((await registers.waitFor(transaction, { timeoutMs: patienceMs })).value);
   } catch (error) {
@@ -39,5 +43,5 @@ export async function fateOf(registers: Registers, transaction: string, patience
   }
 }
 
-/** Everybody reads the same value, so everybody takes one that is neither for the same. */
+/** Counts any foreign value as `aborted`. All participants read the same value, so they still agree. */
 const fateIn = (value: unknown): Fate => (value === 'committed' ? 'committed' : 'aborted');

@@ -1,40 +1,51 @@
-import { BadInputError, RefusedError, type Registers } from '../index.ts';
+import { type CallOptions, type Registers, RetiredError } from '../index.ts';
+import { ignoreRetired, isRetired } from './retired.ts';
+
+/* Searches in numbered registers. Each takes about two reads for each doubling of the distance that it covers. */
 
 /**
- * Finds the end of numbered registers that are written in order: an empty one that follows a decided one. It takes
- * about two reads for each doubling of the distance from `from`.
- * @param from all registers below it are known to be decided.
+ * Finds the end of registers that are written in order: an empty one that follows a decided or retired one.
+ * @param from all registers below it are known to be decided or retired.
+ * @throws RetiredError if all numbers are retired.
  */
-export async function endOf(registers: Registers, nameOf: (number: number) => string, from: number): Promise<number> {
-  const isDecided = async (number: number) => (await registers.read(nameOf(number))) !== undefined;
-  let decided = from - 1;
-  let empty = from;
-  for (let step = 1; await isDecided(empty); step *= 2) {
-    decided = empty;
-    empty += step;
+export async function endOf(
+  registers: Registers,
+  nameOf: (number: number) => string,
+  from: number,
+  options?: CallOptions,
+): Promise<number> {
+  const isTaken = async (number: number) =>
+    (await registers.read(nameOf(number), options).then((value) => value !== undefined, ignoreRetired)) ?? true;
+  return await firstWithout(isTaken, nameOf, from);
+}
+
+/**
+ * Finds the mark below which `<name>.<number>` is retired; 0 if there is none.
+ * @throws RetiredError if all numbers are retired.
+ */
+export async function markOf(registers: Registers, name: string, options?: CallOptions): Promise<number> {
+  // A mark also covers the numbers with a leading zero. No cache has those, and no rule for one register covers them.
+  const isCovered = (number: number) => isRetired(registers.read(`${name}.0${number}`, options));
+  return await firstWithout(isCovered, (number) => `${name}.${number}`, 0);
+}
+
+/** Finds the first number from `from` on that lacks a property, which all numbers below it have. */
+async function firstWithout(
+  has: (number: number) => Promise<boolean>,
+  nameOf: (number: number) => string,
+  from: number,
+): Promise<number> {
+  let low = from - 1;
+  let high = from;
+  for (let step = 1; await has(high); step *= 2) {
+    low = high;
+    high += step;
+    if (!Number.isSafeInteger(high)) throw new RetiredError(nameOf(from));
   }
-  while (empty - decided > 1) {
-    const middle = Math.floor((decided + empty) / 2);
-    if (await isDecided(middle)) decided = middle;
-    else empty = middle;
+  while (high - low > 1) {
+    const middle = low + Math.floor((high - low) / 2);
+    if (await has(middle)) low = middle;
+    else high = middle;
   }
-  return empty;
-}
-
-/** Describes a result that was lost. */
-export function sentenceOfLoss(reason: string): string {
-  return `Its result could not be kept: ${reason}.`;
-}
-
-/** Returns why later callers would get a different result; undefined if they would not. */
-export function whyNotTheSame(result: unknown): string | undefined {
-  const isDate = Object.prototype.toString.call(result) === '[object Date]';
-  return isDate ? 'it is a Date, which JSON gives back as text' : undefined;
-}
-
-/** Returns why a result can never be written; undefined if a retry may succeed, or its register is the cause. */
-export function whyNeverWritten(error: unknown): string | undefined {
-  if (RefusedError.is(error) && error.status === 413) return 'it is larger than a register can be';
-  // Something was done, so the rest of the sentence would mislead.
-  return BadInputError.is(error) ? error.message.replace(/[.,;:]? (?:so )?nothing was sent.*$/is, '') : undefined;
+  return high;
 }

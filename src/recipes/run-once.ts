@@ -1,7 +1,10 @@
 import { type CallOptions, type Registers, SteleError } from '../index.ts';
-import { sentenceOfLoss, whyNeverWritten, whyNotTheSame } from './ends.ts';
+import { assertFunction, assertText } from './arguments.ts';
+import { exactly, untyped } from './doubles.ts';
+import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+import { retirementIn } from './retired.ts';
 
-/** The end of a job, as everybody is told it: `result` is missing where the job has none. */
+/** The value of `<job>.ended`. `result` is missing if the job has none. */
 type Ending<Result> = { readonly result?: Result } | { readonly error: string };
 
 /**
@@ -15,6 +18,7 @@ type Ending<Result> = { readonly result?: Result } | { readonly error: string };
  * ends the first two, but does not stop the job.
  * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
  * the error names `<job>.ended`, the job did run.
+ * @throws RetiredError if the job is retired. It never runs again.
  * @throws WaitTimeoutError if the job did not end in time.
  * @example
  * const { sent } = await runOnce(registers, 'reports.2026-12', hostname(), () => sendReports());
@@ -26,28 +30,31 @@ export async function runOnce<Result>(
   work: () => Promise<Result>,
   options: CallOptions = {},
 ): Promise<Result> {
+  assertText('The name of the job', job);
+  assertFunction('The work', work);
+  const ended = `${job}.ended`;
+  const { timeoutMs, signal } = options;
   const { outcome } = await registers.write(`${job}.started`, worker, options);
-  if (outcome === 'lost') return resultOf((await registers.waitFor(`${job}.ended`, options)).value as Ending<Result>);
-  const end = (ending: Ending<Result>) => registers.write(`${job}.ended`, ending, { timeoutMs: options.timeoutMs });
-  const ending = await Promise.resolve().then(work).then(endingOf, failureOf);
+  if (outcome === 'lost')
+    return resultOf((await registers.waitFor(ended, { timeoutMs, signal })).value as Ending<Result>);
+  const end = async (ending: object) => registers.write(ended, await exactly(registers, ended, ending), { timeoutMs });
+  const ending = await Promise.resolve().then(work).then(endingOf).catch(failureOf);
   const { value } = await end(ending).catch((error: unknown) => {
-    if (SteleError.is(error) && error.isRetryable) throw error;
+    if ((SteleError.is(error) && error.isRetryable) || retirementIn(error) !== undefined) throw error;
     // The result cannot be written, now or later, and the others must not wait for it.
     const why = whyNeverWritten(error);
-    return end(why === undefined ? failureOf(error) : lossOf(why));
+    return untyped(registers).write(ended, why === undefined ? failureOf(error) : lossOf(why), { timeoutMs });
   });
   return resultOf(value as Ending<Result>);
 }
 
-function endingOf<Result>(result: Result): Ending<Result> {
-  const why = whyNotTheSame(result);
-  if (why !== undefined) return lossOf(why);
-  return result === undefined ? {} : { result };
+function endingOf(result: unknown): Ending<unknown> {
+  return result === undefined ? {} : { result: withPlainZeros(result) };
 }
 
 const lossOf = (why: string) => ({ error: `The job ran, and is not run again. ${sentenceOfLoss(why)}` });
 
-/** The message is always a text: JSON would leave out an undefined one, and the job would count as done. */
+/** Always has a string as the message: JSON would leave out an undefined one, and the job would count as done. */
 function failureOf(error: unknown): { readonly error: string } {
   const message: unknown = Object(error) === error ? Object(error).message : String(error);
   return { error: typeof message === 'string' ? message : 'The job failed, and its error has no message.' };

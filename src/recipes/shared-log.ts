@@ -1,5 +1,8 @@
-import type { Registers } from '../index.ts';
-import { endOf } from './ends.ts';
+import { BadInputError, type CallOptions, type Registers, RetiredError } from '../index.ts';
+import { assertCount, assertOptions, assertText, refuse } from './arguments.ts';
+import { exactly } from './doubles.ts';
+import { Appender } from './log-appender.ts';
+import { Cells } from './log-cells.ts';
 
 /** An entry of a shared log and its permanent position. */
 export interface LogEntry<Entry> {
@@ -7,17 +10,12 @@ export interface LogEntry<Entry> {
   readonly entry: Entry;
 }
 
-/** How many cells an appender writes at the same time. No cell that is this far below a written one is empty. */
-const AHEAD_MAX = 100;
-/** A cell holds a list of one entry; an empty list fills a hole. */
-const FILLER: readonly never[] = [];
-
 /**
  * A log that many processes append to and read in the same order. Each position is a register, `<name>.<position>`. If
  * a process dies during an append, the next user of the log closes the holes that it left.
  *
  * Appends are not exactly once: after an error some entries may be in the log, and a retry may duplicate them, so give
- * each an id. The log never shrinks. With concurrent appends, the entries of one call may be separated and reordered.
+ * each an id. With concurrent appends, the entries of one call may be separated and reordered.
  * @example
  * const log = new SharedLog<string>(registers, 'ledger');
  * await log.append(['alice pays bob 5']);
@@ -25,60 +23,70 @@ const FILLER: readonly never[] = [];
  */
 export class SharedLog<Entry> {
   readonly #registers: Registers;
-  readonly #name: string;
-  /** All cells below it are decided. */
-  #end = 0;
+  readonly #cells: Cells;
+  readonly #appender: Appender;
 
   constructor(registers: Registers, name: string) {
+    assertText('The name of the log', name);
     this.#registers = registers;
-    this.#name = name;
+    this.#cells = new Cells(registers, name);
+    this.#appender = new Appender(this.#cells);
   }
 
-  /** Appends entries after those of all earlier calls, and returns their positions. */
+  /**
+   * Appends entries after those of all earlier calls, and returns their positions. Concurrent calls share their writes.
+   * @throws BadInputError if an entry would not come back unchanged, as a `Date` would not. Nothing is appended then.
+   */
   async append(entries: readonly Entry[]): Promise<number[]> {
-    const positions: number[] = [];
-    let waiting = [...entries.keys()];
-    while (waiting.length > 0) {
-      const end = await this.#closeHoles();
-      const round = waiting.slice(0, AHEAD_MAX);
-      const writes = round.map((index, ahead) => this.#registers.write(this.#cell(end + ahead), [entries[index]]));
-      for (const [ahead, { outcome }] of (await Promise.all(writes)).entries()) {
-        if (outcome === 'won') positions[round[ahead] as number] = end + ahead;
+    if (!Array.isArray(entries)) refuse('The argument entries', entries, 'an array, also for a single entry');
+    const name = this.#cells.nameOf(0);
+    const contents = Array.from(entries, (entry) => exactly(this.#registers, name, [entry]));
+    return await this.#appender.append(await Promise.all(contents));
+  }
+
+  /**
+   * Erases the entries below a position, for ever. All others keep their positions. It needs the right to retire.
+   * @throws BadInputError if the position is past the end of the log.
+   * @throws the errors of `RegisterClient.retire`. Calling again is safe.
+   */
+  async trim(before: number, options: CallOptions = {}): Promise<void> {
+    assertCount('The position to trim to', before);
+    assertOptions(options);
+    await this.#cells.trim(before, { signal: options.signal, timeoutMs: options.timeoutMs });
+  }
+
+  /**
+   * Reads from a position to the end that the log has when the loop begins. A position always has the same entry.
+   * @param from 0 stands for the first position that is not trimmed.
+   * @throws RetiredError from the loop, if it would miss an entry because that is trimmed.
+   */
+  read(from = 0, options: CallOptions = {}): AsyncGenerator<LogEntry<Entry>, void> {
+    assertCount('The position to read from', from);
+    assertOptions(options);
+    const state = { hasEnded: false };
+    const entries = this.#read(from, { signal: options.signal, timeoutMs: options.timeoutMs }, state);
+    const iterate = () => {
+      if (state.hasEnded) throw new BadInputError('Another loop has used these entries. Call read for each loop.');
+      return entries;
+    };
+    return Object.assign(entries, { [Symbol.asyncIterator]: iterate });
+  }
+
+  async *#read(
+    from: number,
+    options: CallOptions,
+    state: { hasEnded: boolean },
+  ): AsyncGenerator<LogEntry<Entry>, void> {
+    try {
+      const end = await this.#cells.closeHoles(options);
+      const first = from === 0 ? await this.#cells.first(options) : from;
+      for await (const { position, content } of this.#cells.settled(first, end, options)) {
+        if (content === undefined) throw new RetiredError(this.#cells.nameOf(position));
+        for (const entry of content as Entry[]) yield { position, entry };
       }
-      waiting = waiting.filter((index) => positions[index] === undefined);
+      options.signal?.throwIfAborted();
+    } finally {
+      state.hasEnded = true;
     }
-    return positions;
-  }
-
-  /** Reads from a position to the current end. A position always has the same entry. */
-  async *read(from = 0): AsyncGenerator<LogEntry<Entry>, void> {
-    const end = await this.#closeHoles();
-    for (let position = from; position < end; position += AHEAD_MAX) {
-      yield* await this.#settled(position, Math.min(position + AHEAD_MAX, end));
-    }
-  }
-
-  /** Finds the end, and sees to it that no cell before it is empty. */
-  async #closeHoles(): Promise<number> {
-    const end = await endOf(this.#registers, (position) => this.#cell(position), this.#end);
-    await this.#settled(Math.max(this.#end, end - AHEAD_MAX), end);
-    this.#end = Math.max(this.#end, end);
-    return end;
-  }
-
-  /** The entries of some cells, once each has its content for good: a filler where it was empty. */
-  async #settled(from: number, to: number): Promise<LogEntry<Entry>[]> {
-    const positions = Array.from({ length: to - from }, (_, index) => from + index);
-    const contents = await Promise.all(
-      positions.map(async (position) => {
-        const cell = this.#cell(position);
-        return (await this.#registers.read(cell)) ?? (await this.#registers.write(cell, FILLER)).value;
-      }),
-    );
-    return positions.flatMap((position, index) => (contents[index] as Entry[]).map((entry) => ({ position, entry })));
-  }
-
-  #cell(position: number): string {
-    return `${this.#name}.${position}`;
   }
 }

@@ -322,10 +322,11 @@ describe('what cannot be read is refused', () => {
     expect(error).toMatchObject({ code: 'STELE_BAD_INPUT', message: expect.stringMatching(/billing .*a\.>/) });
   });
 
-  test('nothing from a number that is yet to come', async () => {
+  test.each([undefined, 'billing'])('nothing from a number that is yet to come (durable: %s)', async (durable) => {
     await decide('a');
-    const taken = take(registers.decisions({ from: 3 }), 1);
-    await expect.poll(async () => (await askJetStream(world.client, 'CONSUMER.NAMES.register_decided')).total).toBe(1);
+    const pulls = world.client.subscribe('$JS.API.CONSUMER.MSG.NEXT.>', { max: 1 });
+    const taken = take(registers.decisions({ from: 3, durable }), 1);
+    for await (const _ of pulls);
     await decide('b', 'c');
     expect(await taken).toEqual(['b']);
   });

@@ -1,12 +1,14 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createRegisters, type RegisterClient } from '../../src/index.ts';
+import type { ListOptions } from '../../src/client/options.ts';
+import { BadInputError, createRegisters, type RegisterClient } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: RegisterClient;
 beforeAll(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client, { timeoutMs: 1_000 });
+  registers = createRegisters(world.client, PATIENT);
   for (const name of ['orders.1', 'other.1', 'orders.eu.2', 'orders.3', 'single']) world.member.hold(name, `"${name}"`);
 });
 beforeEach(() => {
@@ -19,10 +21,16 @@ async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   for await (const item of items) seen.push(item);
   return seen;
 }
-const names = async (pattern?: string) => (await all(registers.list(pattern))).map(({ name }) => name);
+const names = async (pattern?: string, options?: ListOptions) =>
+  (await all(registers.list(pattern, options))).map(({ name }) => name);
 
-test('a list has the registers that match, from all pages', async () => {
-  expect(await names('orders.>')).toEqual(['orders.1', 'orders.eu.2', 'orders.3']);
+const ORDERS = ['orders.1', 'orders.3', 'orders.eu.2'];
+const refusal = (code: 400 | 410) => ({ outcome: 'refused', code, error: 'of another release' }) as const;
+const page = (after: string | undefined, ...listed: string[]) =>
+  ({ outcome: 'listed', registers: listed.map((name) => ({ name, decision: undefined })), after }) as const;
+
+test('a list has the registers that match, in order, from all pages', async () => {
+  expect(await names('orders.>')).toEqual(ORDERS);
   expect(await names('orders.*')).toEqual(['orders.1', 'orders.3']);
   expect(await names('orders.eu.>')).toEqual(['orders.eu.2']);
   expect(await names('single')).toEqual(['single']);
@@ -36,12 +44,45 @@ test('with values each comes as from readMany', async () => {
   expect(others).toHaveLength(2);
 });
 
-test('a list begins again if the member that has its next page is gone, and gives nothing again', async () => {
-  world.member.nextPages.push(
-    { outcome: 'listed', registers: [{ name: 'orders.1', decision: undefined }], after: '2' },
-    { outcome: 'refused', code: 410, error: 'gone' },
-  );
-  expect(await names('orders.>')).toEqual(['orders.1', 'orders.eu.2', 'orders.3']);
+test('limit and after select a part of a list, across pages', async () => {
+  expect(await names('>', { limit: 3 })).toEqual(ORDERS);
+  expect(await names('>', { after: 'orders.1', limit: 3 })).toEqual(['orders.3', 'orders.eu.2', 'other.1']);
+  expect(await names('orders.>', { after: 'orders.2', values: true })).toEqual(['orders.3', 'orders.eu.2']);
+  expect(await names('orders.>', { after: 'z' })).toEqual([]);
+});
+
+test.each([
+  { limit: 0 },
+  { limit: 1.5 },
+  { limit: '3' },
+  { limit: null },
+  { after: '' },
+  { after: 'a.*' },
+  { after: 7 },
+])('the option %o is refused at once', (options) => {
+  expect(() => registers.list('>', options as ListOptions)).toThrow(BadInputError);
+});
+
+test('a page that a member of release 0.1.4 refuses is asked for again', async () => {
+  world.member.nextPages.push(refusal(400), page('orders.1', 'orders.1'), refusal(410), refusal(400));
+  expect(await names('orders.>')).toEqual(ORDERS);
+});
+
+test('if only members of release 0.1.4 are left, their list is sorted and continues the one that was begun', async () => {
+  const refusals = Array.from({ length: 8 }, () => refusal(400));
+  world.member.nextPages.push(page('b', 'b'), ...refusals, page('p', 'e', 'b', 'c'), page(undefined, 'd', 'a', 'c'));
+  expect(await names('>', { after: 'a', limit: 3 })).toEqual(['b', 'c', 'd']);
+});
+
+test('a page is asked for as often as a read is, and a late answer counts', async () => {
+  const patient = createRegisters(world.client, { timeoutMs: 60_000, tryTimeoutMs: 50 });
+  let answer: (late: ReturnType<typeof page>) => void = () => undefined;
+  const never = Array.from({ length: 200 }, () => new Promise<never>(() => undefined));
+  world.member.nextPages.push(new Promise((resolve) => (answer = resolve)), ...never);
+  const listed = all(patient.list('>'));
+  await expect.poll(() => world.member.nextPages.length, { timeout: 20_000 }).toBeLessThan(197);
+  answer(page(undefined, 'late'));
+  expect(await listed).toMatchObject([{ name: 'late' }]);
 });
 
 test('a member that is busy is asked again', async () => {
@@ -50,7 +91,7 @@ test('a member that is busy is asked again', async () => {
 });
 
 test('a member of an earlier release is named as the reason', async () => {
-  world.member.nextPages.push({ outcome: 'refused', code: 400, error: 'A register needs a name.' });
+  world.member.nextPages.push(...Array.from({ length: 9 }, () => refusal(400)));
   await expect(names('orders.>')).rejects.toMatchObject({
     code: 'STELE_REFUSED',
     status: 503,

@@ -112,7 +112,8 @@ test('A service that carries out one operation after the other is given no more 
         else setTimeout(() => resolve({ outcome: 'won', name: String(item) }), tookMs);
       });
     const outcomes = all(eachOf(Array(3_000).keys(), String, carryOut));
-    await vi.runAllTimersAsync();
+    // Not all timers: one that an earlier file has left may set itself again for ever.
+    await vi.advanceTimersByTimeAsync(3_000 * OPERATION_MS + DEADLINE_MS);
     expect((await outcomes).filter(({ outcome }) => outcome !== 'won')).toEqual([]);
   } finally {
     vi.useRealTimers();

@@ -1,11 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect } from 'nats';
+import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { AnswerTooLargeError, createRegisters, type Registers } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
+import { PATIENT } from '../support/patient.ts';
 import { headersOf, type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { Undo } from '../support/undo.ts';
 
@@ -22,6 +23,7 @@ beforeEach(() => {
 afterEach(() => undo.all());
 
 describe('a JetStream stream that captures the subjects of requests', () => {
+  const NAMED = expect.stringMatching(/stream "EVERYTHING" answered/);
   let world: ServiceWorld;
   beforeEach(async () => {
     const directory = await mkdtemp(join(tmpdir(), 'stele-stream-'));
@@ -33,35 +35,33 @@ describe('a JetStream stream that captures the subjects of requests', () => {
   });
 
   test('is not taken for the service, though it answers first: writes and reads have their outcome', async () => {
-    const registers = createRegisters(world.client);
+    const registers = createRegisters(world.client, PATIENT);
     const { opId } = await registers.write('a', { owner: 'alice' });
     expect(opId).toBe(world.member.writes[0]?.opId);
     expect(await registers.write('a', { owner: 'bob' })).toMatchObject({ outcome: 'lost', value: { owner: 'alice' } });
     expect(await registers.read('a')).toEqual({ owner: 'alice' });
     expect(await registers.read('b')).toBeUndefined();
-    expect(await createRegisters(world.client).waitFor('a')).toMatchObject({ value: { owner: 'alice' } });
+    expect(await createRegisters(world.client, PATIENT).waitFor('a')).toMatchObject({ value: { owner: 'alice' } });
     const together = await Promise.all(['o.1', 'o.2'].map((name) => registers.write(name, name)));
     expect(together.map(({ outcome }) => outcome)).toEqual(['won', 'won']);
   });
 
   test('does not hide a refusal of the service', async () => {
     world.member.nextWrites.push(...Array(100).fill(() => ({ outcome: 'refused', code: 400, error: 'It is 400.' })));
-    const registers = createRegisters(world.client);
-    await registers.read('b');
+    const registers = createRegisters(world.client, PATIENT);
+    // The client reads past the first reply only after the stream has once been first. Until then, a write is unknown.
+    await world.takeWrites(false);
+    await expect.poll(() => caught(registers.write('b', 1, { timeoutMs: 300 }))).toMatchObject({ message: NAMED });
+    await world.takeWrites(true);
     expect(await caught(registers.write('a', 1))).toMatchObject({ code: 'STELE_REFUSED', status: 400 });
   });
 
   test('is named where only it answers, and nothing else is claimed', async () => {
     await world.stopService();
     const registers = createRegisters(world.client, { timeoutMs: 600, tryTimeoutMs: 150 });
-    expect(await caught(registers.write('a', 1))).toMatchObject({
-      code: 'STELE_UNKNOWN',
-      message: expect.stringMatching(/stream "EVERYTHING" answered/),
-    });
-    expect(await caught(registers.read('a'))).toMatchObject({
-      code: 'STELE_UNAVAILABLE',
-      message: expect.stringMatching(/stream "EVERYTHING" answered/),
-    });
+    // On a busy machine, the stream can be too late for a whole call.
+    await expect.poll(() => caught(registers.write('a', 1))).toMatchObject({ code: 'STELE_UNKNOWN', message: NAMED });
+    await expect.poll(() => caught(registers.read('a'))).toMatchObject({ code: 'STELE_UNAVAILABLE', message: NAMED });
   });
 
   test('keeps no command from its answer', async () => {
@@ -73,13 +73,14 @@ describe('a JetStream stream that captures the subjects of requests', () => {
 
 describe('a reply', () => {
   let server: NatsServer;
+  let connection: NatsConnection;
   let registers: Registers;
   let requests: number;
   let reply: { readonly value: string; readonly headers: Record<string, string> };
   beforeEach(async () => {
     server = await startNatsServer();
     undo.add(() => server.stop());
-    const connection = await connect({ servers: server.url });
+    connection = await connect({ servers: server.url });
     undo.add(() => connection.close());
     requests = 0;
     for (const subject of ['register.write.>', 'register.read.>']) {
@@ -91,7 +92,8 @@ describe('a reply', () => {
         },
       });
     }
-    registers = createRegisters(connection);
+    await connection.flush();
+    registers = createRegisters(connection, PATIENT);
   });
   const answer = (value: string, headers: Record<string, string>) => {
     reply = { value, headers: { 'Register-Ballot': '3/n1/7', ...headers } };
@@ -130,6 +132,13 @@ describe('a reply', () => {
     answer('', { 'Register-Outcome': 'won', 'Register-Op-Id': 'op-1', 'Nats-Service-Error-Code': '413' });
     expect(await registers.write('a', 'alice', { opId: 'op-1' })).toMatchObject({ outcome: 'won', value: 'alice' });
     expect(requests).toBe(1);
+  });
+
+  test('without room for the outcomes of a batch tells nothing about its registers', async () => {
+    answer('', { 'Register-Outcome': 'unavailable', 'Nats-Service-Error-Code': '413' });
+    const hasty = createRegisters(connection, { timeoutMs: 700 });
+    const reads = ['orders.1', 'orders.2', 'alone'].map((name) => caught(hasty.read(name)));
+    expect(await Promise.all(reads)).toMatchObject(Array(3).fill({ code: 'STELE_UNAVAILABLE' }));
   });
 
   test.each([

@@ -1,7 +1,7 @@
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
+import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { freePort } from '../cli/support.ts';
 import { FakeMember } from '../support/fake-member.ts';

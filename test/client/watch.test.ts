@@ -9,7 +9,7 @@ import {
   type Registers,
   type WatchItem,
 } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
+import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
@@ -244,18 +244,40 @@ describe('watch', () => {
     expect(seen).toEqual(['orders.1', 'orders.2']);
   });
 
-  test('whose first item is a gap goes on in such a loop as well', async () => {
-    const watch = registers.watch('orders.>');
+  test('whose first item is a gap gives no loop an invented decision, and tells those that test the type', async () => {
+    const loop = async (look: (item: WatchItem) => unknown, count: number) => {
+      const seen: unknown[] = [];
+      for await (const item of watches.shift() ?? []) if (seen.push(look(item)) === count) break;
+      return seen;
+    };
+    const watches = Array.from({ length: 4 }, () => registers.watch('orders.>'));
     await losesNats();
+    const loops = Promise.all([
+      loop(({ name, value }) => `${name} ${value}`, 2),
+      loop((item) => [item.type, item.name, 'ballot' in item, 'toMs' in item].join(), 3),
+      loop(({ name, type }) => `${name} ${type}`, 3),
+      loop((item) => ({ ...item }).name, 3),
+    ]);
+    decide('orders.1');
+    decide('orders.2');
+    expect(await loops).toEqual([
+      ['orders.1 alice', 'orders.2 alice'],
+      ['gap,,false,true', 'decided,orders.1,true,false', 'decided,orders.2,true,false'],
+      ['orders.1 decided', 'undefined gap', 'orders.2 decided'],
+      ['orders.1', undefined, 'orders.2'],
+    ]);
+  });
+
+  test('gives a gap that no decision follows to every loop, in a form that it can read', async () => {
+    const [early, later] = [registers.watch('orders.>'), registers.watch('orders.>')];
+    await losesNats();
+    for (const watch of [early, later]) watch.stop();
     const seen: unknown[] = [];
-    for await (const { name, value } of watch) {
-      seen.push([name.split('.')[1], (value as { owner?: string }).owner]);
-      if (seen.length === 1) decide('orders.1');
-      if (name === 'orders.1') break;
-    }
+    for await (const { name, value } of early) seen.push([name.split('.')[1], (value as { owner?: string }).owner]);
+    for await (const item of later) seen.push([item.type, item.name, 'ballot' in item]);
     expect(seen).toEqual([
       [undefined, undefined],
-      ['1', undefined],
+      ['gap', undefined, false],
     ]);
   });
 

@@ -10,7 +10,14 @@ import { createProject, type Project } from '../package/project.ts';
  * for, and the file beside it has what it printed there.
  */
 const CHILDREN = join(import.meta.dirname, 'children');
-const PROGRAMS = ['member-38a8a40', 'member-60744a5', 'doubles-60744a5'];
+const PROGRAMS = [
+  'member-38a8a40',
+  'member-60744a5',
+  'doubles-60744a5',
+  'types-60744a5',
+  'types-fa7fa9c',
+  'types-38a8a40',
+];
 
 let project: Project;
 beforeAll(async () => {

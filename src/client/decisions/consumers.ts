@@ -1,5 +1,5 @@
 import { BadInputError } from '../../contract/errors.ts';
-import { respond } from '../../contract/way-out.ts';
+import { respond } from '../../nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
 import {
   type ConsumerConfig,
@@ -24,11 +24,15 @@ export type Acknowledgement = '+ACK' | '+WPI' | '-NAK';
 export interface Consumer {
   /** The time for which an idle consumer needs no check. After it, the consumer must be opened again. */
   readonly freshMs: number;
+  /** Replaces the position that it was given. Call it before `open`. */
+  startAfter(position: Position): void;
   /** Creates the consumer if JetStream does not have it. An existing one continues at its position. */
   open(): Promise<ConsumerInfo>;
   /** Returns whether a message is the next one. If not, some were lost, and the consumer must be opened again. */
   takes(message: Message): boolean;
   acknowledge(messages: Iterable<Message>, as: Acknowledgement): void;
+  /** Deletes whatever JetStream keeps for this reader alone. Never rejects, and may be called again. */
+  close(): Promise<void>;
 }
 
 /** The sequence of the last message before the position. Undefined stands for the end of the stream. */
@@ -58,6 +62,10 @@ export class DurableConsumer implements Consumer {
     this.#position = from;
   }
 
+  startAfter(position: Position): void {
+    this.#position = position;
+  }
+
   async open(): Promise<ConsumerInfo> {
     const info = (await this.#find()) ?? (await this.#create());
     this.#assertOurs(info.config);
@@ -79,6 +87,10 @@ export class DurableConsumer implements Consumer {
     for (const message of messages) respond(message, new TextEncoder().encode(as));
   }
 
+  async close(): Promise<void> {
+    // The next loop with this name continues with the consumer.
+  }
+
   /** Finds the consumer. If the stream has lost its end, the consumer would skip newer messages, so it is deleted. */
   async #find(): Promise<ConsumerInfo | undefined> {
     const known = await this.#stream.find(this.#name);
@@ -98,7 +110,7 @@ export class DurableConsumer implements Consumer {
         filter_subject: this.#subject,
         ack_policy: 'explicit',
         ack_wait: ACK_WAIT_MS * NANOSECONDS_PER_MS,
-        ...startAfter(this.#position),
+        ...startAfter(await withinStream(this.#stream, this.#subject, this.#position)),
       });
       this.#position = info.delivered.stream_seq;
       this.#isOpen = true;
@@ -128,6 +140,9 @@ export class OrderedConsumer implements Consumer {
   /** The number of messages that the present consumer has delivered, and the last one. */
   #delivered = 0;
   #last: Stored | undefined;
+  /** The name that JetStream gave the present consumer. */
+  #name: string | undefined;
+  #closed: Promise<void> | undefined;
 
   constructor(stream: JetStream, subject: string, from: Position) {
     this.#stream = stream;
@@ -135,20 +150,23 @@ export class OrderedConsumer implements Consumer {
     this.#position = from;
   }
 
+  startAfter(position: Position): void {
+    this.#position = position;
+  }
+
   async open(): Promise<ConsumerInfo> {
+    await this.#discard();
     if (this.#last !== undefined && !(await this.#stream.holds(this.#last))) {
       // The stream has lost its end. It is unknown which messages replaced it, so everything is read again.
       this.#last = undefined;
       this.#position = 0;
     }
-    const info = await this.#stream.create({
-      filter_subject: this.#subject,
-      ack_policy: 'none',
-      inactive_threshold: INACTIVE_MS * NANOSECONDS_PER_MS,
-      mem_storage: true,
-      num_replicas: 1,
-      ...startAfter(this.#position),
-    });
+    const position =
+      this.#last === undefined ? await withinStream(this.#stream, this.#subject, this.#position) : this.#position;
+    const info = await this.#stream.create(ephemeralAfter(position, this.#subject));
+    this.#name = info.name;
+    // The loop may have ended while JetStream created the consumer.
+    if (this.#closed !== undefined) await this.#discard();
     this.#delivered = 0;
     this.#position = info.delivered.stream_seq;
     return info;
@@ -166,6 +184,42 @@ export class OrderedConsumer implements Consumer {
   acknowledge(): void {
     // JetStream expects no acknowledgement, and delivers nothing twice.
   }
+
+  close(): Promise<void> {
+    this.#closed ??= this.#discard();
+    return this.#closed;
+  }
+
+  /** Deletes the present consumer. A stream allows only so many, and JetStream keeps an idle one for a minute. */
+  async #discard(): Promise<void> {
+    const name = this.#name;
+    this.#name = undefined;
+    if (name !== undefined) await this.#stream.discard(name);
+  }
+}
+
+/** Returns the settings of a consumer without a name, which JetStream forgets when nobody uses it. */
+function ephemeralAfter(position: Position, subject: string): ConsumerConfig {
+  return {
+    filter_subject: subject,
+    ack_policy: 'none',
+    inactive_threshold: INACTIVE_MS * NANOSECONDS_PER_MS,
+    mem_storage: true,
+    num_replicas: 1,
+    ...startAfter(position),
+  };
+}
+
+/**
+ * Limits a position to the end of the stream. A position beyond it comes from a stream that has lost messages since,
+ * and the decisions that take their sequences must not be skipped. nats-server 2.9 does this by itself; 2.15 does not.
+ */
+async function withinStream(stream: JetStream, subject: string, position: Position): Promise<Position> {
+  if (position === undefined || position === 0) return position;
+  // Readers need no permission to ask for the state of the stream, but a new consumer shows where it ends.
+  const { name, delivered } = await stream.create(ephemeralAfter(undefined, subject));
+  await stream.discard(name);
+  return Math.min(position, delivered.stream_seq);
 }
 
 function startAfter(position: Position): Pick<ConsumerConfig, 'deliver_policy' | 'opt_start_seq'> {

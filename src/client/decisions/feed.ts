@@ -1,75 +1,8 @@
-import { BadInputError, SteleError } from '../../contract/errors.ts';
-import { attempt } from '../../contract/way-in.ts';
-import { onAbort } from '../abort.ts';
-import type { Connection, Message } from '../connection.ts';
-import type { DecisionsOptions } from '../options.ts';
-import type { Decided, Decisions, KeptDecision } from '../outcomes.ts';
-import { ACK_WAIT_MS, type Consumer, DurableConsumer, OrderedConsumer, type Position, placeOf } from './consumers.ts';
-import { JetStream } from './jetstream.ts';
-import { decidedIn, subscriptionOver, type Watched } from './watch.ts';
-
-export interface Kept extends Watched {
-  /** The name of the stream. */
-  readonly stream: string;
-  /** Converts a decision to the type that the caller expects, or throws. */
-  readonly shape: (decided: Decided) => Promise<Decided>;
-}
-
-/** Reads the stream of decisions. Sends nothing before the loop begins. */
-export function readDecisions(connection: Connection, kept: Kept, options: DecisionsOptions): Decisions {
-  const { durable, from = 'start', signal } = options;
-  signal?.throwIfAborted();
-  const stream = new JetStream(connection, kept.stream);
-  const position = positionOf(from);
-  if (durable !== undefined) assertDurable(durable);
-  const feed = new Feed(
-    stream,
-    durable === undefined
-      ? new OrderedConsumer(stream, kept.subject, position)
-      : new DurableConsumer(stream, durable, kept.subject, position),
-  );
-  const endAbort = onAbort(signal, () => feed.end({ error: signal?.reason }));
-  const letGo = kept.hold(() => feed.end());
-  return subscriptionOver(decisionsIn(feed, kept), () => {
-    endAbort();
-    letGo();
-    feed.end();
-  });
-}
-
-async function* decisionsIn(feed: Feed, { nameIn, decode, shape }: Kept): AsyncGenerator<KeptDecision, void> {
-  await feed.open();
-  for await (const message of feed.messages()) {
-    const decided = decidedIn(message, nameIn, decode);
-    // The message is not from a member.
-    if (decided === undefined) continue;
-    let shaped: Decided;
-    try {
-      shaped = await shape(decided);
-    } catch (error) {
-      // The error describes the decision, and a register never changes, so the next loop must skip it.
-      feed.finish(message);
-      throw error;
-    }
-    yield { ...shaped, sequence: placeOf(message).sequence };
-  }
-}
-
-function positionOf(from: unknown): Position {
-  if (from === 'now') return undefined;
-  if (from === 'start') return 0;
-  if (typeof from === 'number' && Number.isSafeInteger(from) && from >= 1) return from - 1;
-  throw new BadInputError(
-    `The option from is ${JSON.stringify(from)}. It must be "start", "now", or the sequence of a decision in the stream, from 1.`,
-  );
-}
-
-function assertDurable(durable: unknown): void {
-  if (typeof durable === 'string' && /^[A-Za-z0-9_-]{1,64}$/.test(durable)) return;
-  throw new BadInputError(
-    `The option durable is ${JSON.stringify(durable)}. It must be 1 to 64 characters of A-Z a-z 0-9 _ -, such as "billing".`,
-  );
-}
+import { SteleError } from '../../contract/errors.ts';
+import { attempt } from '../../nats-libraries/guarded-callbacks.ts';
+import type { Message } from '../connection.ts';
+import { ACK_WAIT_MS, type Consumer, placeOf } from './consumers.ts';
+import { isOffline, type JetStream } from './jetstream.ts';
 
 /**
  * The number of messages to fetch at once. A slow loop fetches fewer, and leaves the rest to others who share its
@@ -94,6 +27,8 @@ export class Feed {
   #dueMs = 0;
   /** Messages that were fetched and not processed yet. */
   readonly #held = new Set<Message>();
+  /** Messages that the loop has passed, and has yet to acknowledge by hand. */
+  readonly #passed = new Set<Message>();
   #end: { readonly error?: unknown } | undefined;
   /** Whether messages are being fetched. */
   #isFetching = false;
@@ -101,6 +36,8 @@ export class Feed {
   #fetchedMs = 0;
   #wake: () => void = () => undefined;
   #holding: ReturnType<typeof setInterval> | undefined;
+  /** The number of messages that have arrived. */
+  #taken = 0;
   #sayCaughtUp: () => void = () => undefined;
 
   constructor(stream: JetStream, consumer: Consumer) {
@@ -111,23 +48,38 @@ export class Feed {
     });
   }
 
-  /** Opens the consumer at its position. */
+  /** Opens the consumer at its position, unless the loop has ended. */
   async open(): Promise<void> {
-    const { name, num_pending } = await this.#consumer.open();
-    this.#name = name;
-    this.#dueMs = performance.now() + this.#consumer.freshMs;
-    if (num_pending === 0) this.#sayCaughtUp();
+    if (this.#end !== undefined) return;
+    try {
+      const { name, num_pending } = await this.#consumer.open();
+      this.#name = name;
+      this.#dueMs = performance.now() + this.#consumer.freshMs;
+      if (num_pending === 0) this.#sayCaughtUp();
+    } catch (error) {
+      // The caller may have ended the loop meanwhile, and then closed the connection.
+      if (this.#end === undefined) throw error;
+    }
+  }
+
+  /** Opens the consumer for the first time. Waits while it is offline; any other error is for the caller to see. */
+  start(): Promise<void> {
+    return this.#openDespite(isOffline);
   }
 
   /** Ends the loop, with the error if there is one. */
   end(end: { readonly error?: unknown } = {}): void {
     this.#end ??= end;
     clearInterval(this.#holding);
+    void this.#consumer.close();
     this.#wake();
   }
 
-  /** Yields the messages. Asking for the next one acknowledges the last one. */
-  async *messages(): AsyncGenerator<Message, void> {
+  /**
+   * Yields the messages. Those that were not acknowledged when the loop ends are delivered again.
+   * @param ack with `auto`, asking for the next one acknowledges the last one, unless the loop has failed meanwhile.
+   */
+  async *messages(ack: 'auto' | 'manual' = 'auto'): AsyncGenerator<Message, void> {
     const unfollow = this.#stream.follow({
       // The server may return without the end of the stream, and reuse its sequences.
       onLost: () => {
@@ -136,7 +88,7 @@ export class Feed {
       // The loop may be busy with a message for any time. It gets the error when it asks for the next one.
       onClosed: (error) => this.end({ error }),
     });
-    const hold = () => this.#consumer.acknowledge(this.#held, '+WPI');
+    const hold = () => this.#consumer.acknowledge([...this.#passed, ...this.#held], '+WPI');
     // If that fails, JetStream delivers the messages again.
     this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
     try {
@@ -145,7 +97,7 @@ export class Feed {
         for (const message of this.#held) {
           if (this.#end !== undefined) break;
           yield message;
-          this.finish(message);
+          this.#pass(message, ack);
         }
         await this.#more();
       }
@@ -154,12 +106,22 @@ export class Feed {
       unfollow();
       this.end();
       this.#giveBack();
+      await this.#consumer.close();
     }
+  }
+
+  /** Records that the loop has asked for the message after this one. */
+  #pass(message: Message, ack: 'auto' | 'manual'): void {
+    if (!this.#held.delete(message)) return;
+    const hasFailed = this.#end !== undefined && 'error' in this.#end;
+    if (ack === 'auto' && !hasFailed) this.finish(message);
+    else this.#passed.add(message);
   }
 
   /** Acknowledges a message. */
   finish(message: Message): void {
     this.#held.delete(message);
+    this.#passed.delete(message);
     this.#consumer.acknowledge([message], '+ACK');
     if (placeOf(message).pending === 0) this.#sayCaughtUp();
   }
@@ -179,10 +141,13 @@ export class Feed {
   async #fetch(): Promise<void> {
     this.#isFetching = true;
     try {
-      if (performance.now() >= this.#dueMs) await this.#reopen();
+      if (performance.now() >= this.#dueMs) await this.#openDespite(isRetryable);
       if (this.#end !== undefined) return;
+      const taken = this.#taken;
       const { isSound, isVain } = await this.#stream.pull(this.#name, this.#fitMessagesMax(), this.#take);
       if (!isSound) this.#dueMs = 0;
+      // The messages that were pending may have been retired and purged since.
+      else if (this.#taken === taken) this.#sayCaughtUp();
       if (this.#end !== undefined) this.#giveBack();
       else if (isVain) await pause();
     } catch (error) {
@@ -204,6 +169,7 @@ export class Feed {
 
   readonly #take = (message: Message): boolean => {
     const isNext = this.#consumer.takes(message);
+    this.#taken += 1;
     if (isNext) this.#held.add(message);
     else this.#dueMs = 0;
     this.#wake();
@@ -212,25 +178,30 @@ export class Feed {
 
   /** Makes JetStream deliver the unprocessed messages again, perhaps to others. */
   #giveBack(): void {
-    this.#consumer.acknowledge(this.#held, '-NAK');
+    this.#consumer.acknowledge([...this.#passed, ...this.#held], '-NAK');
+    this.#passed.clear();
     this.#held.clear();
   }
 
   /**
-   * Opens the consumer again, however long that takes.
+   * Opens the consumer, however long that takes.
    * @throws SteleError if waiting does not help.
    */
-  async #reopen(): Promise<void> {
+  async #openDespite(isPassing: (error: unknown) => boolean): Promise<void> {
     while (this.#end === undefined) {
       try {
         await this.open();
         return;
       } catch (error) {
-        if (!(error instanceof SteleError && error.isRetryable)) throw error;
+        if (!isPassing(error)) throw error;
       }
       await pause();
     }
   }
+}
+
+function isRetryable(error: unknown): boolean {
+  return error instanceof SteleError && error.isRetryable;
 }
 
 /** Waits for a random time, because everybody who lost the same server returns at the same moment. */

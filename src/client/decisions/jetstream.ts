@@ -1,7 +1,8 @@
+import type { StreamAddress } from '../../contract/decisions-stream.ts';
 import { RefusedError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
-import { Pulse } from '../../contract/pulse.ts';
-import { ask } from '../../contract/way-in.ts';
+import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { Pulse } from '../../nats-libraries/pulse.ts';
 import type { Connection, Message } from '../connection.ts';
 
 /** Callbacks for changes of a connection. */
@@ -92,6 +93,8 @@ export function closedError(cause?: unknown): RefusedError {
 }
 
 const ASK_TIMEOUT_MS = 5_000;
+/** The longest time that the end of a loop waits for its consumer to be deleted. */
+const DISCARD_TIMEOUT_MS = 1_000;
 /** The time that a pull waits for its first message. */
 const PULL_MS = 5_000;
 /** The time after which a pull without an answer counts as lost, beyond its own. */
@@ -148,10 +151,12 @@ export interface PullEnd {
 export class JetStream {
   readonly #connection: Connection;
   readonly #stream: string;
+  readonly #api: string;
 
-  constructor(connection: Connection, stream: string) {
+  constructor(connection: Connection, { name, api }: StreamAddress) {
     this.#connection = connection;
-    this.#stream = stream;
+    this.#stream = name;
+    this.#api = api;
   }
 
   /**
@@ -178,6 +183,17 @@ export class JetStream {
     await this.#ask(`CONSUMER.DELETE.${this.#stream}.${consumer}`, {});
   }
 
+  /** Deletes a consumer that JetStream would forget anyway, so a failure does not matter. */
+  async discard(consumer: string): Promise<void> {
+    await this.#ask(`CONSUMER.DELETE.${this.#stream}.${consumer}`, {}, DISCARD_TIMEOUT_MS).catch(() => undefined);
+  }
+
+  /** Returns the sequence of the last message on a subject: 0 if there is none, undefined if JetStream does not say. */
+  async lastSequence(subject: string): Promise<number | undefined> {
+    const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { last_by_subj: subject }).catch(() => undefined);
+    return reply?.error?.err_code === MESSAGE_NOT_FOUND ? 0 : reply?.message?.seq;
+  }
+
   /**
    * Returns whether the stream still has a message. After a power failure a stream can lose its end and reuse the
    * sequences, so the time is compared too.
@@ -201,7 +217,7 @@ export class JetStream {
       isSound,
       isVain: count === 0 && performance.now() - startedMs < PULL_MS / 2,
     });
-    const subject = `$JS.API.CONSUMER.MSG.NEXT.${this.#stream}.${consumer}`;
+    const subject = `${this.#api}.CONSUMER.MSG.NEXT.${this.#stream}.${consumer}`;
     const request = { batch: messagesMax, no_wait: true, expires: PULL_MS * NANOSECONDS_PER_MS };
     // Messages keep their own subjects, which needs a separate inbox.
     const options = { maxWait: PULL_MS + PULL_SLACK_MS, noMux: true };
@@ -220,56 +236,71 @@ export class JetStream {
     return endOf(false);
   }
 
-  async #ask(verb: string, body: object): Promise<ApiResponse> {
+  async #ask(verb: string, body: object, timeout = ASK_TIMEOUT_MS): Promise<ApiResponse> {
     try {
-      const options = { timeout: ASK_TIMEOUT_MS };
-      const request = () => this.#connection.request(`$JS.API.${verb}`, bytesOf(body), options);
+      const options = { timeout };
+      const request = () => this.#connection.request(`${this.#api}.${verb}`, bytesOf(body), options);
       const { data } = await ask(this.#connection, request);
       return JSON.parse(new TextDecoder().decode(data)) as ApiResponse;
     } catch (error) {
-      throw refusalOf(error);
+      throw refusalOf(error, this.#api);
     }
   }
 
   #checked({ error, ...info }: ApiResponse): ConsumerInfo {
     if (error === undefined) return info;
     if (error.err_code !== STREAM_NOT_FOUND) {
-      const isPassing = error.code === 503;
+      const isPassing = error.code === 503 || PASSING.has(error.err_code);
       throw new RefusedError(
         error.code,
         `JetStream refused to read decisions: ${error.description}.`,
-        undefined,
+        error,
         isPassing,
       );
     }
     throw new RefusedError(
       404,
-      `JetStream has no stream ${this.#stream}, so earlier decisions are not available. Create it with \`stele stream create\`.`,
+      `JetStream has no stream ${this.#stream}, so earlier decisions are not available. If another JetStream domain has it, set jetstreamDomain or --jetstream-domain. Otherwise create it with \`stele stream create\`.`,
     );
   }
 }
 
 type ApiResponse = ConsumerInfo & {
-  readonly message?: { readonly time: string };
+  readonly message?: { readonly seq: number; readonly time: string };
   readonly error?: { readonly code: number; readonly err_code: number; readonly description: string };
 };
 
 const CONSUMER_NOT_FOUND = 10_014;
 const MESSAGE_NOT_FOUND = 10_037;
 const STREAM_NOT_FOUND = 10_059;
+/** The errors for a stream, and for a consumer, whose servers are down. */
+const OFFLINE: readonly unknown[] = [10_118, 10_119];
+/** The errors that pass by themselves, although JetStream does not give them the status 503. */
+const PASSING: ReadonlySet<unknown> = new Set([
+  10_006, // JetStream is not clustered yet: the server is starting.
+  10_007, // The stream is not assigned to the server yet.
+  10_009, // The server is no longer the leader.
+  10_026, // The stream has as many consumers as it allows, until idle ones expire.
+  ...OFFLINE,
+]);
 /** The statuses of a normal end: no messages, or none in time. */
 const PULL_ENDS: ReadonlySet<number | undefined> = new Set([404, 408]);
+
+/** Returns whether an error says that the stream or the consumer exists, on servers that are down. */
+export function isOffline(error: unknown): boolean {
+  return error instanceof RefusedError && OFFLINE.includes(Object(error.cause).err_code);
+}
 
 function bytesOf(body: object): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(body));
 }
 
-function refusalOf(error: unknown): unknown {
+function refusalOf(error: unknown, api: string): unknown {
   switch (natsFaultOf(error)) {
     case 'no-responders':
       return new RefusedError(
         503,
-        'JetStream does not answer on this NATS server, so there is no stream of decisions. Enable JetStream, then create the stream with `stele stream create`.',
+        `JetStream does not answer on ${api}, so the stream of decisions cannot be read. On a leaf node, set jetstreamDomain or --jetstream-domain to the domain of the hub. Enable JetStream only if no server has it, then run \`stele stream create\`.`,
         error,
         true,
       );
@@ -278,7 +309,7 @@ function refusalOf(error: unknown): unknown {
     case 'permissions':
       return new RefusedError(
         403,
-        'NATS does not permit this connection to read the stream of decisions. Permit it to publish on $JS.API.CONSUMER.>, $JS.API.STREAM.MSG.GET.> and $JS.ACK.>.',
+        `NATS does not permit this connection to read the stream of decisions. Permit it to publish on ${api}.CONSUMER.>, ${api}.STREAM.MSG.GET.> and $JS.ACK.>.`,
         error,
       );
     case 'closed':

@@ -1,17 +1,19 @@
 import { LRUCache } from 'lru-cache';
 import type { Connection } from '../connection.ts';
 import type { Answer } from '../requests/attempt.ts';
+import { decidedIn } from './announcements.ts';
 import { OrderedConsumer } from './consumers.ts';
-import { Feed, type Kept } from './feed.ts';
+import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
-import { decidedIn } from './watch.ts';
+import type { Kept } from './reader.ts';
 
 /** The approximate size of an entry beside its name and value. */
 const ENTRY_BYTES = 300;
 
 /**
- * A cache of decided registers. They never change, so an entry is always what a read would return; empty registers
- * are not cached. Only answers of the service are accepted, because anybody may publish an event.
+ * A cache of decided registers. They never change, so an entry is never wrong, though it may outlast the retirement
+ * of its name. Empty registers are not cached. Only answers of the service are accepted, because anybody may
+ * publish an event.
  */
 export class DecidedCache {
   readonly #answers: LRUCache<string, Answer>;
@@ -25,6 +27,10 @@ export class DecidedCache {
 
   get(name: string): Answer | undefined {
     return this.#answers.get(name);
+  }
+
+  forget(name: string): void {
+    this.#answers.delete(name);
   }
 
   /**

@@ -8,7 +8,7 @@ export type Attempt =
   /** The attempt may have started the operation, and its outcome is unknown. */
   | { readonly type: 'in-doubt'; readonly failure: Failure }
   /** The caller aborted it. */
-  | { readonly type: 'aborted'; readonly hasLeft: boolean };
+  | { readonly type: 'aborted'; readonly isSent: boolean };
 
 /** The answer that settles an operation. */
 export interface Answer {
@@ -23,7 +23,7 @@ export interface Answer {
   readonly tooLarge: string | undefined;
 }
 
-export type Outcome = 'won' | 'lost' | 'decided' | 'empty' | 'listed';
+export type Outcome = 'won' | 'lost' | 'decided' | 'empty' | 'listed' | 'retired';
 
 export interface Failure {
   /** A sentence. */
@@ -32,6 +32,9 @@ export interface Failure {
   readonly passing: boolean;
   readonly cause?: unknown;
 }
+
+/** By default an attempt ends before a member gives up on a majority and says so, so this sentence names that cause. */
+export const NO_ANSWER = 'There was no answer in time, as when no majority of the members is up.';
 
 export function inDoubt(reason: string, passing: boolean, cause?: unknown): Attempt {
   return { type: 'in-doubt', failure: { reason, passing, cause } };
@@ -55,38 +58,45 @@ export class Call implements FrameEntry {
   readonly opId: string;
   readonly value: Uint8Array;
   readonly deadlineMs: number;
+  /** The time between sending it and giving it up. */
+  readonly tryMs: number;
   /** Resolves with the result. Never rejects. */
   readonly attempt: Promise<Attempt>;
   settle!: (attempt: Attempt | Promise<Attempt>) => void;
-  #state: 'waiting' | 'left' | 'recalled' = 'waiting';
+  #isSent = false;
+  #isAbandoned = false;
 
-  constructor({ name, opId, value }: FrameEntry, deadlineMs: number) {
+  constructor({ name, opId, value }: FrameEntry, deadlineMs: number, tryMs: number) {
     this.name = name;
     this.opId = opId;
     this.value = value;
     this.deadlineMs = deadlineMs;
+    this.tryMs = tryMs;
     this.attempt = new Promise((resolve) => {
       this.settle = resolve;
     });
   }
 
-  /**
-   * Marks it as sent.
-   * @returns false if it was taken back.
-   */
-  leave(): boolean {
-    if (this.#state === 'recalled') return false;
-    this.#state = 'left';
-    return true;
+  /** Whether its caller has stopped waiting. */
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
   }
 
   /**
-   * Takes it back if it was not sent yet.
+   * Marks it as sent.
+   * @returns false if it was abandoned, and must not be sent.
+   */
+  send(): boolean {
+    this.#isSent = !this.#isAbandoned;
+    return this.#isSent;
+  }
+
+  /**
+   * Records that its caller has stopped waiting.
    * @returns whether it was already sent.
    */
-  recall(): boolean {
-    if (this.#state === 'left') return true;
-    this.#state = 'recalled';
-    return false;
+  abandon(): boolean {
+    this.#isAbandoned = true;
+    return this.#isSent;
   }
 }

@@ -1,8 +1,9 @@
 import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntriesMax } from '../../contract/frame.ts';
 import { isWithin } from '../../contract/names.ts';
-import { attempt } from '../../contract/way-in.ts';
+import { attempt } from '../../nats-libraries/guarded-callbacks.ts';
 import { untilAborted } from '../abort.ts';
 import { type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
+import { Refetches } from './refetches.ts';
 import type { Requester } from './requester.ts';
 import type { TryTime } from './settle.ts';
 
@@ -27,7 +28,7 @@ const BYTES_MAX = 524_288;
  */
 const TRY_SHARE_MIN = 0.5;
 /** The same limit when the message is sent. It is lower, so that an admitted call has time to wait for others. */
-const LEAVING_SHARE_MIN = 0.25;
+const SENDING_SHARE_MIN = 0.25;
 
 /** The number of scopes that are remembered as not permitted. Beyond it, all are tried again. */
 const DENIED_MAX = 1_000;
@@ -49,6 +50,7 @@ export class Outbox {
   readonly #gatherings = new Map<string, Gathering>();
   /** Scopes whose batches NATS does not permit. */
   readonly #denied = new Set<string>();
+  readonly #refetches = new Refetches((call) => sendAlone(this.#options, call));
 
   constructor(options: OutboxOptions) {
     this.#options = options;
@@ -61,7 +63,7 @@ export class Outbox {
       const attempt = this.#options.sendAlone(entry, tryMs);
       return signal === undefined ? attempt : untilAborted(signal, attempt);
     }
-    const call = new Call(entry, performance.now() + leftMs);
+    const call = new Call(entry, performance.now() + leftMs, tryMs);
     this.#gatheringOf(scope).add(call);
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
   }
@@ -78,7 +80,7 @@ export class Outbox {
     const known = this.#gatherings.get(scope);
     if (known !== undefined) return known;
     const onIdle = () => this.#gatherings.delete(scope);
-    const gathering = new Gathering(this.#options, scope, () => this.#deny(scope), onIdle);
+    const gathering = new Gathering(this.#options, this.#refetches, scope, () => this.#deny(scope), onIdle);
     this.#gatherings.set(scope, gathering);
     return gathering;
   }
@@ -95,6 +97,7 @@ export class Outbox {
  */
 class Gathering {
   readonly #options: OutboxOptions;
+  readonly #refetches: Refetches;
   readonly #subject: string;
   readonly #onDenied: () => void;
   readonly #onIdle: () => void;
@@ -108,8 +111,9 @@ class Gathering {
    * @param onDenied called if NATS does not permit the subject.
    * @param onIdle called when it has nothing left to do and can be discarded.
    */
-  constructor(options: OutboxOptions, scope: string, onDenied: () => void, onIdle: () => void) {
+  constructor(options: OutboxOptions, refetches: Refetches, scope: string, onDenied: () => void, onIdle: () => void) {
     this.#options = options;
+    this.#refetches = refetches;
     this.#subject = options.subjectOf(scope);
     this.#onDenied = onDenied;
     this.#onIdle = onIdle;
@@ -167,7 +171,7 @@ class Gathering {
     const { requester, tryTimeoutMs } = this.#options;
     const { payloadBytesMax } = requester;
     const entriesMax = Math.min(ENTRIES_MAX, frameEntriesMax(payloadBytesMax));
-    const soonestMs = performance.now() + tryTimeoutMs * LEAVING_SHARE_MIN;
+    const soonestMs = performance.now() + tryTimeoutMs * SENDING_SHARE_MIN;
     const calls: Call[] = [];
     let room = Math.min(BYTES_MAX, payloadBytesMax);
     let passed = 0;
@@ -176,7 +180,7 @@ class Gathering {
       if (calls.length > 0 && (room < 0 || calls.length >= entriesMax)) break;
       passed += 1;
       if (call.deadlineMs < soonestMs) call.settle(TOO_LATE);
-      else if (call.leave()) calls.push(call);
+      else if (call.send()) calls.push(call);
     }
     this.#waiting.splice(0, passed);
     return calls;
@@ -186,7 +190,7 @@ class Gathering {
   async #carry(calls: readonly Call[]): Promise<void> {
     const [only] = calls;
     if (only === undefined || calls.length > 1) return await this.#carryTogether(calls);
-    only.settle(await this.#sendAlone(only));
+    only.settle(await sendAlone(this.#options, only));
   }
 
   async #carryTogether(calls: readonly Call[]): Promise<void> {
@@ -194,7 +198,7 @@ class Gathering {
       (soonestMs, { deadlineMs }) => Math.min(soonestMs, deadlineMs),
       Number.POSITIVE_INFINITY,
     );
-    const timeoutMs = this.#tryMsUntil(endsMs);
+    const timeoutMs = tryMsUntil(Math.max(...calls.map(({ tryMs }) => tryMs)), endsMs);
     const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), { timeoutMs });
     if (!('type' in results)) {
       for (const [index, call] of calls.entries()) call.settle(this.#attemptOf(call, results[index]));
@@ -204,15 +208,7 @@ class Gathering {
     if (status === 403) this.#onDenied();
     // A tracing agent may add headers to a message that was full.
     const mayGoAlone = status === 403 || status === 413;
-    for (const call of calls) call.settle(mayGoAlone ? this.#sendAlone(call) : results);
-  }
-
-  #sendAlone(call: Call): Promise<Attempt> {
-    return this.#options.sendAlone(call, this.#tryMsUntil(call.deadlineMs));
-  }
-
-  #tryMsUntil(deadlineMs: number): number {
-    return Math.max(1, Math.min(this.#options.tryTimeoutMs, deadlineMs - performance.now()));
+    for (const call of calls) call.settle(mayGoAlone && !call.isAbandoned ? sendAlone(this.#options, call) : results);
   }
 
   #attemptOf(call: Call, result: FrameResult | undefined): Attempt | Promise<Attempt> {
@@ -223,7 +219,7 @@ class Gathering {
       case 'lost':
       case 'decided':
         // The reply had no room for the value.
-        if (code === 413) return this.#sendAlone(call);
+        if (code === 413) return this.#refetches.fetch(call);
         return { type: 'answered', outcome, ballot, winner, bytes: body, tooLarge: undefined };
       case 'won':
       case 'empty':
@@ -234,6 +230,14 @@ class Gathering {
         return inDoubt(textOf(body), true);
     }
   }
+}
+
+function sendAlone(options: OutboxOptions, call: Call): Promise<Attempt> {
+  return options.sendAlone(call, tryMsUntil(call.tryMs, call.deadlineMs));
+}
+
+function tryMsUntil(tryMs: number, deadlineMs: number): number {
+  return Math.max(1, Math.min(tryMs, deadlineMs - performance.now()));
 }
 
 const TOO_LATE = notStarted(429, 'This client had more requests in progress than it could send in time.', false);

@@ -1,4 +1,3 @@
-import { problemWithServer } from '../../contract/connection-status.ts';
 import { decodeResults, type FrameResult, isFrame } from '../../contract/frame.ts';
 import {
   BALLOT_HEADER,
@@ -8,13 +7,14 @@ import {
   OUTCOME_HEADER,
 } from '../../contract/headers.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
-import { deniedBy, natsFaultOf } from '../../contract/nats-errors.ts';
-import { Pulse } from '../../contract/pulse.ts';
 import { asError } from '../../contract/thrown.ts';
-import { ask } from '../../contract/way-in.ts';
-import { payloadBytesMaxOf } from '../../contract/way-out.ts';
+import { problemWithServer } from '../../nats-libraries/connection-status.ts';
+import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { deniedBy, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { Pulse } from '../../nats-libraries/pulse.ts';
+import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
-import { type Answer, type Attempt, inDoubt, notStarted, type Outcome, refusedWith } from './attempt.ts';
+import { type Answer, type Attempt, inDoubt, NO_ANSWER, notStarted, type Outcome, refusedWith } from './attempt.ts';
 
 /**
  * Finds out which requests NATS denied. Its error has a subject but no message id, and the NATS libraries reject the
@@ -64,7 +64,6 @@ const spellsOf = new WeakMap<Connection, Map<string, Spell>>();
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
 
-/** Returns whether a reply is from the service, and not from something else that listens on its subjects. */
 function isOfService({ headers, data }: Message): boolean {
   // A tracing agent of a member may add headers to a frame, which has none of its own.
   if (isFrame(data)) return true;
@@ -73,20 +72,29 @@ function isOfService({ headers, data }: Message): boolean {
 
 /** Reads the reply to a frame: the results of its entries, or one result for all. */
 function resultsOf(reply: Message): readonly FrameResult[] | Attempt {
-  return isFrame(reply.data) ? decodeResults(reply.data) : attemptOf(reply);
+  return isFrame(reply.data) ? decodeResults(reply.data) : failureOf(reply);
 }
 
 /** Reads the reply to a request for one register. */
 function attemptOf(reply: Message): Attempt {
-  const header = (name: string) => reply.headers?.get(name) ?? '';
-  const outcome = header(OUTCOME_HEADER);
-  const code = header(ERROR_CODE_HEADER);
-  // The register is decided. The service says `unavailable`, because a plain client would take the empty payload for
-  // its value.
-  if (outcome === 'unavailable' && code === '413') return answerOf('decided', reply);
+  const outcome = headerOf(reply, OUTCOME_HEADER);
   if (SETTLED.has(outcome)) return answerOf(outcome as Outcome, reply);
-  const reason = header(ERROR_HEADER) || 'The service did not say why.';
-  return outcome === 'refused' ? refusedWith(Number(code) || 503, reason) : inDoubt(reason, true);
+  // For a value that does not fit, the service says `unavailable`, because a plain client would take the empty payload
+  // for the value. Other replies can be too large as well, so only a winner proves a decision.
+  const isTooLarge = outcome === 'unavailable' && headerOf(reply, ERROR_CODE_HEADER) === '413';
+  const isDecided = isTooLarge && headerOf(reply, OP_ID_HEADER) !== '';
+  return isDecided ? answerOf('decided', reply) : failureOf(reply);
+}
+
+/** Reads a reply that says nothing about any register. */
+function failureOf(reply: Message): Attempt {
+  const reason = headerOf(reply, ERROR_HEADER) || 'The service did not say why.';
+  if (headerOf(reply, OUTCOME_HEADER) !== 'refused') return inDoubt(reason, true);
+  return refusedWith(Number(headerOf(reply, ERROR_CODE_HEADER)) || 503, reason);
+}
+
+function headerOf({ headers }: Message, name: string): string {
+  return headers?.get(name) ?? '';
 }
 
 function answerOf(outcome: Outcome, { headers, data }: Message): Answer {
@@ -113,6 +121,16 @@ function streamOf(data: Uint8Array): string | undefined {
   return typeof stream === 'string' ? stream : undefined;
 }
 
+/** The form of the replies to one kind of request. */
+export interface ReplyForm<Read = Attempt> {
+  /** Returns whether a reply is from the service, and not from something else that listens on its subjects. */
+  readonly isOfService: (reply: Message) => boolean;
+  readonly read: (reply: Message) => Read;
+}
+
+const OF_REGISTER: ReplyForm = { isOfService, read: attemptOf };
+const OF_BATCH: ReplyForm<readonly FrameResult[] | Attempt> = { isOfService, read: resultsOf };
+
 interface RequestOptions {
   readonly timeoutMs: number;
   readonly headers?: MessageHeaders;
@@ -120,6 +138,8 @@ interface RequestOptions {
 
 /** Sends requests, and classifies their results. */
 export class Requester {
+  /** Calls in different realms are never the same write. Empty, because any two connections may reach one cluster. */
+  readonly realm: string = '';
   readonly #connection: Connection;
   readonly #spells: Map<string, Spell>;
   /**
@@ -145,20 +165,20 @@ export class Requester {
   }
 
   /** Attempts an operation once. Never rejects. */
-  attempt(subject: string, payload: Uint8Array, options: RequestOptions): Promise<Attempt> {
-    return this.#ask(subject, payload, options, attemptOf);
+  attempt(subject: string, payload: Uint8Array, options: RequestOptions, form = OF_REGISTER): Promise<Attempt> {
+    return this.#ask(subject, payload, options, form);
   }
 
   /** Attempts a frame of operations once. Returns the result of each, or one result for all. Never rejects. */
   attemptBatch(subject: string, frame: Uint8Array, options: RequestOptions): Promise<readonly FrameResult[] | Attempt> {
-    return this.#ask(subject, frame, options, resultsOf);
+    return this.#ask(subject, frame, options, OF_BATCH);
   }
 
   async #ask<Read>(
     subject: string,
     payload: Uint8Array,
     options: RequestOptions,
-    read: (reply: Message) => Read,
+    { isOfService, read }: ReplyForm<Read>,
   ): Promise<Read | Attempt> {
     const lack = problemWithServer(this.#connection.info);
     if (lack !== undefined) return notStarted(503, lack, false);
@@ -170,7 +190,7 @@ export class Requester {
     spell.begin();
     let isDenied = false;
     try {
-      const reply = await this.#request(subject, payload, options);
+      const reply = await this.#request(subject, payload, options, isOfService);
       if (reply === undefined) return inDoubt(NO_ANSWER, true);
       if (isOfService(reply)) return read(reply);
       // A plain request ends with its first reply, from any sender. The next attempt reads more than one.
@@ -192,6 +212,7 @@ export class Requester {
     subject: string,
     payload: Uint8Array,
     { timeoutMs, headers }: RequestOptions,
+    isOfService: ReplyForm['isOfService'],
   ): Promise<Message | undefined> {
     const connection = this.#connection;
     const more = headers === undefined ? {} : { headers };
@@ -207,7 +228,6 @@ export class Requester {
   }
 }
 
-const NO_ANSWER = 'There was no answer in time.';
 const SILENT =
   'There was no answer in time: the NATS server of this connection does not respond, and no other one was reached yet.';
 
@@ -226,7 +246,7 @@ function attemptOfError(cause: unknown, mayHaveLeft: boolean): Attempt {
     case 'no-responders':
       return notStarted(
         503,
-        'No member serves registers on this NATS server: none is up, or the prefix differs.',
+        'No member serves registers on this NATS server: no majority of the members is up, or the prefix differs.',
         true,
         cause,
       );

@@ -1,17 +1,30 @@
 import { RefusedError, type SteleError } from '../../contract/errors.ts';
+import { RETIRED_CODE } from '../../contract/retirement.ts';
 import { onAbort } from '../abort.ts';
-import type { Answer, Attempt } from './attempt.ts';
+import { type Answer, type Attempt, type Failure, NO_ANSWER } from './attempt.ts';
+import type { FirstTry } from './first-try.ts';
 
 export interface SettleOptions {
   readonly timeoutMs: number;
   readonly tryTimeoutMs: number;
+  readonly firstTry?: FirstTry | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Whether an attempt without an answer may have changed something. */
   readonly hasEffects: boolean;
+  /** Returns whether another call may have started the same operation. */
+  readonly isStartedElsewhere?: () => boolean;
+  /** Returns whether a call that has ended may have started it. */
+  readonly wasStartedBefore?: () => boolean;
   /** The beginning of the sentence for an operation that was not started. */
   readonly notStarted: string;
   /** Creates the error for an operation without a certain answer. */
   readonly inDoubt: (reason: string, cause: unknown) => SteleError;
+  /**
+   * Creates the error for a retired name. Only writes and reads have it: for a list, the same status means that its
+   * cursor is too old.
+   * @param isInDoubt whether an attempt of this call may have started the operation.
+   */
+  readonly retired?: (isInDoubt: boolean) => SteleError;
 }
 
 /** The time limits of an attempt. */
@@ -34,42 +47,69 @@ const TRY_MIN_MS = 100;
  * @throws the reason of an aborted signal, unless the operation has effects and may have started.
  */
 export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, options: SettleOptions): Promise<Answer> {
-  const { timeoutMs, tryTimeoutMs, signal } = options;
+  const { timeoutMs, firstTry, signal } = options;
   const deadlineMs = performance.now() + timeoutMs;
-  let doubtful = false;
+  let doubt: Failure | undefined;
   for (let tries = 1; ; tries += 1) {
-    const leftMs = Math.max(1, deadlineMs - performance.now());
-    const attempt = signal?.aborted ? NOT_BEGUN : await tryOnce({ tryMs: Math.min(tryTimeoutMs, leftMs), leftMs });
+    const startedMs = performance.now();
+    const leftMs = Math.max(1, deadlineMs - startedMs);
+    const result = signal?.aborted
+      ? NOT_BEGUN
+      : await tryOnce({ tryMs: Math.min(tryMsOf(tries, options), leftMs), leftMs });
+    firstTry?.note(performance.now() - startedMs);
+    const attempt = inLightOfEarlierCalls(result, options);
     if (attempt.type === 'answered') return attempt;
-    doubtful ||= attempt.type === 'in-doubt';
+    // The last attempt often times out only because it had little time. An earlier answer tells more about the cause.
+    if (attempt.type === 'in-doubt' && (doubt === undefined || attempt.failure.reason !== NO_ANSWER))
+      doubt = attempt.failure;
     const pauseMs = jitteredPauseMs(tries);
     const isPassing = attempt.type !== 'aborted' && attempt.failure.passing;
-    if (!isPassing || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs) throw errorOf(attempt, doubtful, options);
+    if (!isPassing || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs)
+      throw errorIfRetired(attempt, doubt, options) ?? errorOf(attempt, doubt, options);
     await pause(pauseMs, signal);
   }
 }
 
-const NOT_BEGUN: Attempt = { type: 'aborted', hasLeft: false };
+function tryMsOf(tries: number, { firstTry, tryTimeoutMs, timeoutMs }: SettleOptions): number {
+  return tries === 1 && firstTry !== undefined ? firstTry.timeoutMs(tryTimeoutMs, timeoutMs) : tryTimeoutMs;
+}
+
+const NOT_BEGUN: Attempt = { type: 'aborted', isSent: false };
+
+/** Permissions and the largest payload can change, and differ between servers. Other refusals depend on the request. */
+const CHANGEABLE_STATUSES: ReadonlySet<number> = new Set([403, 413]);
+
+/** Takes a refusal for a passing one if an earlier call may have been accepted, and so may still take effect. */
+function inLightOfEarlierCalls(attempt: Attempt, { wasStartedBefore }: SettleOptions): Attempt {
+  if (attempt.type !== 'not-started' || !CHANGEABLE_STATUSES.has(attempt.status) || !wasStartedBefore?.())
+    return attempt;
+  return { ...attempt, failure: { ...attempt.failure, passing: true } };
+}
+
+function errorIfRetired(attempt: Attempt, doubt: Failure | undefined, { retired }: SettleOptions): unknown {
+  return attempt.type === 'not-started' && attempt.status === RETIRED_CODE ? retired?.(doubt !== undefined) : undefined;
+}
 
 /**
  * Chooses the error to throw.
- * @param doubtful whether an attempt may have started the operation.
+ * @param doubt the failure of an attempt that may have started the operation, if there was one.
  */
 function errorOf(
   attempt: Exclude<Attempt, Answer>,
-  doubtful: boolean,
-  { signal, hasEffects, notStarted, inDoubt }: SettleOptions,
+  doubt: Failure | undefined,
+  { signal, hasEffects, isStartedElsewhere, notStarted, inDoubt }: SettleOptions,
 ): unknown {
   if (attempt.type === 'aborted') {
-    const mayHaveStarted = hasEffects && (doubtful || attempt.hasLeft);
+    const mayHaveStarted = hasEffects && (doubt !== undefined || attempt.isSent);
     return mayHaveStarted ? inDoubt('The caller stopped waiting.', signal?.reason) : signal?.reason;
   }
-  const { reason, passing, cause } = attempt.failure;
+  const { reason, passing, cause } = attempt.type === 'in-doubt' ? (doubt ?? attempt.failure) : attempt.failure;
   // A permanent refusal settles a read. It says nothing about an earlier attempt of a write.
-  if (attempt.type === 'not-started' && !(doubtful && (hasEffects || passing))) {
-    return new RefusedError(attempt.status, `${notStarted}: ${reason}`, cause, passing || attempt.status === 429);
-  }
-  return inDoubt(reason, cause);
+  if (attempt.type === 'in-doubt' || (doubt !== undefined && (hasEffects || passing))) return inDoubt(reason, cause);
+  const isRetryable = passing || attempt.status === 429;
+  // Callers repeat a write for as long as its outcome is unknown, so a closed connection or a bad request must reach them.
+  if (isRetryable && isStartedElsewhere?.()) return inDoubt(reason, cause);
+  return new RefusedError(attempt.status, `${notStarted}: ${reason}`, cause, isRetryable);
 }
 
 /**

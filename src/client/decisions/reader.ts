@@ -1,0 +1,99 @@
+import type { StreamAddress } from '../../contract/decisions-stream.ts';
+import { BadInputError, ValueError } from '../../contract/errors.ts';
+import { onAbort } from '../abort.ts';
+import type { Connection } from '../connection.ts';
+import { subscriptionOver } from '../loops.ts';
+import type { DecisionsOptions } from '../options.ts';
+import type { Decided, Decisions, KeptDecision } from '../outcomes.ts';
+import { decidedIn, type Watched } from './announcements.ts';
+import { DurableConsumer, OrderedConsumer, type Position, placeOf } from './consumers.ts';
+import { Feed } from './feed.ts';
+import { JetStream } from './jetstream.ts';
+
+/** Says where the stream keeps some decisions, and how to read them. */
+export interface Kept extends Watched {
+  readonly stream: StreamAddress;
+  /** Converts a decision to the type that the caller expects, or throws. */
+  readonly shape: (decided: Decided) => Promise<Decided>;
+  /** Takes the promise of a reader's start. Later writes wait for it, so that the reader cannot miss them. */
+  readonly onStarting: (started: Promise<void>) => void;
+}
+
+/** Reads the stream of decisions. Before the loop begins, it only asks where the stream ends, for `from: 'now'`. */
+export function readDecisions(connection: Connection, kept: Kept, options: DecisionsOptions): Decisions {
+  const { durable, from = 'start', ack = 'auto', signal } = options;
+  signal?.throwIfAborted();
+  const stream = new JetStream(connection, kept.stream);
+  const position = positionOf(from);
+  if (durable !== undefined) assertDurable(durable);
+  assertAck(ack, durable);
+  const consumer =
+    durable === undefined
+      ? new OrderedConsumer(stream, kept.subject, position)
+      : new DurableConsumer(stream, durable, kept.subject, position);
+  // If that request fails, the consumer begins at the end of the stream, or reports why it cannot.
+  const started =
+    from === 'now' ? stream.lastSequence(kept.subject).then((last) => consumer.startAfter(last)) : undefined;
+  if (started !== undefined) kept.onStarting(started);
+  const feed = new Feed(stream, consumer);
+  const endAbort = onAbort(signal, () => feed.end({ error: signal?.reason }));
+  const letGo = kept.hold(() => feed.end());
+  const stop = () => {
+    endAbort();
+    letGo();
+    feed.end();
+  };
+  return subscriptionOver(decisionsIn(feed, kept, ack, started), stop, signal);
+}
+
+async function* decisionsIn(
+  feed: Feed,
+  { nameIn, decode, shape }: Kept,
+  ack: 'auto' | 'manual',
+  started: Promise<void> | undefined,
+): AsyncGenerator<KeptDecision, void> {
+  await started;
+  await feed.start();
+  for await (const message of feed.messages(ack)) {
+    const finish = () => feed.finish(message);
+    const decided = decidedIn(message, nameIn, decode);
+    // The message is not from a member.
+    if (decided === undefined) {
+      finish();
+      continue;
+    }
+    const shaped = await shape(decided).catch((error: unknown) => {
+      // A value that does not fit never will, so the next loop must skip it. Any other error may pass.
+      if (ValueError.is(error) && error.register === decided.name) finish();
+      throw error;
+    });
+    const decision = { ...shaped, sequence: placeOf(message).sequence };
+    // Programs that do not use `ack` may compare or clone their decisions.
+    yield Object.defineProperty(decision, 'ack', { value: finish, enumerable: ack === 'manual' });
+  }
+}
+
+function positionOf(from: unknown): Position {
+  if (from === 'now') return undefined;
+  if (from === 'start') return 0;
+  if (typeof from === 'number' && Number.isSafeInteger(from) && from >= 1) return from - 1;
+  throw new BadInputError(
+    `The option from is ${shown(from)}. It must be "start", "now", or the sequence of a decision in the stream, from 1.`,
+  );
+}
+
+function assertDurable(durable: unknown): void {
+  if (typeof durable === 'string' && /^[A-Za-z0-9_-]{1,64}$/.test(durable)) return;
+  throw new BadInputError(
+    `The option durable is ${shown(durable)}. It must be 1 to 64 characters of A-Z a-z 0-9 _ -, such as "billing".`,
+  );
+}
+
+function assertAck(ack: unknown, durable: string | undefined): void {
+  if (ack === 'auto' || (ack === 'manual' && durable !== undefined)) return;
+  throw new BadInputError(
+    `The option ack is ${shown(ack)}. It must be "auto", or "manual" together with the option durable.`,
+  );
+}
+
+const shown = (option: unknown) => (typeof option === 'bigint' ? `${option}n` : JSON.stringify(option));

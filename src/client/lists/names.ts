@@ -1,0 +1,40 @@
+import { BadInputError } from '../../contract/errors.ts';
+import { cursorOf } from '../../contract/list-cursor.ts';
+import { problemWithName } from '../../contract/names.ts';
+import type { ListOptions } from '../options.ts';
+import { orderedPage } from './earlier-release.ts';
+import { type Page, Pages, type PagesOptions } from './pages.ts';
+
+/**
+ * Lists the names of decided registers in order. Nothing is sent before the first name is asked for.
+ * @throws BadInputError at once, for an invalid `limit` or `after`.
+ */
+export function listNames(client: PagesOptions, pattern: string, options: ListOptions): AsyncGenerator<string, void> {
+  const { limit, after } = options;
+  if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 1)) {
+    const given = typeof limit === 'number' ? limit : `of type ${typeof limit}`;
+    throw new BadInputError(`The option limit is ${given}. It must be a whole number, 1 or more.`);
+  }
+  const problem = after === undefined ? undefined : problemWithName(after);
+  if (problem !== undefined) throw new BadInputError(`The option after is not a name. ${problem}`);
+  return namesIn(new Pages(client, pattern, options), after ?? '', limit);
+}
+
+/** Yields the names of each page while the next one is on its way. */
+async function* namesIn(pages: Pages, after: string, limit: number | undefined): AsyncGenerator<string, void> {
+  let [last, left] = [after, limit];
+  const request = (cursor: string) => {
+    const page = orderedPage(pages, cursor, last, left);
+    // The caller may leave the loop before it reads the page.
+    page.catch(() => undefined);
+    return page;
+  };
+  for (let coming: Promise<Page> | undefined = request(cursorOf(after)); coming !== undefined; ) {
+    const page: Page = await coming;
+    const names = page.names.slice(0, left);
+    last = names.at(-1) ?? last;
+    if (left !== undefined) left -= names.length;
+    coming = page.after === undefined || left === 0 ? undefined : request(page.after);
+    yield* names;
+  }
+}

@@ -1,0 +1,102 @@
+import { BadInputError } from '../contract/errors.ts';
+import { onAbort } from './abort.ts';
+import type { Subscription } from './outcomes.ts';
+
+/* The parts that give all loops the same behavior. The section "Loops" of `docs/GUIDE.md` states it. */
+
+/** The life of a loop that sends requests. Its signal stops the requests once the loop ends, for whatever reason. */
+export class Loop {
+  readonly #controller = new AbortController();
+  readonly signal: AbortSignal = this.#controller.signal;
+  readonly #given: AbortSignal | undefined;
+  #unlink: () => void = () => undefined;
+  #hasEnded = false;
+
+  constructor(given?: AbortSignal) {
+    this.#given = given;
+  }
+
+  /** Begins to follow the caller's signal. */
+  begin(): void {
+    const abort = () => this.#controller.abort(this.#given?.reason);
+    if (this.#given?.aborted) abort();
+    else this.#unlink = onAbort(this.#given, abort);
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+    this.#unlink();
+    this.#controller.abort();
+  }
+
+  /** Makes a loop over items that have ended throw. It would otherwise look like a loop over no items. */
+  once<Item>(items: AsyncGenerator<Item, void>): AsyncGenerator<Item, void> {
+    const iterate = () => {
+      if (this.#hasEnded) throw new BadInputError('Another loop has used these items. Make a new call for each loop.');
+      return items;
+    };
+    return Object.assign(items, { [Symbol.asyncIterator]: iterate });
+  }
+}
+
+/** Lets `await` run a loop to its end. The result is an array of the items, which `for await` accepts too. */
+export function awaitable<Item>(items: AsyncIterable<Item>): AsyncIterable<Item> {
+  let collected: Promise<Item[]> | undefined;
+  const then: Promise<Item[]>['then'] = (onDone, onError) => {
+    collected ??= collect(items);
+    return collected.then(onDone, onError);
+  };
+  return Object.assign(items, { then });
+}
+
+async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const all: Item[] = [];
+  for await (const item of items) all.push(item);
+  return Object.defineProperty(all, Symbol.asyncIterator, {
+    async *value() {
+      yield* all.values();
+    },
+  });
+}
+
+/** Creates a subscription that one loop can read. Leaving the loop ends it, and no item follows an abort. */
+export function subscriptionOver<Item>(
+  items: AsyncIterable<Item>,
+  stop: () => void,
+  signal: AbortSignal | undefined,
+): Subscription<Item> {
+  let isTaken = false;
+  return {
+    [Symbol.asyncIterator]() {
+      if (isTaken) throw new BadInputError('Another loop already uses this subscription. Create one for each loop.');
+      isTaken = true;
+      const iterator = untilLeft(items, stop, signal);
+      const leave = iterator.return.bind(iterator);
+      // A generator that waits for an item would see `return` only after that item, which may never come.
+      const stopAndLeave = () => {
+        stop();
+        return leave();
+      };
+      return Object.assign(iterator, { return: stopAndLeave });
+    },
+    stop,
+    async [Symbol.asyncDispose]() {
+      stop();
+    },
+  };
+}
+
+async function* untilLeft<Item>(
+  items: AsyncIterable<Item>,
+  stop: () => void,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Item, void> {
+  try {
+    for await (const item of items) {
+      signal?.throwIfAborted();
+      yield item;
+    }
+  } finally {
+    stop();
+  }
+}

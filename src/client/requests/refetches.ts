@@ -1,0 +1,60 @@
+import { type Attempt, type Call, notStarted } from './attempt.ts';
+import { ByteWindow, UNKNOWN_VALUE_BYTES } from './window.ts';
+
+/** The least time that a call needs to fetch its value. */
+const FETCH_MIN_MS = 250;
+
+const QUEUED = new Error('The value waited behind other large values.');
+const TOO_LATE = notStarted(
+  429,
+  'This client asked for more large values than it could receive in time.',
+  false,
+  QUEUED,
+);
+
+/** Repeats an operation for as long as it fails only because it waited behind other values, which did arrive. */
+export async function untilItsTurn<Result>(operation: () => Promise<Result>): Promise<Result> {
+  for (;;) {
+    try {
+      return await operation();
+    } catch (error) {
+      if (Object(error).cause !== QUEUED) throw error;
+    }
+  }
+}
+
+/** Fetches the values that had no room in the reply to a batch: each alone, and not all at once. */
+export class Refetches {
+  readonly #sendAlone: (call: Call) => Promise<Attempt>;
+  readonly #window = new ByteWindow();
+  readonly #waiting: { readonly call: Call; readonly settle: (attempt: Attempt) => void }[] = [];
+
+  constructor(sendAlone: (call: Call) => Promise<Attempt>) {
+    this.#sendAlone = sendAlone;
+  }
+
+  /** Sends a call again once there is room. Never rejects. */
+  fetch(call: Call): Promise<Attempt> {
+    if (this.#window.hasRoom) return this.#send(call);
+    return new Promise((settle) => this.#waiting.push({ call, settle }));
+  }
+
+  async #send(call: Call): Promise<Attempt> {
+    const startedMs = performance.now();
+    this.#window.add(UNKNOWN_VALUE_BYTES);
+    const attempt = await this.#sendAlone(call);
+    this.#window.remove(UNKNOWN_VALUE_BYTES, performance.now() - startedMs);
+    this.#sendWaiting();
+    return attempt;
+  }
+
+  #sendWaiting(): void {
+    while (this.#window.hasRoom) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      const { call, settle } = next;
+      if (call.isAbandoned || call.deadlineMs - performance.now() < FETCH_MIN_MS) settle(TOO_LATE);
+      else void this.#send(call).then(settle);
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../contract/errors.ts';
+import type { FrameEntry } from '../../contract/frame.ts';
+import { RecentNames } from '../../contract/recent-names.ts';
+import type { Answer, Attempt } from './attempt.ts';
+import { type SettleOptions, settle, type TryTime } from './settle.ts';
+
+/*
+ * A refusal speaks of one request, but calls with one name and operation id are one write. So this process remembers
+ * which writes may have started, and reports a later call that is refused for the moment as unknown. It cannot know
+ * the calls of other processes, so the refusal of a call with the caller's own id speaks of that call only.
+ */
+
+/** The number of writes of each kind that are remembered at least. */
+const REMEMBERED_WRITES = 20_000;
+
+/** The number of calls in progress for each write with the caller's own id. */
+const inProgress = new Map<string, number>();
+const won = new RecentNames(REMEMBERED_WRITES);
+/** A caller can repeat these with the id of the outcome. They are many, and must not push out the others. */
+const wonWithGeneratedId = new RecentNames(REMEMBERED_WRITES);
+/** Kept apart from the writes that won, so that those do not push them out. */
+const inDoubt = new RecentNames(REMEMBERED_WRITES);
+/** The writes that were reported as unknown for ever, because their names are retired. */
+const givenUp = new RecentNames(REMEMBERED_WRITES);
+
+type Write = Pick<FrameEntry, 'name' | 'opId'>;
+
+interface SettleWriteOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'firstTry' | 'signal'> {
+  /** Whether the caller chose the operation id. Only then can there be an earlier call for the same write. */
+  readonly hasOwnId: boolean;
+  /** See `Requester.realm`. */
+  readonly realm?: string;
+  /** Creates the error for a retired name. */
+  readonly retired: () => RetiredError;
+}
+
+/** Repeats a write until it is settled: see `settle`. */
+export function settleWrite(
+  write: Write,
+  tryOnce: (time: TryTime) => Promise<Attempt>,
+  { timeoutMs, tryTimeoutMs, firstTry, signal, hasOwnId, realm = '', retired }: SettleWriteOptions,
+): Promise<Answer> {
+  const options: SettleOptions = {
+    timeoutMs,
+    tryTimeoutMs,
+    firstTry,
+    signal,
+    hasEffects: true,
+    notStarted: hasOwnId
+      ? `This call to write register ${write.name} started nothing, but any other call with its operation id may take effect`
+      : `Register ${write.name} was not written`,
+    inDoubt: (reason, cause) => {
+      inDoubt.add(keyOf(write, realm));
+      return unknownOutcome(write, reason, cause);
+    },
+    retired: (isInDoubt) => errorOfRetired(write, keyOf(write, realm), retired(), isInDoubt),
+  };
+  return (hasOwnId ? settleAmongOthers : settleFirst)(keyOf(write, realm), tryOnce, options);
+}
+
+async function settleFirst(
+  key: string,
+  tryOnce: (time: TryTime) => Promise<Attempt>,
+  options: SettleOptions,
+): Promise<Answer> {
+  const answer = await settle(tryOnce, options);
+  if (answer.outcome === 'won') wonWithGeneratedId.add(key);
+  return answer;
+}
+
+async function settleAmongOthers(
+  key: string,
+  tryOnce: (time: TryTime) => Promise<Attempt>,
+  options: SettleOptions,
+): Promise<Answer> {
+  const calls = () => inProgress.get(key) ?? 0;
+  const wasStartedBefore = () => inDoubt.has(key) || hasWon(key);
+  const isStartedElsewhere = () => calls() > 1 || wasStartedBefore();
+  inProgress.set(key, calls() + 1);
+  try {
+    const answer = await settle(tryOnce, { ...options, isStartedElsewhere, wasStartedBefore });
+    if (answer.outcome === 'won') won.add(key);
+    return answer;
+  } finally {
+    if (calls() > 1) inProgress.set(key, calls() - 1);
+    else inProgress.delete(key);
+  }
+}
+
+/**
+ * Chooses the error for a write of a retired name. One that may have taken effect is unknown, but only once: callers
+ * repeat a write for as long as it is unknown, and would never end.
+ */
+function errorOfRetired(write: Write, key: string, retired: RetiredError, isInDoubt: boolean): SteleError {
+  const mayHaveStarted = isInDoubt || inDoubt.has(key) || (inProgress.get(key) ?? 0) > 1;
+  if (!mayHaveStarted || hasWon(key) || givenUp.has(key)) return retired;
+  givenUp.add(key);
+  return new UnknownOutcomeError(
+    write.opId,
+    `The outcome of the write of register ${write.name} is unknown, and can no longer be settled: it may have won before the name was retired. Do not repeat it.`,
+    retired,
+    false,
+  );
+}
+
+function hasWon(key: string): boolean {
+  return won.has(key) || wonWithGeneratedId.has(key);
+}
+
+/** Realms and names contain no blank, so the key is unambiguous. */
+function keyOf({ name, opId }: Write, realm: string): string {
+  return `${realm} ${name} ${opId}`;
+}
+
+function unknownOutcome({ name, opId }: Write, reason: string, cause: unknown): UnknownOutcomeError {
+  return new UnknownOutcomeError(
+    opId,
+    `The outcome of the write of register ${name} is unknown: ${reason} It may or may not take effect. Write the same value again with { opId: ${JSON.stringify(opId)} } to settle it.`,
+    cause,
+  );
+}

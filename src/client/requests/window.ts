@@ -1,0 +1,39 @@
+/*
+ * Limits the bytes in flight to what the link carries in time, much as the congestion window of TCP does. It measures
+ * how much longer an operation takes than the fastest one. While that delay is short and the limit is in use, the limit
+ * grows by the bytes of each finished operation; otherwise it shrinks by them. A limit that is too low costs throughput.
+ * One that is too high makes attempts time out, and their retries send the same bytes again.
+ */
+
+/** The size to assume for an unknown value: the largest that members accept by default. */
+export const UNKNOWN_VALUE_BYTES = 65_536;
+export const WINDOW_BYTES_MAX = 16_777_216;
+const WINDOW_BYTES_INITIAL = 4 * UNKNOWN_VALUE_BYTES;
+const WINDOW_BYTES_MIN = 2 * UNKNOWN_VALUE_BYTES;
+/** A quarter of the default time for an attempt, because the limit may double before a delay shows. */
+const DELAY_MAX_MS = 250;
+
+export class ByteWindow {
+  #bytes = 0;
+  #bytesMax = WINDOW_BYTES_INITIAL;
+  #fastestMs = Number.POSITIVE_INFINITY;
+
+  get hasRoom(): boolean {
+    return this.#bytes < this.#bytesMax;
+  }
+
+  /** Records that an operation has begun. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+  }
+
+  /** Records that an operation has ended, and adjusts the limit. */
+  remove(bytes: number, tookMs: number): void {
+    // An operation without bytes may have failed before it was sent.
+    if (bytes === 0) return;
+    this.#fastestMs = Math.min(this.#fastestMs, tookMs);
+    if (tookMs - this.#fastestMs > DELAY_MAX_MS) this.#bytesMax = Math.max(WINDOW_BYTES_MIN, this.#bytesMax - bytes);
+    else if (this.#bytes * 2 >= this.#bytesMax) this.#bytesMax = Math.min(WINDOW_BYTES_MAX, this.#bytesMax + bytes);
+    this.#bytes -= bytes;
+  }
+}

@@ -1,0 +1,77 @@
+import { UnknownOutcomeError } from '../../contract/errors.ts';
+import { jsonIn } from '../../contract/json-bytes.ts';
+import type { RetireResult } from '../../contract/retirement.ts';
+import type { Subjects } from '../../contract/subjects.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { untilAborted } from '../abort.ts';
+import type { Message } from '../connection.ts';
+import type { RetireOutcome } from '../outcomes.ts';
+import { type Attempt, inDoubt, notStarted, refusedWith } from '../requests/attempt.ts';
+import { overlapping } from '../requests/overlapping.ts';
+import type { ReplyForm, Requester } from '../requests/requester.ts';
+import { type SettleOptions, settle, type TryTime } from '../requests/settle.ts';
+import type { AskedRule } from './rule.ts';
+
+interface RequestOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'signal'> {
+  readonly requester: Requester;
+  readonly subjects: Subjects;
+}
+
+/**
+ * Asks the members for a rule, and repeats that until a majority has applied it.
+ * @throws the errors of `RegisterClient.retire` that can occur once something may have been sent.
+ */
+export async function requestRetirement(
+  { requester, subjects, timeoutMs, tryTimeoutMs, signal }: RequestOptions,
+  { rule: { name }, body }: AskedRule,
+): Promise<RetireOutcome> {
+  const subject = subjects.retireOf(name);
+  const payload = new TextEncoder().encode(JSON.stringify(body));
+  /** The number of attempts that may have added the rule. */
+  let started = 0;
+  const ask = overlapping(async (leftMs) => {
+    started += 1;
+    const attempt = await requester.attempt(subject, payload, { timeoutMs: leftMs }, REPLIES);
+    if (attempt.type === 'not-started') started -= 1;
+    return explained(attempt, subject, subjects);
+  });
+  const tryOnce = (time: TryTime) => (signal === undefined ? ask(time) : untilAborted(signal, ask(time)));
+  const { bytes } = await settle(tryOnce, {
+    timeoutMs,
+    // A rule takes several rounds among the members, and an early repetition only adds to their work.
+    tryTimeoutMs: 2 * tryTimeoutMs,
+    signal,
+    hasEffects: true,
+    notStarted: `The request to retire ${name} was refused`,
+    inDoubt: (reason, cause) =>
+      new UnknownOutcomeError(
+        '',
+        `The outcome of the request to retire ${name} is unknown: ${reason} It may or may not take effect. Repeating it is safe.`,
+        cause,
+      ),
+  });
+  const { isNew } = jsonIn(bytes) as RetireOutcome;
+  return { isNew: isNew || started > 1 };
+}
+
+const OUTCOMES: ReadonlySet<unknown> = new Set<RetireResult['outcome']>(['retired', 'unknown', 'refused']);
+
+const REPLIES: ReplyForm = { isOfService: ({ data }) => OUTCOMES.has(Object(jsonIn(data)).outcome), read: attemptOf };
+
+function attemptOf({ data }: Message): Attempt {
+  const result = jsonIn(data) as RetireResult;
+  if (result.outcome === 'refused') return refusedWith(result.code, result.error);
+  if (result.outcome === 'unknown') return inDoubt('No majority of the members confirmed it in time.', true);
+  return { type: 'answered', outcome: 'retired', ballot: '', winner: '', bytes: data, tooLarge: undefined };
+}
+
+/** Names the permissions in a refusal by NATS. No role for writes and reads includes them. */
+function explained(attempt: Attempt, subject: string, { retireOf }: Subjects): Attempt {
+  if (attempt.type !== 'not-started') return attempt;
+  const { status, failure } = attempt;
+  const needs = `The user needs the permission to publish on ${subject}, and the members need release 0.2.0 or later and the permission to subscribe to ${retireOf('>')}.`;
+  if (status === 403) return notStarted(status, `NATS does not permit it. ${needs}`, false, failure.cause);
+  if (natsFaultOf(failure.cause) !== 'no-responders') return attempt;
+  const reason = `No member listens on ${subject}: none is up, the prefix differs, or the mappings of groups lack that subject. ${needs}`;
+  return notStarted(status, reason, true, failure.cause);
+}

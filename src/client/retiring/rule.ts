@@ -1,0 +1,37 @@
+import { BadInputError } from '../../contract/errors.ts';
+import type { Retirement } from '../../contract/retirement.ts';
+import { parseRetirement } from '../../contract/retirement.ts';
+import type { RetireOptions } from '../options.ts';
+
+/** A rule of retirement, and the body of the request for it. */
+export interface AskedRule {
+  readonly rule: Retirement;
+  readonly body: object;
+}
+
+/**
+ * Reads the arguments of `retire`. A call without a mark retires the whole name, so nothing that the caller may have
+ * meant as a mark is ignored.
+ * @throws BadInputError
+ */
+export function ruleOf(name: string, options: RetireOptions): AskedRule {
+  if (!isPlain(options)) throw badInput('The options must be a plain object, such as { before } or { keep }.');
+  const { dryRun, signal: _signal, timeoutMs: _timeoutMs, ...mark } = options;
+  if (dryRun !== undefined && typeof dryRun !== 'boolean') throw badInput('The option dryRun must be true or false.');
+  const body = mark.before instanceof Date ? { ...mark, before: mark.before.toJSON() ?? 'Invalid Date' } : mark;
+  const rule = parseRetirement(name, body);
+  if (typeof rule === 'string') throw badInput(rule);
+  return { rule, body };
+}
+
+/** Returns false for a `Date`, a `Map`, a promise and other objects whose own fields do not show what they hold. */
+function isPlain(options: object | null): boolean {
+  if (options === null || Object.getOwnPropertyNames(options).length !== Object.keys(options).length) return false;
+  const prototype: object | null = Object.getPrototypeOf(options);
+  // Some test runners have another `Object.prototype`.
+  return prototype === null || Object.hasOwn(prototype, 'isPrototypeOf');
+}
+
+function badInput(problem: string): BadInputError {
+  return new BadInputError(`${problem} Nothing was retired.`);
+}

@@ -1,0 +1,86 @@
+import { BadInputError } from '../../index.ts';
+
+/** The options that `runIdempotent` and `idempotentEndpoint` share. */
+export interface IdempotencySettings {
+  /** The name below which the registers are, such as `payments`. Up to 160 characters. */
+  readonly scope: string;
+  /** The time after which another call may take over from one without a result. 30,000 ms by default. */
+  readonly leaseMs?: number | undefined;
+  /** The time that a call waits for the result of another. 5,000 ms by default; 0 does not wait. */
+  readonly waitMs?: number | undefined;
+  /** Whether a handler that throws ends its lease at once. `false` by default. */
+  readonly releaseOnError?: boolean | undefined;
+  /**
+   * The least time for which a key is remembered, such as `'7d'` (units: s, m, h, d). Then its registers are retired.
+   * For ever by default. Adding or changing it forgets keys, as a new scope does.
+   */
+  readonly keep?: string | undefined;
+}
+
+export interface IdempotencyOptions extends IdempotencySettings {
+  /** The identity of the caller, such as the id of an account. Each caller has its own keys. */
+  readonly caller: string;
+  /** Any text that is not empty. */
+  readonly key: string;
+  /** The request, as JSON or a Uint8Array. All calls with the key must have the same. */
+  readonly payload: unknown;
+}
+
+/** One run of a handler. */
+export interface IdempotentRun {
+  /** The fencing token: 1, and one more for each takeover. */
+  readonly attempt: number;
+  /** A hash of scope, caller and key, the same in all attempts: an idempotency key for other systems. */
+  readonly id: string;
+}
+
+/** The result of a key, and the attempt that produced it. */
+export interface IdempotentOutcome<Result> extends IdempotentRun {
+  readonly result: Result;
+  /** Whether another call produced it. */
+  readonly isReplay: boolean;
+}
+
+/** Leaves room in the 255 bytes of a name for a time, a hash and a step. */
+const SCOPE = /^(?!_)(?=.{1,160}$)[\w=/-]+(\.[\w=/-]+)*$/;
+const DURATION_MS_MAX = 2_147_483_647;
+
+/**
+ * Fills in the defaults.
+ * @throws BadInputError for an invalid setting.
+ */
+export function parseSettings({
+  scope,
+  leaseMs = 30_000,
+  waitMs = 5_000,
+  releaseOnError = false,
+  keep,
+}: IdempotencySettings) {
+  if (typeof scope !== 'string' || !SCOPE.test(scope)) {
+    throw badOption('scope', 'the name of a register of up to 160 characters, such as "payments"');
+  }
+  assertDuration('leaseMs', leaseMs, 1);
+  assertDuration('waitMs', waitMs, 0);
+  if (typeof releaseOnError !== 'boolean') throw badOption('releaseOnError', 'true or false');
+  if (keep !== undefined && !(keepMsOf(keep) > 0)) {
+    throw badOption('keep', 'a whole number from 1 with the unit s, m, h or d, such as "7d", or left out');
+  }
+  return { scope, leaseMs, waitMs, releaseOnError, keep };
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+/** Reads a duration such as `7d`. Returns 0 for anything else. */
+export function keepMsOf(keep: string): number {
+  const [, count = '', unit = ''] = (typeof keep === 'string' && /^(\d{1,6})([smhd])$/.exec(keep)) || [];
+  return Number(count) * (UNIT_MS[unit] ?? 0);
+}
+
+function assertDuration(option: string, durationMs: number, leastMs: number): void {
+  if (Number.isInteger(durationMs) && durationMs >= leastMs && durationMs <= DURATION_MS_MAX) return;
+  throw badOption(option, `a whole number of milliseconds from ${leastMs} to ${DURATION_MS_MAX}`);
+}
+
+export function badOption(option: string, rule: string): BadInputError {
+  return new BadInputError(`The option ${option} must be ${rule}. The handler did not run.`);
+}

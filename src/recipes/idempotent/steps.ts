@@ -1,0 +1,144 @@
+import { type Decided, type Registers, SteleError, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
+import { exactly } from '../doubles.ts';
+import { whyNeverWritten, withPlainZeros } from '../results.ts';
+import { isBytes } from './fingerprint.ts';
+
+/*
+ * The history of a key is a chain of registers: `<name>.1`, `<name>.2`, … The first one is a claim. The one after a
+ * claim holds either the end of that attempt or the claim of a successor. So an attempt that was taken over cannot
+ * store a result, and the result is always that of the highest attempt.
+ */
+
+/** The right to run the handler. */
+export interface ClaimNote {
+  readonly type: 'claim';
+  readonly attempt: number;
+  readonly fingerprint: string;
+  /** On the wall clock of the runner. */
+  readonly startedMs: number;
+  readonly leaseMs: number;
+}
+
+/** A record of this recipe. It is stored as one line of JSON, whatever the codec. Raw bytes follow `bytes`. */
+type Note =
+  | ClaimNote
+  | { readonly type: 'released' }
+  | { readonly type: 'not-kept'; readonly reason: string }
+  | { readonly type: 'bytes' };
+
+export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'; readonly result: unknown }) & {
+  readonly number: number;
+  /** The id of the write. */
+  readonly winner: string;
+  /** Whether this call wrote it. */
+  readonly isOurs: boolean;
+};
+
+/** How a note begins. Other results are wrapped in `{ result }`, so none begins like this. */
+const NOTE = '{"stele/recipes":';
+const RETRY_PAUSE_MS = 250;
+
+/** Reads and writes the chain of one key. */
+export class Steps {
+  readonly registers: Registers;
+  readonly name: string;
+
+  constructor(registers: Registers, name: string) {
+    this.registers = registers;
+    this.name = name;
+  }
+
+  nameOf(number: number): string {
+    return `${this.name}.${number}`;
+  }
+
+  async find(number: number): Promise<Step | undefined> {
+    const found = await this.registers.find(this.nameOf(number));
+    return found && stepIn(found, number, false);
+  }
+
+  /** Waits for a step. Returns undefined if there is none in time. */
+  async waitFor(number: number, waitMs: number): Promise<Step | undefined> {
+    const found = await decidedWithin(this.registers, this.nameOf(number), waitMs);
+    return found && stepIn(found, number, false);
+  }
+
+  /** Writes a note. Returns the step, which may be that of another call. */
+  note(number: number, note: Note): Promise<Step> {
+    return this.#write(number, bytesOf(note), 0);
+  }
+
+  /** Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`. */
+  async end(number: number, result: unknown, untilMs: number): Promise<Step> {
+    try {
+      const value = isBytes(result)
+        ? bytesOf({ type: 'bytes' }, result)
+        : await exactly(this.registers, this.nameOf(number), withPlainZeros({ result }));
+      return await this.#write(number, value, untilMs);
+    } catch (error) {
+      const reason = whyNeverWritten(error);
+      if (reason === undefined) throw error;
+      return await this.#write(number, bytesOf({ type: 'not-kept', reason }), untilMs);
+    }
+  }
+
+  /** Repeats an unknown outcome at least once: a claim whose writer gave up blocks the key for a whole lease. */
+  async #write(number: number, value: unknown, untilMs: number): Promise<Step> {
+    const opId = crypto.randomUUID();
+    let doubt: UnknownOutcomeError | undefined;
+    for (let tries = 1; ; tries += 1) {
+      try {
+        const decided = await this.registers.write(this.nameOf(number), value, { opId });
+        return stepIn(decided, number, decided.winner === opId);
+      } catch (error) {
+        if (UnknownOutcomeError.is(error)) doubt = error;
+        const isWanted = performance.now() < untilMs || (tries === 1 && doubt !== undefined);
+        if (!(isWanted && SteleError.is(error) && error.isRetryable)) throw doubt ?? error;
+      }
+      if (tries > 1) await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+    }
+  }
+}
+
+/** Waits for a register. Returns undefined if it is not decided in time. */
+export async function decidedWithin(
+  registers: Registers,
+  name: string,
+  waitMs: number,
+  signal?: AbortSignal,
+): Promise<Decided | undefined> {
+  try {
+    return await registers.waitFor(name, { timeoutMs: Math.max(1, Math.ceil(waitMs)), signal });
+  } catch (error) {
+    if (WaitTimeoutError.is(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Joins one line of JSON and the bytes after it. */
+export function joinLine(line: object, rest: Uint8Array = new Uint8Array()): Uint8Array {
+  const head = new TextEncoder().encode(`${JSON.stringify(line)}\n`);
+  const bytes = new Uint8Array(head.length + rest.length);
+  bytes.set(head);
+  bytes.set(rest, head.length);
+  return bytes;
+}
+
+/** Splits what `joinLine` has joined. */
+export function splitLine<Line>(bytes: Uint8Array) {
+  const end = bytes.indexOf(0x0a);
+  const line = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end))) as Line;
+  return { line, rest: new Uint8Array(bytes.subarray(end + 1)) };
+}
+
+const bytesOf = (note: Note, rest?: Uint8Array) => joinLine({ 'stele/recipes': note }, rest);
+
+function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
+  const place = { number, winner, isOurs };
+  if (new TextDecoder().decode(bytes.subarray(0, NOTE.length)) !== NOTE) {
+    return { type: 'result', result: (value as { readonly result?: unknown }).result, ...place };
+  }
+  const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);
+  const note = line['stele/recipes'];
+  return note.type === 'bytes' ? { type: 'result', result: rest, ...place } : { ...note, ...place };
+}

@@ -1,0 +1,111 @@
+import { BadInputError, type CallOptions, type Registers, RetiredError } from '../index.ts';
+import { clientOf, untyped } from './doubles.ts';
+import { endOf, markOf } from './ends.ts';
+import { ignoreRetired } from './retired.ts';
+
+/** The most cells that an appender writes at the same time. No cell that is this far below a written one is empty. */
+export const AHEAD_MAX = 100;
+/** A cell holds a list of one entry; an empty list fills a hole. */
+const FILLER: readonly never[] = [];
+
+/** The registers of a shared log, one for each position. */
+export class Cells {
+  readonly #registers: Registers;
+  readonly #name: string;
+  /** All cells below it are decided or retired. */
+  #end = 0;
+
+  constructor(registers: Registers, name: string) {
+    this.#registers = registers;
+    this.#name = name;
+  }
+
+  nameOf(position: number): string {
+    return `${this.#name}.${position}`;
+  }
+
+  /** Writes a cell, and returns whether the write won. It loses if others have written and trimmed the cell. */
+  async write(position: number, content: unknown): Promise<boolean> {
+    try {
+      return (await this.#registers.write(this.nameOf(position), content)).outcome === 'won';
+    } catch (error) {
+      // A write that may have won is unknown instead, and must not be appended again.
+      if (RetiredError.is(error)) return false;
+      throw error;
+    }
+  }
+
+  /** Fills a cell if it is empty, and returns its content; undefined if it is retired. */
+  async fill(position: number, options?: CallOptions): Promise<unknown> {
+    const name = this.nameOf(position);
+    try {
+      const { outcome, value } = await untyped(this.#registers).write(name, FILLER, options);
+      return outcome === 'won' ? value : await this.#registers.read(name, options);
+    } catch (error) {
+      return ignoreRetired(error);
+    }
+  }
+
+  /** Returns the first position that is not trimmed. */
+  first(options?: CallOptions): Promise<number> {
+    return markOf(this.#registers, this.#name, options);
+  }
+
+  /** Retires the cells below a position. */
+  async trim(before: number, options: CallOptions): Promise<void> {
+    const client = clientOf(this.#registers);
+    if (client === undefined) throw new BadInputError('These registers cannot retire names. Nothing was trimmed.');
+    const end = await this.closeHoles(options);
+    if (before > end) {
+      throw new BadInputError(`The log ${this.#name} ends before position ${end}, so it was not trimmed to ${before}.`);
+    }
+    await client.retire(this.#name, { ...options, before });
+  }
+
+  /** Records that all cells below a position are decided. */
+  decidedBelow(end: number): void {
+    this.#end = Math.max(this.#end, end);
+  }
+
+  /** Returns the end of the log, after it has filled every empty cell before it. */
+  async closeHoles(options?: CallOptions): Promise<number> {
+    const end = await endOf(this.#registers, (position) => this.nameOf(position), this.#end, options);
+    for await (const _ of this.settled(Math.max(this.#end, end - AHEAD_MAX), end, options));
+    this.decidedBelow(end);
+    return end;
+  }
+
+  /** Yields the permanent contents of some cells, and fills those that are empty. A retired one has none. */
+  async *settled(
+    from: number,
+    to: number,
+    options?: CallOptions,
+  ): AsyncGenerator<{ position: number; content: unknown }> {
+    let position = from;
+    for await (const cell of this.#readEach(from, to, options)) {
+      if ('error' in cell) yield { position, content: ignoreRetired(cell.error) };
+      else yield { position, content: cell.value ?? (await this.fill(position, options)) };
+      position += 1;
+    }
+  }
+
+  async *#readEach(
+    from: number,
+    to: number,
+    options?: CallOptions,
+  ): AsyncGenerator<{ value: unknown } | { error: unknown }> {
+    const names = this.#namesOf(from, to);
+    const client = clientOf(this.#registers);
+    if (client !== undefined) yield* client.readMany(names, options);
+    else
+      for (const name of names)
+        yield await this.#registers.read(name, options).then(
+          (value) => ({ value }),
+          (error: unknown) => ({ error }),
+        );
+  }
+
+  *#namesOf(from: number, to: number): Generator<string> {
+    for (let position = from; position < to; position += 1) yield this.nameOf(position);
+  }
+}

@@ -1,0 +1,68 @@
+import { randomUUID } from 'node:crypto';
+import type { Connection } from '../client/connection.ts';
+import { type Attempt, inDoubt, notStarted } from '../client/requests/attempt.ts';
+import { Requester } from '../client/requests/requester.ts';
+import { BadInputError } from '../contract/errors.ts';
+import { matcherOf, problemWithPattern } from '../contract/patterns.ts';
+import { subjectsOf } from '../contract/subjects.ts';
+
+/** How a write fails. `pattern` limits the fault to matching registers, as in `watch`. */
+export type WriteFault =
+  | { readonly outcome: 'unknown'; readonly takesEffect: boolean; readonly pattern?: string | undefined }
+  | { readonly outcome: 'refused'; readonly pattern?: string | undefined };
+
+// The client retries neither of them, so its caller gets the error at once.
+const UNKNOWN = inDoubt('The test asked for this with failNextWrite.', false);
+const REFUSED = notStarted(429, 'The test asked for this with failNextWrite.', false);
+
+const SUBJECTS = subjectsOf();
+
+/** Sends the requests of a client, and fails those writes for which a test has planned a fault. */
+export class FaultyRequester extends Requester {
+  /** Test registers have a cluster of their own, so the writes of an earlier test say nothing about theirs. */
+  override readonly realm = randomUUID();
+  readonly #ready: Promise<unknown>;
+  readonly #planned: { readonly fault: WriteFault; readonly matches: (name: string) => boolean }[] = [];
+
+  /** @param ready resolves once the members serve. */
+  constructor(connection: Connection, ready: Promise<unknown>) {
+    super(connection);
+    this.#ready = ready;
+  }
+
+  /** @throws BadInputError for an invalid fault. */
+  plan(fault: WriteFault): void {
+    const isValid =
+      fault?.outcome === 'refused' || (fault?.outcome === 'unknown' && typeof fault.takesEffect === 'boolean');
+    if (!isValid) {
+      throw new BadInputError(
+        "A fault is { outcome: 'refused' }, or { outcome: 'unknown' } with takesEffect set to true or false.",
+      );
+    }
+    const { pattern = '>' } = fault;
+    const problem = problemWithPattern(pattern);
+    if (problem !== undefined) throw new BadInputError(problem);
+    this.#planned.push({ fault: { ...fault }, matches: matcherOf(pattern) });
+  }
+
+  override async attempt(...request: Parameters<Requester['attempt']>): Promise<Attempt> {
+    const fault = this.#takeFault(request[0]);
+    await this.#ready;
+    if (fault === undefined) return await super.attempt(...request);
+    if (fault.outcome === 'refused') return REFUSED;
+    if (!fault.takesEffect) return UNKNOWN;
+    const attempt = await super.attempt(...request);
+    if (attempt.type === 'answered') return UNKNOWN;
+    // It has not taken effect yet, so the fault waits for the next attempt on this register.
+    const name = SUBJECTS.nameIn(request[0]);
+    if (attempt.type !== 'aborted' && attempt.failure.passing)
+      this.#planned.unshift({ fault, matches: matcherOf(name) });
+    return attempt;
+  }
+
+  #takeFault(subject: string): WriteFault | undefined {
+    if (!subject.startsWith(SUBJECTS.writeOf(''))) return undefined;
+    const index = this.#planned.findIndex(({ matches }) => matches(SUBJECTS.nameIn(subject)));
+    return index === -1 ? undefined : this.#planned.splice(index, 1)[0]?.fault;
+  }
+}

@@ -1,0 +1,99 @@
+import type { NatsConnection } from 'nats';
+import { decisionsStreamOf } from '../contract/decisions-stream.ts';
+import { createOpIds } from '../contract/op-ids.ts';
+import { subjectsOf } from '../contract/subjects.ts';
+import { createDecisionPublisher } from '../nats/decision-publisher.ts';
+import { type RegisterService, startRegisterService } from '../nats/service/service.ts';
+import { serveRetiring } from '../nats/tools.ts';
+import { NatsTransport } from '../nats/transport.ts';
+import { Epochs } from '../node/epochs.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../settings.ts';
+import { VERSION } from '../version.ts';
+import { MemoryStore } from './memory-store.ts';
+import { Broker } from './nats/broker.ts';
+import { MemoryConnection } from './nats/connection.ts';
+import { MemoryStream } from './nats/stream.ts';
+import { inLaterTurn, StoppableClock } from './real-time.ts';
+import type { Backend } from './test-registers.ts';
+
+const MEMBER = 'n1';
+const HOUR_MS = 3_600_000;
+
+/** The member has no peers and loses no message. So it is idle between requests, and gives none up on a busy machine. */
+const SETTINGS: Settings = {
+  ...DEFAULT_SETTINGS,
+  joinListenMs: 1,
+  operationTimeoutMs: HOUR_MS,
+  phaseTimeoutMs: HOUR_MS,
+  heartbeatMs: HOUR_MS,
+  peerSilentMs: 2 * HOUR_MS,
+};
+
+/**
+ * A cluster of one shipped member, with NATS, the stream of decisions and the store in memory. It loses its majority
+ * by freezing: requests wait, and are carried out when it is back.
+ */
+export class MemoryCluster implements Backend {
+  readonly connection: MemoryConnection;
+  readonly ready: Promise<RegisterService>;
+  /** A process may end while the member is idle, but not while a client waits for an answer. */
+  readonly #memberClock = new StoppableClock({ keepsAlive: false });
+  readonly #clientClock = new StoppableClock({ keepsAlive: true });
+  readonly #ofMember: MemoryConnection;
+
+  constructor() {
+    const broker = new Broker(inLaterTurn);
+    const subjects = subjectsOf();
+    new MemoryStream(broker, this.#memberClock, decisionsStreamOf(subjects), subjects.decidedOf('>'));
+    this.#ofMember = new MemoryConnection(broker, this.#memberClock);
+    // A busy machine must not fail a test, so only a frozen member lets a request time out.
+    this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
+    this.ready = this.#start();
+  }
+
+  async loseMajority(): Promise<void> {
+    await this.ready;
+    this.#ofMember.pause();
+  }
+
+  async restoreMajority(): Promise<void> {
+    await this.ready;
+    this.#ofMember.resume();
+  }
+
+  async close(): Promise<void> {
+    this.connection.close();
+    const service = await this.ready;
+    this.#memberClock.stop();
+    this.#clientClock.stop();
+    // It would wait for ever for requests that are under way.
+    void service.stop();
+    this.#ofMember.close();
+  }
+
+  async #start(): Promise<RegisterService> {
+    // It has all that the transport, the publisher and the service call.
+    const connection = this.#ofMember as unknown as NatsConnection;
+    const member = new Epochs(SETTINGS, {
+      newTransport: () => new NatsTransport({ connection, member: MEMBER, members: [MEMBER], session: 'memory' }),
+      store: new MemoryStore(MEMBER, [MEMBER]),
+      clock: this.#memberClock,
+      random: () => Math.random(),
+    });
+    member.subscribe(createDecisionPublisher({ connection }));
+    const serving = new Promise<void>((resolve) => {
+      member.listeners.on('state', ({ state }) => state === 'serving' && resolve());
+    });
+    const keepAlive = this.#clientClock.setTimeout(() => undefined, HOUR_MS);
+    member.start();
+    const options = { connection, member, settings: SETTINGS, newOpId: createOpIds(), version: VERSION };
+    const [service] = await Promise.all([startRegisterService(options), serving]);
+    this.#clientClock.clearTimeout(keepAlive);
+    service.open();
+    service.takeWrites(true);
+    // A reply fails only once the connection is closed.
+    const tools = { connection, subjects: subjectsOf(), onFailure: () => undefined };
+    serveRetiring(tools, (rule, done) => member.retire(rule, done));
+    return service;
+  }
+}

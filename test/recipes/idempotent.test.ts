@@ -1,0 +1,230 @@
+import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { BadInputError, RefusedError, UnknownOutcomeError } from '../../src/index.ts';
+import {
+  type IdempotencyOptions,
+  type IdempotentRun,
+  InProgressError,
+  KeyReusedError,
+  ResultNotKeptError,
+  runIdempotent,
+} from '../../src/recipes/index.ts';
+import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
+
+let registers: TestRegisters;
+beforeEach(() => {
+  registers = createMemoryRegisters({ timeoutMs: 30_000 });
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await registers[Symbol.asyncDispose]();
+});
+
+const REQUEST = { scope: 'pay', caller: 'ann', key: 'cart-17', payload: { amount: 20 }, waitMs: 60_000 };
+
+function call<Result>(handler: (run: IdempotentRun) => Result, options: Partial<IdempotencyOptions> = {}) {
+  return runIdempotent<Awaited<Result>>(
+    registers,
+    { ...REQUEST, ...options },
+    async (run): Promise<Awaited<Result>> => await handler(run),
+  );
+}
+
+const mustNotRun = () => expect.unreachable('The handler ran.');
+const fail = () => Promise.reject(new Error('The bank is down.'));
+
+/** Starts a call whose handler waits until the test ends it. */
+async function startSlow(options: Partial<IdempotencyOptions> = {}) {
+  let end: ((result: unknown) => void) | undefined;
+  const outcome = call(
+    () =>
+      new Promise((resolve) => {
+        end = resolve;
+      }),
+    options,
+  );
+  await expect.poll(() => end, { interval: 5 }).toBeDefined();
+  return { outcome, end: (result: unknown) => end?.(result) };
+}
+
+async function names(): Promise<string[]> {
+  const all: string[] = [];
+  for await (const { name } of registers.list()) all.push(name);
+  return all.sort();
+}
+
+test('of simultaneous calls one runs, and the others get its result as a replay', async () => {
+  const handler = vi.fn(() => sleep(20, { receipt: 4711 }));
+  const outcomes = await Promise.all(Array.from({ length: 50 }, () => call(handler)));
+  expect(handler).toHaveBeenCalledTimes(1);
+  expect(outcomes).toMatchObject(outcomes.map(() => ({ result: { receipt: 4711 }, attempt: 1 })));
+  expect(outcomes.filter(({ isReplay }) => !isReplay)).toHaveLength(1);
+  expect(await call(mustNotRun)).toMatchObject({ result: { receipt: 4711 }, isReplay: true });
+});
+
+test('a call that does not wait long enough is told that the key is in progress', async () => {
+  await startSlow();
+  for (const waitMs of [0, 20]) await expect(call(mustNotRun, { waitMs })).rejects.toThrow(InProgressError);
+});
+
+test('another payload is refused, during the run and after it; the order of properties does not count', async () => {
+  const { outcome, end } = await startSlow({ payload: { a: 1, b: { c: 2, d: 3 } } });
+  await expect(call(mustNotRun)).rejects.toThrow(KeyReusedError);
+  end('done');
+  await outcome;
+  await expect(call(mustNotRun, { payload: { a: '1', b: { c: 2, d: 3 } } })).rejects.toThrow(KeyReusedError);
+  expect(await call(mustNotRun, { payload: { b: { d: 3, c: 2 }, a: 1 } })).toMatchObject({ result: 'done' });
+});
+
+test('any text is a key, and no two pairs of caller and key meet', async () => {
+  const keys = ['a b.*.>', '鍵🔑', 'é', 'e\u0301', '\ud800', '\ud801', '\0', 'k'.repeat(1_000_000)];
+  const pairs = [...keys.map((key) => ['ann', key]), ['bob', 'é'], ['a', 'b.c'], ['a.b', 'c'], ['', 'a.b.c']];
+  for (const isReplay of [false, true]) {
+    for (const [index, [caller = '', key = '']] of pairs.entries()) {
+      expect(await call(() => index, { caller, key })).toMatchObject({ result: index, isReplay });
+    }
+  }
+});
+
+test('the stored form stays as it is, with all registers of a key below one name', async () => {
+  const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
+  vi.spyOn(Date, 'now').mockReturnValue(5);
+  const { id } = await call(() => 'done');
+  expect(id).toBe(sha256('["pay","ann","cart-17"]'));
+  expect(await names()).toEqual([`pay.${id}.1`, `pay.${id}.2`]);
+  const claim = { type: 'claim', attempt: 1, fingerprint: sha256('{"amount":20}'), startedMs: 5, leaseMs: 30_000 };
+  expect(await registers.read(`pay.${id}.1`)).toEqual({ 'stele/recipes': claim });
+  expect(await registers.read(`pay.${id}.2`)).toEqual({ result: 'done' });
+});
+
+test.each([
+  undefined,
+  null,
+  0,
+  '',
+  new Uint8Array([10, 255, 0]),
+  new Uint8Array(),
+  { 'stele/recipes': { type: 'released' } },
+])('the result %j comes back as it was', async (result) => {
+  expect((await call(() => result)).result).toEqual(result);
+  expect((await call(mustNotRun)).result).toEqual(result);
+});
+
+test.each([
+  ['large', 'x'.repeat(70_000), /larger than a register/],
+  ['larger than a message', new Uint8Array(2_000_000), /larger than a register/],
+  ['changed by JSON', { at: new Date(0) }, /Date/],
+  ['no JSON', { total: 1n }, /bigint/],
+])('a result that is %s is an error for all, and the handler does not run again', async (_, result, why) => {
+  await expect(call(() => result, { leaseMs: 1 })).rejects.toThrow(why);
+  await sleep(5);
+  await expect(call(mustNotRun)).rejects.toThrow(ResultNotKeptError);
+});
+
+test('a handler that throws keeps its lease', async () => {
+  await expect(call(fail)).rejects.toThrow('The bank is down.');
+  await expect(call(mustNotRun, { waitMs: 0 })).rejects.toThrow(InProgressError);
+});
+
+test('after the lease one call takes over, with the next attempt and the same id', async () => {
+  const runs: IdempotentRun[] = [];
+  const failing = (run: IdempotentRun) => runs.push(run) && fail();
+  for (const _ of [1, 2]) await expect(call(failing, { leaseMs: 30 })).rejects.toThrow('The bank is down.');
+  const outcomes = await Promise.all([1, 2, 3].map(() => call((run) => runs.push(run))));
+  expect(runs).toEqual([1, 2, 3].map((attempt) => ({ attempt, id: runs[0]?.id })));
+  expect(outcomes).toMatchObject(outcomes.map(() => ({ result: 3, attempt: 3 })));
+});
+
+test('with releaseOnError the next call runs at once', async () => {
+  await expect(call(fail, { releaseOnError: true })).rejects.toThrow('The bank is down.');
+  expect(await call(({ attempt }) => attempt, { waitMs: 0 })).toMatchObject({ result: 2, isReplay: false });
+  expect(await call(mustNotRun)).toMatchObject({ result: 2, attempt: 2 });
+});
+
+test.each([
+  ['returns', 'before', () => 'slow'],
+  ['returns', 'after', () => 'slow'],
+  ['throws', 'before', fail],
+  ['throws', 'after', fail],
+])('a slow runner that %s %s its successor gets the result of the successor', async (_, when, ending) => {
+  const slow = await startSlow({ leaseMs: 20 });
+  const successor = await startSlow();
+  const [first, second] = [() => slow.end(ending()), () => successor.end('successor')];
+  (when === 'before' ? first : second)();
+  await (when === 'before' ? sleep(20) : successor.outcome);
+  (when === 'before' ? second : first)();
+  expect(await slow.outcome).toMatchObject({ result: 'successor', attempt: 2, isReplay: true });
+  expect(await successor.outcome).toMatchObject({ result: 'successor', attempt: 2, isReplay: false });
+});
+
+test('a slow runner that nobody took over keeps its result', async () => {
+  expect(await call(() => sleep(20, 'slow'), { leaseMs: 1 })).toMatchObject({ result: 'slow', isReplay: false });
+});
+
+/** Sets the wall clock ahead. */
+function shiftClock(byMs: number): void {
+  vi.spyOn(Date, 'now').mockImplementation(() => Math.round(performance.timeOrigin + performance.now() + byMs));
+}
+
+// The runner has one second of real time for its answer, which a stalled machine can miss.
+test('a clock that is an hour ahead does not take over from a runner within its lease', { retry: 2 }, async () => {
+  const { outcome, end } = await startSlow();
+  await sleep(150);
+  shiftClock(3_600_000);
+  await expect(call(mustNotRun, { waitMs: 0 })).rejects.toThrow(InProgressError);
+  end('done');
+  expect(await outcome).toMatchObject({ result: 'done', attempt: 1 });
+});
+
+test('a claim from a clock that is an hour ahead is taken over after its lease', async () => {
+  shiftClock(3_600_000);
+  await expect(call(fail, { leaseMs: 30 })).rejects.toThrow('The bank is down.');
+  shiftClock(0);
+  expect(await call(() => 'done')).toMatchObject({ attempt: 2 });
+});
+
+test('a claim that is old by the wall clock, and whose runner is silent, is taken over without a wait for its lease', async () => {
+  await expect(call(fail, { leaseMs: 600_000 })).rejects.toThrow('The bank is down.');
+  shiftClock(3_600_000);
+  expect(await call(() => 'done', { waitMs: 0 })).toMatchObject({ attempt: 2 });
+});
+
+test.each([1, 2].flatMap((step) => [true, false].map((takesEffect) => ({ step, takesEffect }))))(
+  'an unknown outcome at step $step is settled (takes effect: $takesEffect)',
+  async ({ step, takesEffect }) => {
+    registers.failNextWrite({ outcome: 'unknown', takesEffect, pattern: `pay.*.${step}` });
+    const handler = vi.fn(() => 'done');
+    expect(await call(handler)).toMatchObject({ result: 'done', attempt: 1, isReplay: false });
+    expect(handler).toHaveBeenCalledTimes(1);
+  },
+);
+
+test('a claim that stays unknown runs nothing, and is taken over', async () => {
+  registers.failNextWrite({ outcome: 'unknown', takesEffect: true });
+  registers.failNextWrite({ outcome: 'refused' });
+  await expect(call(mustNotRun, { leaseMs: 30 })).rejects.toThrow(UnknownOutcomeError);
+  registers.failNextWrite({ outcome: 'unknown', takesEffect: true, pattern: 'pay.*.2' });
+  expect(await call(() => 'done')).toMatchObject({ attempt: 2, isReplay: false });
+});
+
+test('a refused claim runs nothing, and a refused result is written again', async () => {
+  registers.failNextWrite({ outcome: 'refused' });
+  await expect(call(mustNotRun)).rejects.toThrow(RefusedError);
+  for (const _ of [1, 2]) registers.failNextWrite({ outcome: 'refused', pattern: 'pay.*.2' });
+  expect(await call(() => 'done')).toMatchObject({ result: 'done', attempt: 1 });
+});
+
+test('invalid options write nothing', async () => {
+  const circle: Record<string, unknown> = {};
+  circle.self = circle;
+  const invalid = [
+    ...[undefined, '', 'a b', '_a', 'a.', 'a'.repeat(161)].map((scope) => ({ scope })),
+    ...[new Map(), { a: new Set() }, 1n, [Number.NaN], () => 1, circle].map((payload) => ({ payload })),
+    ...[{ caller: undefined }, { key: '' }, { key: 17 }, { leaseMs: 0 }, { waitMs: -1 }, { releaseOnError: 'yes' }],
+  ];
+  for (const options of invalid) {
+    await expect(call(mustNotRun, options as Partial<IdempotencyOptions>)).rejects.toThrow(BadInputError);
+  }
+  expect(await names()).toEqual([]);
+});

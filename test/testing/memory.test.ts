@@ -1,0 +1,63 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { BadInputError, RefusedError, UnknownOutcomeError } from '../../src/index.ts';
+import { createMemoryRegisters, type WriteFault } from '../../src/testing/index.ts';
+import { startText } from '../docs/page.ts';
+
+test('each call makes registers of its own', async () => {
+  await using one = createMemoryRegisters();
+  await using other = createMemoryRegisters();
+  await one.write('a', 1, { opId: 'op-1' });
+  expect(await other.read('a')).toBeUndefined();
+  other.failNextWrite({ outcome: 'refused' });
+  await expect(other.write('a', 1, { opId: 'op-1' })).rejects.toThrow(RefusedError);
+});
+
+test('they work under fake timers', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await using registers = createMemoryRegisters();
+  const outcomes = await Promise.all(['a', 'b', 'a'].map((name) => registers.write(name, 1)));
+  expect(outcomes.map(({ outcome }) => outcome)).toEqual(['won', 'won', 'lost']);
+  expect(await registers.read('c')).toBeUndefined();
+});
+
+test('a write that was given up without a majority is published when that is back', async () => {
+  await using registers = createMemoryRegisters();
+  await registers.loseMajority();
+  await expect(registers.write('late', 1, { timeoutMs: 50 })).rejects.toThrow(UnknownOutcomeError);
+  await registers.restoreMajority();
+  expect(await registers.decisions()[Symbol.asyncIterator]().next()).toMatchObject({ value: { name: 'late' } });
+});
+
+test('with a majority a request does not time out while the process is busy', async () => {
+  await using registers = createMemoryRegisters({ timeoutMs: 1 });
+  await registers.read('a');
+  setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20));
+  expect(await registers.write('a', 1)).toMatchObject({ outcome: 'won' });
+});
+
+test('a fault that is to take effect waits until the write has', async () => {
+  await using registers = createMemoryRegisters({ timeoutMs: 30_000, tryTimeoutMs: 20 });
+  await registers.loseMajority();
+  registers.failNextWrite({ outcome: 'unknown', takesEffect: true });
+  setTimeout(() => void registers.restoreMajority(), 100);
+  await expect(registers.write('a', 1)).rejects.toThrow(/failNextWrite/);
+  expect(await registers.read('a')).toBe(1);
+});
+
+test('invalid options and faults are refused', async () => {
+  expect(() => createMemoryRegisters({ timeoutMs: 0 })).toThrow(BadInputError);
+  await using registers = createMemoryRegisters();
+  for (const fault of [undefined, 'refused', { outcome: 'unknown' }, { outcome: 'refused', pattern: 'a b' }]) {
+    expect(() => registers.failNextWrite(fault as WriteFault)).toThrow(BadInputError);
+  }
+  expect(await registers.write('a', 1)).toMatchObject({ outcome: 'won' });
+});
+
+test('a process that forgets to dispose of them ends', async () => {
+  const running = await startText(`
+    import { createMemoryRegisters } from 'stele/testing';
+    console.log((await createMemoryRegisters().write('a', 1)).outcome);
+  `);
+  expect(await running.ended).toMatchObject({ code: 0, stdout: 'won\n', stderr: '' });
+});
