@@ -1,4 +1,5 @@
 import { type ComponentChildren, render } from 'preact';
+import { loadEarlier } from './live/earlier.ts';
 import { openLive } from './live/live-source.ts';
 import { App } from './parts/app.tsx';
 import { followMedia, view } from './parts/view.ts';
@@ -34,7 +35,12 @@ async function showScenario(scenario: ScenarioRun): Promise<void> {
 
 /** Shows the cluster that serves this page. A page from a file, or from a host of plain files, has none. */
 async function showCluster(): Promise<void> {
-  const source = location.protocol === 'file:' ? undefined : await openLive().catch(() => undefined);
+  const source =
+    location.protocol === 'file:'
+      ? undefined
+      : await loadEarlier()
+          .then(openLive)
+          .catch(() => undefined);
   if (source !== undefined) return show(new Player(source));
   view.notice.value = 'No cluster serves this page, so it runs one by itself.';
   await showScenario(FIRST_RUN);

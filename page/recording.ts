@@ -1,2 +1,2 @@
-/* A recording is what the page draws. A cluster writes the same format: see `contract/recording.ts`. */
-export type * from '../src/contract/recording.ts';
+/* A recording is what the page draws. A cluster writes the same format: see `formats/recording.ts`. */
+export type * from '../src/formats/recording.ts';

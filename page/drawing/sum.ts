@@ -6,6 +6,8 @@ export interface DrawnMember {
   readonly stage: MemberStage;
   readonly reason: string | undefined;
   readonly takesWrites: boolean;
+  /** Whether the writes that it takes need one round trip. Undefined if the recording does not say. */
+  readonly oneRoundTrip?: boolean | undefined;
   /** Whether it votes in the present epoch. */
   readonly votes: boolean;
   /** What it has on its disk for the selected register. */
@@ -88,6 +90,7 @@ export class Sum {
         return;
       case 'charge':
         this.#member(event.member).takesWrites = event.takesWrites;
+        this.#member(event.member).oneRoundTrip = event.oneRoundTrip;
         return;
       case 'members':
         this.#voters = event.members;

@@ -49,11 +49,27 @@ function tellSent(event: Sent, to: readonly string[]): Told {
   return { atMs, text, members: [from, ...to], register: message.register, tone: 'plain', event };
 }
 
+/** Says whether a member takes the writes, and in how many round trips if that is known. */
+function chargeText({
+  takesWrites,
+  oneRoundTrip,
+}: {
+  takesWrites: boolean;
+  oneRoundTrip?: boolean | undefined;
+}): string {
+  if (!takesWrites) return 'takes no more writes';
+  if (oneRoundTrip === undefined) return 'takes the writes';
+  return `takes the writes, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
+}
+
 type Sentence = (message: RecordedMessage, to: string) => string;
 
 /** What a message says, in the words of Paxos. */
 const WORDS: Readonly<Record<string, Sentence>> = {
-  open: ({ value }, to) => `asks ${to} to accept “${value}”. It is the home, so round 0 needs no promises`,
+  open: ({ ballot, value }, to) =>
+    ballot === '0'
+      ? `asks ${to} to accept “${value}”. It is the home, so round 0 needs no promises`
+      : `asks ${to} to accept “${value}”. A majority has promised round ${ballot} for all registers`,
   opened: ({ value }, to) => `has “${value}” on its disk, and tells ${to}`,
   prepare: ({ ballot }, to) => `asks ${to} to promise round ${ballot}`,
   promised: ({ ballot, value }, to) =>
@@ -64,6 +80,7 @@ const WORDS: Readonly<Record<string, Sentence>> = {
   accepted: ({ ballot }, to) => `has accepted it in round ${ballot}, and tells ${to}`,
   rejected: ({ ballot, fields }, to) =>
     `refuses round ${ballot} of ${to}: it has promised ${fields.promised ?? 'a higher one'}`,
+  retired: (_, to) => `tells ${to} that the name is retired: nobody can write or read it again`,
   query: (_, to) => `asks ${to} what they hold`,
   held: ({ value }, to) =>
     value === undefined ? `holds nothing, and tells ${to}` : `holds “${value}”, and tells ${to}`,
@@ -98,9 +115,7 @@ function tell(event: RecordedEvent): Told | undefined {
         event.state === 'serving' ? 'plain' : 'bad',
       );
     case 'charge':
-      return as(event.takesWrites ? `${event.member} takes the writes` : `${event.member} takes no more writes`, [
-        event.member,
-      ]);
+      return as(`${event.member} ${chargeText(event)}`, [event.member]);
     case 'cut':
       return as(
         `No message passes between ${listed(event.between[0])} and ${listed(event.between[1])}`,

@@ -19,11 +19,29 @@ async function act(player: Player, action: Action): Promise<void> {
 
 /** Buttons for what can be done to a member, or to the whole cluster if there is no target. */
 export function Actions({ player, target }: { readonly player: Player; readonly target?: string }) {
+  return <Buttons player={player} isShown={(action) => action.type !== 'write' && action.target === target} />;
+}
+
+/** Shows how to kill a member. The details of a selected member have these buttons themselves. */
+export function KillButtons({ player }: { readonly player: Player }) {
+  if (view.selected.value?.type === 'member') return null;
+  if (player.source.actions.length === 0) {
+    return <p class="empty">This page only watches. To see a failover, kill the process of a member.</p>;
+  }
+  return (
+    <section class="kill" aria-label="Kill a member">
+      <Buttons player={player} isShown={({ type }) => type === 'kill' || type === 'restart'} />
+      <p class="empty">Click a member to pause it, or to cut it off.</p>
+    </section>
+  );
+}
+
+function Buttons({ player, isShown }: { readonly player: Player; readonly isShown: (action: Action) => boolean }) {
   const { members, cut } = player.frame.value;
-  const member = members.find(({ id }) => id === target);
-  const isCut = cut?.some((group) => group.length === 1 && group[0] === target) ?? false;
-  const offered = player.source.actions.filter((action) => {
-    return action.type !== 'write' && action.target === target && makesSense(action, member, isCut, cut !== undefined);
+  const offered = player.source.actions.filter(isShown).filter((action) => {
+    const member = members.find(({ id }) => id === action.target);
+    const isCut = cut?.some((group) => group.length === 1 && group[0] === action.target) ?? false;
+    return makesSense(action, member, isCut, cut !== undefined);
   });
   if (offered.length === 0) return null;
   return (

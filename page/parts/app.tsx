@@ -2,9 +2,12 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { listenForKeys } from '../playing/keys.ts';
 import type { Player } from '../playing/player.ts';
-import { Actions, WriteForm } from './actions.tsx';
+import { FIRST_RUN } from '../simulated/address.ts';
+import { hrefOf } from '../tour/href-of.ts';
+import { Actions, KillButtons, WriteForm } from './actions.tsx';
 import { Calls } from './calls.tsx';
 import { Details } from './details.tsx';
+import { Earlier } from './earlier.tsx';
 import { Feed } from './feed.tsx';
 import { Help } from './help.tsx';
 import { Latest } from './latest.tsx';
@@ -37,8 +40,10 @@ export function App({ player, guide }: { readonly player: Player; readonly guide
             {notice.value}
           </p>
           <Actions player={player} />
+          {player.isLive && <KillButtons player={player} />}
           {player.isLive && <Latest player={player} />}
           <Details player={player} />
+          {player.isLive && <Earlier />}
           <Feed player={player} />
           <Numbers player={player} />
         </aside>
@@ -60,6 +65,7 @@ function Top({ player }: { readonly player: Player }) {
       <p>
         {header.source === 'live' ? 'A running cluster' : 'A simulated cluster'}: {serving} of {voters} members serve
       </p>
+      {player.isLive && <a href={hrefOf(FIRST_RUN)}>Paxos, step by step</a>}
       <fieldset class="switch">
         <legend class="hidden">Picture</legend>
         {(['stones', 'order'] as const).map((one) => (

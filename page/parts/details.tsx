@@ -52,14 +52,16 @@ function fieldsOf(selected: Selected, player: Player): Fields {
     ['promised', held?.promised ?? null],
     ['accepted', held?.accepted ? `${held.accepted.value} in round ${held.accepted.ballot}` : null],
     ['knows it as chosen', held?.decided ? 'yes' : 'no'],
-    ...Object.entries(counts ?? {}).map(([name, count]) => [COUNTS[name] ?? name, count.toLocaleString('en')] as const),
+    ...Object.entries(counts ?? {}).map(
+      ([name, count]) => [COUNTS[name] ?? name, count?.toLocaleString('en') ?? 'unknown'] as const,
+    ),
   ];
 }
 
 const COUNTS: Readonly<Record<string, string>> = {
-  writesPerSecond: 'writes a second',
-  readsPerSecond: 'reads a second',
-  commitsPerSecond: 'commits a second',
+  writesPerSecond: 'writes per second',
+  readsPerSecond: 'reads per second',
+  commitsPerSecond: 'commits per second',
   registers: 'registers on its disk',
   behindCommits: 'commits behind',
 };

@@ -5,9 +5,9 @@ const SECONDS = 60;
 const [WIDTH, HEIGHT] = [240, 44];
 
 const CHARTS = [
-  { title: 'writes a second', of: sumOf('writesPerSecond') },
-  { title: 'reads a second', of: sumOf('readsPerSecond') },
-  { title: 'commits a second', of: sumOf('commitsPerSecond') },
+  { title: 'writes', of: sumOf('writesPerSecond') },
+  { title: 'reads', of: sumOf('readsPerSecond') },
+  { title: 'commits', of: sumOf('commitsPerSecond') },
 ] as const;
 
 /** Charts the whole cluster, also what is not sampled. */
@@ -21,25 +21,25 @@ export function Numbers({ player }: { readonly player: Player }) {
         return (
           <figure key={title}>
             <figcaption>
-              <strong>{Math.round(values.at(-1) ?? 0).toLocaleString('en')}</strong> {title}
+              <strong>{Math.round(values.at(-1) ?? 0).toLocaleString('en')}</strong> {title}/s
             </figcaption>
             <svg
               viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
               preserveAspectRatio="none"
               role="img"
-              aria-label={`The ${title} in the last minute, at most ${Math.round(Math.max(...values))}`}
+              aria-label={`The ${title} per second in the last minute, at most ${Math.round(Math.max(...values))}`}
             >
               <path d={pathOf(values)} />
             </svg>
           </figure>
         );
       })}
-      <p>The numbers count everything. The picture tells of some registers, and slower than life.</p>
+      <p>The numbers count everything. The picture shows some registers, slowed down.</p>
     </section>
   );
 }
 
-function sumOf(name: keyof MemberCounts): (members: readonly MemberCounts[]) => number {
+function sumOf(name: `${'writes' | 'reads' | 'commits'}PerSecond`): (members: readonly MemberCounts[]) => number {
   return (members) => members.reduce((sum, counts) => sum + counts[name], 0);
 }
 

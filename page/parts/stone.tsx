@@ -13,7 +13,7 @@ interface StoneProps {
 /** Draws a member as a stele, with what it has on its disk for the register inscribed. */
 export function Stone({ member, place, geometry, isCutOff, pigment }: StoneProps) {
   const { stoneWidth: width, stoneHeight: height, groundY } = geometry;
-  const { id, stage, held, takesWrites } = member;
+  const { id, stage, held, takesWrites, oneRoundTrip } = member;
   const isSelected = view.selected.value?.type === 'member' && view.selected.value.id === id;
   const select = () => {
     view.selected.value = { type: 'member', id };
@@ -49,7 +49,11 @@ export function Stone({ member, place, geometry, isCutOff, pigment }: StoneProps
       {takesWrites && (
         <g class="plinth">
           <rect x={-plinth / 2} y={0} width={plinth} height={20} />
-          <text y={14}>takes the writes</text>
+          <text y={14}>
+            {oneRoundTrip === undefined
+              ? 'takes the writes'
+              : `writes: ${oneRoundTrip ? '1 round trip' : '2 round trips'}`}
+          </text>
         </g>
       )}
     </g>

@@ -2,7 +2,7 @@ import type { DrawnFlight } from '../drawing/frame.ts';
 import { type Arc, pathOf, pointOn, TOKEN_HEIGHT } from '../drawing/geometry.ts';
 import { view } from './view.ts';
 
-const ANSWERS = ['promised', 'accepted', 'rejected', 'held', 'decided', 'opened'];
+const ANSWERS = ['promised', 'accepted', 'rejected', 'held', 'decided', 'opened', 'retired'];
 
 export function isAnswer(type: string): boolean {
   return ANSWERS.includes(type);

@@ -6,7 +6,7 @@ import type { Player } from '../playing/player.ts';
 export function Verdict({ player }: { readonly player: Player }) {
   const frame = player.frame.value;
   const register = player.register.value;
-  const { value, text } = verdictOf(frame, register);
+  const { value, text } = verdictOf(frame, register, player.isLive);
   const pigment = pigmentsOf(player.history.value, register).get(value ?? '') ?? 0;
   const isPinned = player.pinned.value !== undefined;
   const pin = () => {
@@ -38,11 +38,13 @@ export function Verdict({ player }: { readonly player: Player }) {
   );
 }
 
-function verdictOf(frame: Frame, register: string | undefined): { value?: string; text: string } {
-  const { violation, chosen, members } = frame;
+function verdictOf(frame: Frame, register: string | undefined, isLive: boolean): { value?: string; text: string } {
+  const { violation, chosen, members, calls } = frame;
   if (violation) return { text: `The promise is broken: ${violation.property}. ${violation.detail}` };
-  if (register === undefined) return { text: 'Nobody has written yet.' };
-  if (chosen) return { value: chosen.value, text: 'is chosen. No other value ever will be.' };
+  if (register === undefined) return { text: isLive ? 'The next request is shown here.' : 'Nobody has written yet.' };
+  // A running cluster may have chosen the value before the page was opened. Then only the answer to a client shows it.
+  const known = chosen?.value ?? (isLive ? calls.find(({ answer }) => answer !== undefined)?.answer : undefined);
+  if (known !== undefined) return { value: known, text: 'is chosen. No other value ever will be.' };
   const voters = members.filter(({ votes }) => votes);
   const needed = Math.floor(voters.length / 2) + 1;
   const votes = new Map<string, { value: string; ballot: string; count: number }>();

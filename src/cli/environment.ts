@@ -1,9 +1,20 @@
 import { InvalidArgumentError, type Option } from 'commander';
-import { nameOfCharacter } from '../characters.ts';
+import { nameOfCharacter } from '../contract/characters.ts';
 
-const SWITCHES = ['JSON', 'DEBUG', 'OBSERVER', 'LEARNER', 'TLS_FIRST', 'VALUES', 'WATCH'].map(
-  (name) => `STELE_${name}`,
-);
+const SWITCHES = [
+  'JSON',
+  'DEBUG',
+  'OBSERVER',
+  'LEARNER',
+  'TLS_FIRST',
+  'VALUES',
+  'WATCH',
+  'YES',
+  'DRY_RUN',
+  'NO_RETIRE',
+].map((name) => `STELE_${name}`);
+/** Without these, `stele retire` retires a whole name. So an empty one stays, and is an error. */
+const MARKS = ['STELE_BEFORE', 'STELE_KEEP'];
 const NO = ['0', 'false', 'no', 'off'];
 /**
  * Matches a quoted value. Programs that read variables from a file, such as `docker run --env-file`, may keep the
@@ -18,7 +29,7 @@ const QUOTED = /^(["'])(.*)\1$/s;
 export function tidyEnvironment(environment: NodeJS.ProcessEnv): void {
   for (const [name, value = ''] of Object.entries(environment)) {
     const isOff = SWITCHES.includes(name) && NO.includes(value.trim().replace(QUOTED, '$2').toLowerCase());
-    if (isOff || (name.startsWith('STELE_') && value === '')) delete environment[name];
+    if (isOff || (name.startsWith('STELE_') && value === '' && !MARKS.includes(name))) delete environment[name];
   }
 }
 
@@ -28,7 +39,7 @@ export function tidyEnvironment(environment: NodeJS.ProcessEnv): void {
  */
 export function forgetNats(environment: NodeJS.ProcessEnv): void {
   for (const name of Object.keys(environment)) {
-    if (/^STELE_(NATS($|_)|CREDS$|NKEY$|TLS_|HTTP$)/.test(name)) delete environment[name];
+    if (/^STELE_(NATS($|_)|CREDS$|NKEY$|TLS_|JETSTREAM_DOMAIN$|HTTP$)/.test(name)) delete environment[name];
   }
 }
 

@@ -7,8 +7,8 @@ import {
   UnavailableError,
   UnknownOutcomeError,
 } from '../contract/errors.ts';
-import { deniedBy, natsFaultOf } from '../contract/nats-errors.ts';
 import { asError } from '../contract/thrown.ts';
+import { deniedBy, natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { printLine, say } from './output.ts';
 
 /** The exit codes. The help of each command says which of them it uses, and for what. */
@@ -25,6 +25,8 @@ export const EXIT = Object.freeze({
   storeRefused: 4,
   /** A native package for stores is missing, or does not load. A restart does not help. */
   driverMissing: 5,
+  /** The name is retired. Unlike 1 it does not mean empty or lost, and unlike 3 a retry does not help. */
+  retired: 6,
 });
 
 const REASONS = new Map(getSystemErrorMap().values());
@@ -42,6 +44,7 @@ type Meaning = readonly [exitCode: number, outcome: string, status: number];
 /** The exit code of each failure, and the outcome and code that `--json` prints for it. */
 const FAILURES: Readonly<Record<string, Meaning>> = {
   STELE_BAD_INPUT: [EXIT.badInput, 'refused', 400],
+  STELE_RETIRED: [EXIT.retired, 'refused', 410],
   STELE_UNKNOWN: [EXIT.unavailable, 'unknown', 504],
   STELE_UNAVAILABLE: [EXIT.unavailable, 'unavailable', 504],
   STELE_NATS_UNREACHABLE: [EXIT.unavailable, 'refused', 503],
@@ -73,7 +76,9 @@ export function action<Args extends unknown[]>(ifOther: number, body: (...args: 
       say(`stele: ${sentenceOf(error)}`);
       const runbook = runbookIn(error);
       if (runbook !== undefined) say(`See ${runbook}`);
-      if (error instanceof UnknownOutcomeError) say(`To settle it, repeat the command with --op-id '${error.opId}'.`);
+      if (error instanceof UnknownOutcomeError && error.isRetryable && error.opId !== '') {
+        say(`To settle it, repeat the command with --op-id '${error.opId}'.`);
+      }
       if (process.env.STELE_DEBUG !== undefined) say(stacksOf(error));
       if ((args.at(-1) as Command).opts().json) await printLine(JSON.stringify(asJson(error))).catch(() => undefined);
       process.exitCode = exitCodeOf(error, ifOther);
@@ -113,7 +118,15 @@ function asJson(error: unknown): Record<string, unknown> {
   const reason = error instanceof SteleError ? error.code : 'STELE_UNEXPECTED';
   // Undefined fields are left out.
   const { opId, winner } = Object(error) as { opId?: string; winner?: string };
-  return { outcome, code, error: sentenceOf(error), reason, runbook: runbookIn(error), opId, winner };
+  return {
+    outcome,
+    code,
+    error: sentenceOf(error),
+    reason,
+    runbook: runbookIn(error),
+    opId: opId || undefined,
+    winner,
+  };
 }
 
 /** Adds the missing sentence to an error of NATS or of the system. Returns any other error unchanged. */

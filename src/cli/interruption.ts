@@ -49,10 +49,10 @@ export function listenForShutdown(atOnce: () => void = () => undefined): Shutdow
  * Runs `work`. A signal ends the process at once, but in order.
  * @param leave called on a signal. It removes unfinished results synchronously, and describes what is left.
  */
-export async function interruptible<Result>(leave: () => string, work: () => Promise<Result>): Promise<Result> {
+export async function interruptible<Result>(describeState: () => string, work: () => Promise<Result>): Promise<Result> {
   const listeners = Object.entries(EXIT_CODES).map(([signal, code]) => {
     const listener = () => {
-      say(`stele: stopped by ${signal}. ${leave()}`);
+      say(`stele: stopped by ${signal}. ${describeState()}`);
       process.exit(code);
     };
     process.on(signal, listener);
@@ -70,9 +70,9 @@ export async function interruptible<Result>(leave: () => string, work: () => Pro
  * @param discard removes the results so far, synchronously.
  */
 export function orNothing<Result>(discard: () => void, work: () => Promise<Result>): Promise<Result> {
-  const leave = () => {
+  const describeState = () => {
     discard();
     return 'Nothing was created.';
   };
-  return interruptible(leave, work);
+  return interruptible(describeState, work);
 }

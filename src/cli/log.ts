@@ -2,10 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { type LevelWithSilent, type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
-import { deniedIn } from '../contract/nats-errors.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
+import { deniedIn } from '../nats-libraries/nats-errors.ts';
 import type { OpenProgress } from '../node/index.ts';
+import { type Ballot, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
+import { isFloor } from '../protocol/floor.ts';
 import type { Refusal } from '../protocol/membership.ts';
 import type { Access } from './connect/access.ts';
 import { diagnose, showFailures } from './connect/dial.ts';
@@ -73,12 +75,25 @@ const REPEATED: readonly MemberEvent['type'][] = ['peer-refused', 'overloaded', 
 /** Creates a listener that logs the events of a member. */
 export function logEvents(log: Logger, now: () => number = Date.now): Listener {
   const countOf = createLimiter(now);
+  const logOpening = logOpeningBallots(log);
   return (event) => {
+    if (event.type === 'opening') logOpening(event.opening.ballot);
     if (OF_BATCHES.includes(event.type) && !log.isLevelEnabled('debug')) return;
     const [level, message, fields] = lineOf(event);
     if (!REPEATED.includes(event.type)) return log[level]({ ...fields }, message);
     const times = countOf(message, event.type === 'overloaded' ? event.requests : 1);
     if (times > 0) log[level]({ ...fields, times }, times === 1 ? message : `${message} (${times} times)`);
+  };
+}
+
+/** Creates a function that logs the first opening at each ballot. */
+function logOpeningBallots(log: Logger): (ballot: Ballot) => void {
+  let last = NO_BALLOT;
+  return (next) => {
+    if (sameBallot(next, last)) return;
+    last = next;
+    const ballot = formatBallot(next);
+    log.info({ ballot }, `writes in one round trip, ${isFloor(next) ? `at its floor ${ballot}` : 'as the home'}`);
   };
 }
 

@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { firstNotAllowed } from '../characters.ts';
+import { firstNotAllowed } from '../contract/characters.ts';
+import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
 
@@ -29,6 +30,8 @@ export interface NatsFlags {
 /** The flags of every command that uses the service. */
 export interface ServiceFlags extends NatsFlags {
   readonly prefix: string;
+  /** Only the commands that use the stream of decisions have it. */
+  readonly jetstreamDomain?: string;
   readonly json?: true;
 }
 
@@ -68,6 +71,11 @@ export function addServiceFlags(command: Command, prefixOption = ONE_PREFIX): vo
 function problemWithInboxPrefix(prefix: string): string | undefined {
   const isSubject = /^[^\s.*>]+(\.[^\s.*>]+)*$/.test(prefix);
   return isSubject ? undefined : 'It must be a subject without wildcards, such as _INBOX.orders.';
+}
+
+export function domainOption(): Option {
+  const description = 'the JetStream domain of the stream of decisions, if it is across a leaf node';
+  return new Option('--jetstream-domain <name>', description).argParser(checked(problemWithDomain));
 }
 
 export function timeoutOption(awaited: string, defaultMs: number): Option {

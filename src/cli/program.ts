@@ -15,6 +15,8 @@ import { addPageCommand } from './commands/page.ts';
 import { addReadCommand } from './commands/read.ts';
 import { addReportCommand } from './commands/report.ts';
 import { addRestoreCommand } from './commands/restore.ts';
+import { addRetireCommand } from './commands/retire.ts';
+import { addRetiredCommand } from './commands/retired.ts';
 import { addStatusCommand } from './commands/status.ts';
 import { addStreamCommand } from './commands/stream.ts';
 import { addVerifyCommand } from './commands/verify.ts';
@@ -61,6 +63,8 @@ export function createProgram(): Command {
   addStatusCommand(program);
   addPageCommand(program);
   addMembersCommand(program);
+  addRetireCommand(program);
+  addRetiredCommand(program);
   addStreamCommand(program);
   addBackupCommand(program);
   addVerifyCommand(program);

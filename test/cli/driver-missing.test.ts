@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import { cp, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { chmod, cp, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import ts from 'typescript';
 import { beforeAll, describe, expect, test } from 'vitest';
@@ -52,14 +53,22 @@ function sqlite3With(binary: Buffer | undefined) {
   };
 }
 
+/** Keeps a Node that has node:sqlite from using it. */
+const WITHOUT_BUILTIN = ['--import', 'data:text/javascript,delete process.versions.sqlite'];
+
 function stele(project: string, ...args: string[]) {
   const main = join(project, 'node_modules/stele/dist/cli/main.js');
-  const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...WITHOUT_BUILTIN, main, ...args], {
+    encoding: 'utf8',
+  });
   return { status, stdout, stderr };
 }
 
 function script(project: string, text: string) {
-  return spawnSync(process.execPath, ['--input-type=module', '-e', text], { cwd: project, encoding: 'utf8' });
+  return spawnSync(process.execPath, [...WITHOUT_BUILTIN, '--input-type=module', '-e', text], {
+    cwd: project,
+    encoding: 'utf8',
+  });
 }
 
 describe.each([
@@ -79,7 +88,7 @@ describe.each([
     'was built for another system',
     'sqlite3',
     sqlite3With(Buffer.from('not a shared object, but long enough to be looked at as one')),
-    /sqlite3, .* does not load \(.*(invalid ELF header|file too short|slice is not valid).*npm rebuild/,
+    /sqlite3, .* does not load \(.*(invalid ELF header|file too short|slice is not valid).*glibc 2.38.*npm_config_build_from_source=true npm rebuild.*Node 22.16/,
   ],
   [
     'is not installed',
@@ -132,7 +141,47 @@ describe.each([
   });
 });
 
-test('where nats is missing, as yarn leaves it, a command says how to install it', async () => {
+describe('where the downloaded binary of sqlite3 does not load', () => {
+  /** Makes a checkout in which a download brings that binary again, and a compilation one that works. */
+  async function checkout(): Promise<string> {
+    const project = await installedWithout('sqlite3', sqlite3With(Buffer.from('built for a newer C library')));
+    const tools = {
+      'prebuild-install': 'test -z "$npm_config_build_from_source"',
+      'node-gyp': `cp '${join(ROOT, 'node_modules/sqlite3/build/Release/node_sqlite3.node')}' build/Release`,
+    };
+    await mkdir(join(project, 'node_modules/sqlite3/node_modules/.bin'), { recursive: true });
+    for (const [name, command] of Object.entries(tools)) {
+      const path = join(project, 'node_modules/sqlite3/node_modules/.bin', name);
+      await writeFile(path, `#!/bin/sh\n${command}\n`);
+      await chmod(path, 0o755);
+    }
+    for (const part of ['package.json', 'src', 'scripts/compile-sqlite3.ts']) {
+      await cp(join(ROOT, part), join(project, part), { recursive: true });
+    }
+    return project;
+  }
+
+  const init = (project: string) =>
+    stele(project, 'init', '--id', 'n1', '--members', 'n1', '--data', join(project, 'n1'));
+  const advice = (at: number) => (said: string) => said.match(/(?<=")npm[^"]+(?=")/g)?.[at];
+  const dockerfile = readFileSync(join(ROOT, 'Dockerfile'), 'utf8');
+
+  test.each([
+    ['the first command that the error advises', advice(0)],
+    ['the second command that the error advises', advice(1)],
+    ['npm start', () => `NODE_OPTIONS='--import "${WITHOUT_BUILTIN[1]}"' npm start -- --help`],
+    ['the Dockerfile', () => /^RUN npm ci .*&& (.*)$/m.exec(dockerfile)?.[1]],
+  ])('%s compiles one that does', async (_, commandIn) => {
+    const project = await checkout();
+    const refused = init(project);
+    expect(refused.status).toBe(5);
+    const mended = spawnSync(commandIn(refused.stderr) ?? 'false', { cwd: project, shell: true, encoding: 'utf8' });
+    expect(mended).toMatchObject({ status: 0 });
+    expect(init(project)).toMatchObject({ status: 0 });
+  });
+});
+
+test('where nats is missing, as --omit=optional leaves it, a command says how to install it', async () => {
   const project = await installedWithout('nats');
   const { status, stderr } = stele(project, 'read', 'a', '--nats', 'nats://127.0.0.1:1');
   expect({ status, stderr }).toEqual({
@@ -142,8 +191,19 @@ test('where nats is missing, as yarn leaves it, a command says how to install it
   expect(stderr).not.toContain('unforeseen');
 });
 
+test('where nats is too old for --tls-first, a command names the version that it takes', async () => {
+  const project = await installedWithout('nats', async (directory) => {
+    await cp(join(ROOT, 'node_modules/nats'), directory, { recursive: true });
+    await writeFile(join(directory, 'package.json'), '{ "name": "nats", "version": "2.19.0" }');
+  });
+  expect(stele(project, 'read', 'a', '--nats', 'nats://127.0.0.1:1', '--tls-first')).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/needs the package nats 2\.22 or later, and 2\.19\.0 is installed/),
+  });
+});
+
 test('without its driver the package is installed all the same: it is an optional dependency', async () => {
   const { default: manifest } = await import('../../package.json', { with: { type: 'json' } });
-  expect(Object.keys(manifest.optionalDependencies)).toEqual(['sqlite3']);
+  expect(Object.keys(manifest.optionalDependencies)).toContain('sqlite3');
   expect(Object.keys(manifest.dependencies)).not.toContain('sqlite3');
 });

@@ -2,9 +2,9 @@ import { connect, type NatsConnection } from 'nats';
 import { beforeEach, expect, test } from 'vitest';
 import { copyDecided } from '../../src/cli/journal/export.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { decodePull, encodePulled } from '../../src/contract/journal.ts';
 import type { ServiceStatus } from '../../src/contract/status.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decodePull, encodePulled } from '../../src/formats/journal.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { accepted } from '../support/paxos.ts';
 import { undo } from '../support/undo.ts';
@@ -41,9 +41,12 @@ async function exported(...answers: ServiceStatus[][]): Promise<string[]> {
   const statuses = async () => (answers.length > 1 ? answers.shift() : answers[0]) ?? [];
   await copyDecided(
     { connection, registers: createRegisters(connection), statuses },
-    () => true,
-    async (registers) => void names.push(...registers.map(({ name }) => name)),
-    () => undefined,
+    {
+      isWanted: () => true,
+      write: async (registers) => void names.push(...registers.map(({ name }) => name)),
+      writeRules: async () => undefined,
+      onProgress: () => undefined,
+    },
   );
   return names.sort();
 }

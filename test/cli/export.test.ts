@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { progressLine } from '../../src/cli/progress.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { matcherOf } from '../../src/contract/names.ts';
+import { matcherOf } from '../../src/contract/patterns.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { run, temporaryDirectory } from './support.ts';
 
@@ -95,9 +95,9 @@ test('an export to a file goes on where it was cut off, and leaves any other fil
 test('an import of a file with an ill-formed line names the line, and writes nothing', async () => {
   const file = join(directory, 'bad.jsonl');
   await writeFile(file, '{"register":"bad.1","value":1}\n');
-  await appendFile(file, '{"register":"bad.2","value":12345678901234567890}\n');
+  await appendFile(file, '{"register":"bad.2","value":2,"opid":"x"}\n');
   const { code, stderr } = await run(['import', file, '--nats', cluster.url]);
-  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringMatching(/Line 2 of .*digits/) });
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringMatching(/Line 2 of .*opid/) });
   expect(await createRegisters(cluster.connection).read('bad.1')).toBeUndefined();
 });
 

@@ -17,7 +17,8 @@ const GOOD = '{"register":"orders.17","value":1}\n';
 async function read(content: string | Uint8Array) {
   await writeFile(file, content);
   const found = [];
-  for await (const { name, bytes } of readLines(file, 'Nothing was written.')) found.push([name, `${bytes}`]);
+  for await (const line of readLines(file, 'Nothing was written.'))
+    found.push([line.name, 'bytes' in line ? `${line.bytes}` : line.kind]);
   return found;
 }
 const refusalOf = (content: string | Uint8Array) => read(content).then(String, (error: Error) => error.message);
@@ -30,7 +31,7 @@ describe('a file as people save it reads like a clean one', () => {
     ['with CRLF', clean.replaceAll('\n', '\r\n')],
     ['without its last line end', clean.trimEnd()],
     ['with empty lines and blanks', `\n  \r\n${clean.replaceAll('\n', ' \t\n\n')}`],
-    ['by Python, which escapes and spaces', clean.replace('é', '\\u00e9').replaceAll(':', ': ')],
+    ['with spaces between the fields', clean.replaceAll(':', ': ').replaceAll(',', ' , ')],
     ['with null for what is left out', clean.replaceAll('}', ',"base64":null,"opId":null}')],
     ['with fields of other commands', clean.replaceAll('}', ',"ballot":"0/n1/1","winner":"x"}')],
   ])('%s', async (_how, content) => {
@@ -46,6 +47,19 @@ describe('a file as people save it reads like a clean one', () => {
     expect(line).toContain(text);
     expect(await read(line + line)).toEqual(new Array(2).fill(['a', JSON.stringify(text)]));
   });
+});
+
+test.each([
+  '1.10',
+  '1e2',
+  '-0',
+  '12345678901234567890',
+  '"Jos\\u00e9"',
+  '{"b": [1.0], "b": 2}',
+  'null',
+  `${'['.repeat(9_999)}${']'.repeat(9_999)}`,
+])('a value is taken as it is written, as the service takes it (%#)', async (value) => {
+  expect(await read(`{"register":"a","value": ${value} }`)).toEqual([['a', value]]);
 });
 
 describe('a refusal names the line, the character, and what to do:', () => {
@@ -72,7 +86,7 @@ describe('a refusal names the line, the character, and what to do:', () => {
     ['{“register”:"a","value":1}', 'it has "“", U+201C (character 2): JSON needs plain double quotes'],
     ['{register:"a","value":1}', 'it has register (character 2): the name of a field in double quotes belongs there'],
     ['{"register" "a"}', 'it has """ (character 13): a colon belongs there'],
-    ['{"register":"a";"value":1}', 'it has ";" (character 16): a comma or } belongs there'],
+    ['{"register":"a";"value":1}', 'it has ";" (character 16): a comma or the closing bracket belongs there'],
     ['{"register":"a",\u00a0"value":1}', 'it has U+00A0 (character 17): JSON needs a plain space'],
     ['{"register":"a","value":"a\tb"}', 'it has U+0009 (character 27): write \\t for it'],
     ['{"register":"a","value":"C:\\dir"}', 'it has a lone backslash (character 28): write two for one'],
@@ -85,18 +99,20 @@ describe('a refusal names the line, the character, and what to do:', () => {
     ],
     ['[{"register":"a","value":1}]', 'it begins a list. `jq -c'],
     ['orders.17;alice', 'it has orders.17 (character 1): each line is a register'],
-    [
-      '{"register":"a","value":[1.5,12345678901234567890]}',
-      'number 12345678901234567890, with more digits than JavaSc',
-    ],
-    ['{"register":"a","value":{"b":1,"b":2}}', 'it has b twice in one object (character 32): delete one'],
-    ['{"Register":"a","value":1}', 'it needs a field "register"'],
+    ['{"register":"a","value":1,"value":2}', 'it has the field "value" more than once'],
+    ['{"Register":"a","value":1}', 'it has an unknown field, "Register". Did you mean "register"?'],
+    ['{"register":"a","value":1,"opid":"x"}', 'it has an unknown field, "opid". Did you mean "opId"?'],
+    ['{"register":"a","value":1,"op_id":"x"}', 'it has an unknown field, "op_id". Did you mean "opId"?'],
+    ['{"register":"a","Value":1}', 'it has an unknown field, "Value". Did you mean "value"?'],
+    ['{"value":1}', 'it needs a field "register"'],
+    ['7', 'it needs a field "register"'],
+    ['{"register":"a","base64":1234}', 'its "base64" is not a string'],
+    [`{"register":"a","value":${'['.repeat(99_999)}`, 'it is not JSON, and nested too deep'],
     ['{"register":"a:b","value":1}', 'ill-formed: it has ":" (character 2)'],
-    ['{"register":"a","Value":1}', 'it needs a field "value" with any JSON, or "base64"'],
+    ['{"register":"a"}', 'it needs a field "value" with any JSON, or "base64"'],
     ['{"register":"a","value":1,"base64":"eA=="}', 'it has both "value" and "base64"'],
     ['{"register":"a","base64":"_-8="}', 'its "base64" is not base64, because it has "_" (character 1)'],
-    [`{"register":"a","value":${'['.repeat(9_999)}${']'.repeat(9_999)}}`, 'its value is nested too deep'],
-  ])('%s', async (line, why) => {
+  ])('case %#', async (line, why) => {
     const refusal = await refusalOf(`${GOOD}\n${line}\n${GOOD}`);
     expect(refusal).toContain(`Line 3 of ${file} is not a register: `);
     expect(refusal).toContain(why);

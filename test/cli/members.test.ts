@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type ChangeKind, requireSense } from '../../src/cli/members/change.ts';
+import { type ChangeKind, requireSense } from '../../src/cli/members/checks.ts';
 import { describe as describePresent, type Present, type Voter } from '../../src/cli/members/present.ts';
 import { BadInputError, UnavailableError } from '../../src/contract/errors.ts';
 import { natsServer, run } from './support.ts';

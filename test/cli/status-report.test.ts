@@ -61,6 +61,7 @@ test('a member that does not answer is down, as the one that heard it last tells
   expect(report.members[2]).toEqual({
     member: 'n3',
     state: 'down',
+    version: null,
     incarnation: 7,
     registers: null,
     lag: null,
@@ -68,7 +69,7 @@ test('a member that does not answer is down, as the one that heard it last tells
     note: 'last heard by n1 14 s ago: it is down, or has lost NATS',
   });
   expect(tableOf(report)).toContain(
-    'n1      serving            2        100    0        0  takes the writes; does not hear n3',
+    'n1      serving            2        100    0        0  -        takes the writes; does not hear n3',
   );
 });
 

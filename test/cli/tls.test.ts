@@ -150,6 +150,16 @@ test('a server with handshake_first is met with --tls-first, and the flag is nam
   expect(await tryOut({ nats: nats2, tlsCa, tlsFirst: true })).toMatch(/does not start with TLS.*--tls-first/);
 });
 
+test('--tls-first is not advised to whoever has given it', async () => {
+  const silent = createServer((socket) => socket.on('error', () => undefined).resume());
+  await new Promise<void>((resolve) => void silent.listen(0, '127.0.0.1', resolve));
+  undo.add(() => silent.close());
+  const nats = `nats://127.0.0.1:${(silent.address() as { port: number }).port}`;
+  const said = await tryOut({ nats, tlsFirst: true });
+  expect(said).toContain('it hangs');
+  expect(said).not.toContain('--tls-first');
+});
+
 describe('a cause that this process knows is said', () => {
   const tlsCa = () => certificates.authority;
 

@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
+import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import type { NatsServer } from '../support/nats-server.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';

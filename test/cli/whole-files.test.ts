@@ -1,11 +1,13 @@
 import { execFile, spawnSync } from 'node:child_process';
-import { mkdir, readdir, readFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { writeBackup } from '../../src/cli/backup/backup-file.ts';
-import { decodePull, encodePulled, type Pulled } from '../../src/contract/journal.ts';
+import { openOutput } from '../../src/cli/journal/export-output.ts';
+import { writeWhole } from '../../src/cli/whole-file.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decodePull, encodePulled, type Pulled } from '../../src/formats/journal.ts';
 import { MAIN } from '../support/command.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
@@ -131,6 +133,39 @@ describe('a signal leaves nothing behind', () => {
       stderr: expect.stringMatching(/part has the registers found/),
     });
     expect(await readdir(directory)).toEqual(['all.jsonl.part']);
+  });
+});
+
+describe('a second command on the same file names the first, which goes on', () => {
+  test('a backup', async () => {
+    const file = join(directory, 'n1.backup');
+    const pages = async function* () {
+      yield pageOf(1, 2, 10);
+      await expect(writeWhole(file, async () => undefined)).rejects.toMatchObject({
+        code: 'STELE_BAD_INPUT',
+        message: expect.stringContaining(`Another stele command (process ${process.pid}) is writing ${file}`),
+      });
+      yield pageOf(2, 2, 10);
+    };
+    await writeBackup(file, pages(), () => undefined);
+    expect(await readdir(directory)).toEqual(['n1.backup']);
+  });
+
+  test('an export', async () => {
+    const file = join(directory, 'all.jsonl');
+    const first = await openOutput(file);
+    await expect(openOutput(file)).rejects.toThrow(`Another stele export is writing ${file}.part`);
+    await first.finish();
+    await first.close();
+    await (await openOutput(file)).close();
+    expect(await readdir(directory)).toEqual(['all.jsonl']);
+  });
+
+  test('or, if it has deleted the unfinished file as an earlier release does, the first says so', async () => {
+    const removeAll = async () => {
+      for (const name of await readdir(directory)) await rm(join(directory, name));
+    };
+    await expect(writeWhole(join(directory, 'n1.backup'), removeAll)).rejects.toThrow(/by another stele command/);
   });
 });
 

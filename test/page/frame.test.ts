@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { frameAt } from '../../page/drawing/frame.ts';
 import { historyOf } from '../../page/drawing/history.ts';
 import { tellingOf } from '../../page/drawing/telling.ts';
+import type { RecordedEvent, RecordedMessage } from '../../src/formats/recording.ts';
 import { duel } from './duel.ts';
 
 const REGISTER = 'seats.14C';
@@ -46,4 +47,19 @@ test('one message to several members is one sentence, and the story ends with th
   expect(told).toContain('n1 asks n2 and n3 to accept “alice”. It is the home, so round 0 needs no promises');
   expect(told).toContain('n2 promises 1/n3 to n3, and reports that it has accepted “alice”');
   expect(told).toContain('A majority has “alice”. seats.14C has this value for ever');
+});
+
+test('an answer about a retired name is drawn and told, and so is a register of the rules', () => {
+  const sent = (atMs: number, message: RecordedMessage): RecordedEvent[] => [
+    { atMs, type: 'sent', id: `${atMs}`, from: 'n2', to: 'n1', message },
+    { atMs: atMs + 2, type: 'received', id: `${atMs}` },
+  ];
+  const events = [
+    ...sent(1, { type: 'decide', register: '_retired.1', value: '[{"kind":"name","name":"seats"}]', fields: {} }),
+    ...sent(5, { type: 'retired', register: REGISTER, fields: {} }),
+  ];
+  const recording = { header: duel().header, events };
+  expect(frameAt(recording, 2, '_retired.1').flights).toMatchObject([{ message: { type: 'decide' } }]);
+  expect(frameAt(recording, 6, REGISTER).flights).toMatchObject([{ message: { type: 'retired' } }]);
+  expect(tellingOf(historyOf(events)).at(-1)?.text).toMatch(/^n2 tells n1 that the name is retired/);
 });

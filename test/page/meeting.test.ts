@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Meeting } from '../../src/cli/page/chronicle.ts';
+import { Meeting } from '../../src/cli/page/meeting.ts';
 
 const message = { type: 'accept', register: 'a', fields: {} };
 const answer = { type: 'accepted', register: 'a', fields: {} };

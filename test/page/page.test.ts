@@ -23,6 +23,7 @@ beforeAll(async () => {
     launchChromium(),
     dev.untilPrinted(/(http:\S+#\S+)/).then(([, address = '']) => new URL(address)),
   ]);
+  expect(await run(['write', 'seats.1A', 'carol'], { env })).toMatchObject({ code: 0 });
   page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   page.on('console', (message) => problems.push(message.text()));
   page.on('pageerror', (error) => problems.push(String(error)));
@@ -38,6 +39,19 @@ afterAll(async () => {
   await dev?.ended;
 });
 
+test('the first screen shows what was written before the page was opened, and how to kill a member', async () => {
+  const written = page.getByRole('listitem').filter({ hasText: 'seats.1A carol' });
+  for (const shown of [written.last(), page.getByRole('button', { name: 'Kill n2' })]) {
+    const box = await shown.boundingBox();
+    expect(box && box.y + box.height).toBeLessThan(800);
+  }
+});
+
+test('a write that loses to an earlier one shows the value as chosen', async () => {
+  await run(['write', 'seats.1A', 'dave'], { env });
+  await page.getByText('carol is chosen.').waitFor();
+});
+
 test('a write by the command line shows up, with its messages and what came of it', async () => {
   expect(await run(['write', 'seats.14C', 'alice'], { env })).toMatchObject({ code: 0 });
   await page.getByRole('button', { name: 'write seats.14C alice won' }).waitFor({ timeout: 2_000 });
@@ -45,6 +59,7 @@ test('a write by the command line shows up, with its messages and what came of i
   await page.getByText('n1 asks n2 and n3 to accept “alice”').waitFor();
   await page.getByRole('list', { name: 'What clients asked' }).getByText('won').waitFor();
   await page.getByText('alice is chosen.').waitFor();
+  await page.locator('[data-member=n1] .cartouche.decided').getByText('alice').waitFor();
 });
 
 test('a message that has arrived is there again when time goes back', async () => {
@@ -64,8 +79,12 @@ test('a click kills the home, the next write wins all the same, and the page say
   await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
   await page.getByText('n1 is down.').waitFor();
+  await page.getByRole('region', { name: 'Details' }).getByText('unknown', { exact: true }).waitFor();
   expect(await run(['write', 'seats.15A', 'bob'], { env })).toMatchObject({ code: 0 });
-  await page.getByText(/^n[23] takes the writes\.$/).waitFor();
+  await page
+    .getByText(/^n[23] takes the writes, in (one round trip|two round trips)\.$/)
+    .first()
+    .waitFor();
   await page.getByText(/a client asks n[23] to write “bob”/).waitFor();
   await page.getByRole('button', { name: 'Start n1 again' }).click();
   await page.getByText('3 of 3 members serve').waitFor();

@@ -2,18 +2,21 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
 import { BadInputError } from '../../contract/errors.ts';
-import { decodePulled, encodePulled, type Pulled } from '../../contract/journal.ts';
+import { decodePulled, encodePulled, type Pulled } from '../../formats/journal.ts';
+import { isOfSystem } from '../../protocol/register.ts';
 import { beginning, COMPRESSED } from '../byte-lines.ts';
 import { systemReason } from '../failure.ts';
 import { writeWhole } from '../whole-file.ts';
+import { EntriesOfBackup } from './backup-pages.ts';
 
 /*
  * A backup is a copy of the journal of one member: a first line, then the pages as the member sent them, each after
  * its length in 4 bytes. A length of 0 ends them, and a summary in JSON follows. A file without its summary is
- * incomplete.
+ * incomplete. Format 2 is format 1 with rules of retirement, which releases before 0.2.0 would overlook.
  */
 const FORMAT = 'stele backup ';
 const FIRST_LINE = Buffer.from(`${FORMAT}1\n`);
+const FIRST_LINE_WITH_RULES = Buffer.from(`${FORMAT}2\n`);
 const LENGTH_BYTES = 4;
 /** The most that NATS carries in one message, 64 MiB. */
 const PAGE_BYTES_MAX = 67_108_864;
@@ -25,7 +28,7 @@ const SUMMARY = z.object({
   member: z.string(),
   /** The last commit in the backup. */
   commits: z.int().nonnegative(),
-  /** The number of states in all pages. A register that was saved several times may have several equal ones. */
+  /** The number of states of clients' registers. A register that was saved several times may have several equal ones. */
   states: z.int().nonnegative(),
   /** The SHA-256 of all pages, in hex. */
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -45,6 +48,7 @@ export async function writeBackup(
 ): Promise<Summary> {
   return await writeWhole(path, async (file) => {
     const hash = createHash('sha256');
+    const entries = new EntriesOfBackup();
     let last: Pulled | undefined;
     let states = 0;
     // Unlike `write`, this continues until all bytes are written.
@@ -55,7 +59,8 @@ export async function writeBackup(
       await add(lengthOf(bytes));
       await add(bytes);
       hash.update(bytes);
-      states += page.registers.length;
+      entries.add(page);
+      states += statesIn(page);
       last = page;
       onPage(page, states);
     }
@@ -64,6 +69,7 @@ export async function writeBackup(
     const summary = { cluster, member, commits: last.next.commit, states, sha256: hash.digest('hex') };
     await add(lengthOf(new Uint8Array(0)));
     await add(Buffer.from(JSON.stringify(summary)));
+    if (entries.hasAny) await file.write(FIRST_LINE_WITH_RULES, 0, FIRST_LINE.length, 0);
     return summary;
   });
 }
@@ -79,7 +85,9 @@ export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary>
   };
   const file = await open(path, 'r').catch(refuse);
   try {
-    assertFormat(path, await read(file, FIRST_LINE.length).catch(refuse));
+    const firstLine = await read(file, FIRST_LINE.length).catch(refuse);
+    assertFormat(path, firstLine);
+    const entries = new EntriesOfBackup();
     const hash = createHash('sha256');
     let states = 0;
     for (;;) {
@@ -92,11 +100,14 @@ export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary>
       if (bytes.length < bytesMax) throw incomplete(path);
       const page = pageOf(path, bytes);
       hash.update(bytes);
-      states += page.registers.length;
+      entries.add(page);
+      states += statesIn(page);
       yield page;
     }
     const summary = parseSummary(path, await read(file, SUMMARY_BYTES_MAX));
     if (summary.sha256 !== hash.digest('hex') || summary.states !== states) throw damaged(path);
+    if (entries.held < entries.needed) throw withoutRules(path);
+    if (entries.hasAny !== firstLine.equals(FIRST_LINE_WITH_RULES)) throw damaged(path);
     return summary;
   } finally {
     await file.close();
@@ -107,12 +118,18 @@ export async function* readBackup(path: string): AsyncGenerator<Pulled, Summary>
  * Verifies every byte of a backup.
  * @throws BadInputError if the file is not a backup, or is incomplete or damaged.
  */
-export async function summaryOf(path: string): Promise<Summary> {
+export async function summaryOf(path: string, onPage: (page: Pulled) => void = () => undefined): Promise<Summary> {
   const pages = readBackup(path);
   for (;;) {
     const { done, value } = await pages.next();
     if (done) return value;
+    onPage(value);
   }
+}
+
+/** Counts the states of clients' registers in a page. */
+export function statesIn({ registers }: Pulled): number {
+  return registers.filter(({ name }) => !isOfSystem(name)).length;
 }
 
 function lengthOf({ length }: Uint8Array): Buffer {
@@ -121,13 +138,15 @@ function lengthOf({ length }: Uint8Array): Buffer {
   return bytes;
 }
 
+const CONVERTED = 'its line ends were converted, which damaged it. Copy the original as binary';
 /** The first bytes of files that people take for a backup, and what to do with them. */
 const KINDS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'it is empty'],
   [COMPRESSED, 'it is compressed. Unpack it first'],
   [beginning('{'), 'it is JSON. `stele import` writes an export into a cluster'],
   [beginning('SQLite format 3'), 'it is a database. `stele members rewrite` makes a cluster out of its directory'],
-  [beginning(`${FORMAT}1\r`), 'its line ends were converted, which damaged it. Copy the original as binary'],
+  [beginning(`${FORMAT}1\r`), CONVERTED],
+  [beginning(`${FORMAT}2\r`), CONVERTED],
   [/^(?:fffe|feff|efbbbf)/, 'it was saved as text. Copy the original as binary'],
 ];
 
@@ -136,7 +155,7 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
  * @throws BadInputError for a file of another format.
  */
 function assertFormat(path: string, begin: Buffer): void {
-  if (begin.equals(FIRST_LINE)) return;
+  if (begin.equals(FIRST_LINE) || begin.equals(FIRST_LINE_WITH_RULES)) return;
   const [, kind] = KINDS.find(([pattern]) => pattern.test(begin.toString('hex'))) ?? [];
   if (kind !== undefined || !begin.toString('latin1').startsWith(FORMAT)) {
     throw new BadInputError(`${path} is not a backup${kind === undefined ? '' : `: ${kind}`}.`);
@@ -179,6 +198,12 @@ function damaged(path: string, cause?: unknown): BadInputError {
   return new BadInputError(
     `The backup ${path} is damaged. Nothing was changed. Use another copy of it, or make a new one.`,
     cause,
+  );
+}
+
+function withoutRules(path: string): BadInputError {
+  return new BadInputError(
+    `The backup ${path} leaves retired registers out, but lacks the rules that retire them, so their names could be won again. Nothing was changed. Make a new one.`,
   );
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import type { Pulled } from '../../contract/journal.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
+import type { Pulled } from '../../formats/journal.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { printLine, say } from '../output.ts';
@@ -9,7 +9,7 @@ import { Progress } from '../progress.ts';
 
 const MORE = `
 This copies the journal of a running member. The file contains values, and only this user can access
-it (mode 0600).
+it (mode 0600). Retired registers are left out, and the rules that retire them are included.
 
 A member may lack registers that were decided while it was down, until it has caught up (lag 0 in
 stele status). To be sure to have every register, back up a majority of the members: stele restore
@@ -43,10 +43,11 @@ export function addBackupCommand(program: Command): void {
 
 async function backup(file: string, flags: BackupFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { pullJournal } = await import('../journal/pull.ts');
+  const { memberSource } = await import('../journal/pull.ts');
+  const { backupPages } = await import('../backup/backup-pages.ts');
   const { writeBackup } = await import('../backup/backup-file.ts');
   return await withConnection(flags, async (connection) => {
-    const pages = pullJournal(connection, subjectsOf(flags.prefix), flags.member);
+    const pages = backupPages(memberSource(connection, subjectsOf(flags.prefix), { member: flags.member, epoch: 0 }));
     const progress = new Progress();
     const onPage = ({ next, sender }: Pulled, states: number) => progress.show(states, next.commit / sender.commits);
     const summary = await writeBackup(file, pages, onPage).finally(() => progress.end());

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Command } from 'commander';
-import { after } from '../../contract/way-in.ts';
+import { after } from '../../nats-libraries/guarded-callbacks.ts';
 import type { DevOptions } from '../dev/run.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
@@ -12,8 +12,8 @@ const NODES_MAX = 9;
 const MORE = `
 A NATS server listens on the loopback interface. Each member is a process with its own store, and is
 restarted if it dies. If nats-server is missing, it is installed with apt-get if possible; otherwise
-the error explains how to get it. Ctrl-C stops everything. The next \`stele dev\` still has all
-registers.
+the error explains how to get it. The server has JetStream, and each member serves its metrics on a
+free port, which it logs. Ctrl-C stops everything. The next \`stele dev\` still has all registers.
 
 Examples:
   stele dev

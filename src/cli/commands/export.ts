@@ -1,8 +1,9 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
-import { UnavailableError } from '../../contract/errors.ts';
-import { matcherOf, problemWithPattern } from '../../contract/names.ts';
+import { BadInputError, UnavailableError } from '../../contract/errors.ts';
+import { matcherOf, problemWithPattern } from '../../contract/patterns.ts';
+import type { Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
@@ -25,6 +26,9 @@ instead of "value" if the bytes are not plain JSON. The output has every registe
 before the export began. The journals of a majority of the members are read, which does not block
 writes. \`stele import\` writes the lines into a cluster.
 
+Retired registers are left out. The rules that retire names of the pattern are lines too, such as
+{"retire":"ledger","before":"5000"}, so that an import closes the same names.
+
 With --to, an export can be interrupted: run it again to keep the lines of the file and add the
 missing ones, including registers decided since. Until it is complete, the name of a new file ends
 with .part.
@@ -34,7 +38,7 @@ This user needs permission to publish on $SRV.STATS.register and _register.*.pul
 Examples:
   stele export --to all.jsonl                # everything; run it again to continue or update
   stele export 'orders.>' > orders.jsonl
-  stele export 'orders.>' | jq -r .register
+  stele export 'orders.>' | jq -r '.register // empty'
 
 Exit codes:
   0  the output has every decided register that matches
@@ -61,22 +65,30 @@ export function addExportCommand(program: Command): void {
 
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { copyDecided, openOutput } = await import('../journal/export.ts');
+  const { copyDecided } = await import('../journal/export.ts');
+  const { openOutput } = await import('../journal/export-output.ts');
+  const { formatRule, rulesToWrite } = await import('../journal/rule-lines.ts');
   const { formatLine } = await import('../journal/lines.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));
   const progress = new Progress();
   let count = 0;
+  let ruleCount = 0;
   const exportAll = async (registers: Registers, connection: NatsConnection) => {
     const statuses = () => statusesOf(connection, flags);
     const matches = matcherOf(pattern);
-    const isWanted = (name: string) => matches(name) && !output.has(name);
+    const isWanted = (name: string) => matches(name) && !output.names.has(name);
     const onProgress = (share: number) => progress.show(count, share);
     const write = async (batch: readonly ExportedRegister[]) => {
       await output.write(batch.map(formatLine).join(''));
       count += batch.length;
     };
-    await copyDecided({ connection, registers, statuses }, isWanted, write, onProgress);
+    const writeRules = async (all: Retirements) => {
+      const rules = rulesToWrite(all, pattern, output.rules);
+      if (rules.length > 0) await output.write(rules.map(formatRule).join(''));
+      ruleCount += rules.length;
+    };
+    await copyDecided({ connection, registers, statuses }, { isWanted, write, writeRules, onProgress });
     await output.finish();
     return EXIT.ok;
   };
@@ -85,18 +97,31 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
       .finally(() => progress.end())
       .finally(() => output.close());
   const code = await interruptible(() => output.ifInterrupted, work);
-  say(`stele: registers exported: ${count}`);
+  say(`stele: registers exported: ${count}${ruleCount === 0 ? '' : `; rules of retirement: ${ruleCount}`}`);
+  let retired = 0;
+  for (const name of output.names) retired += Number(output.rules.covers(name));
+  if (retired > 0) {
+    say(`stele: ${flags.to} still has the values of retired registers (${retired}). An export to a new file has none.`);
+  }
   return code;
 }
 
 /**
  * Returns the status of all members.
  * @throws UnavailableError if more than one cluster answers.
+ * @throws BadInputError if NATS distributes the prefix over groups. Nobody knows whether all of them are up.
  */
 async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promise<readonly ServiceStatus[]> {
   const { gatherStatus } = await import('../status/gather.ts');
   const gathered = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);
   const answers = gathered.filter(({ prefix }) => prefix === flags.prefix);
+  const { groupsBehind } = await import('../status/groups.ts');
+  const groups = answers.length === 0 ? await groupsBehind(connection, flags) : [];
+  if (groups.length > 0) {
+    throw new BadInputError(
+      `The prefix ${flags.prefix} belongs to groups, so nothing was exported. Export each group with its own --prefix (members answer on ${groups.join(', ')}). With the same --to, the exports go into one file.`,
+    );
+  }
   if (new Set(answers.map(({ cluster }) => cluster)).size > 1) {
     const what = `Members of several clusters answered on the prefix ${flags.prefix}, so nothing was exported. Stop all but one cluster.`;
     throw new UnavailableError(what);

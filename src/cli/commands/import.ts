@@ -3,9 +3,12 @@ import type { Command } from 'commander';
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many.ts';
-import { UnavailableError } from '../../contract/errors.ts';
+import { RetiredError, UnavailableError } from '../../contract/errors.ts';
+import type { Retirement } from '../../contract/retirement.ts';
+import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
+import type { ImportedRules } from '../journal/imported-rules.ts';
 import type { ExportedRegister } from '../journal/parse-line.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
@@ -16,9 +19,17 @@ The input is the output of \`stele export\`. Each register is written with the o
 line, so it is safe to run an import again, after an interruption or at any time. A file is checked
 whole first: if a line is invalid, nothing is written. Standard input is checked line by line.
 
+A line has the fields of a write in a batch (docs/SERVICE.md): "register", "value" or "base64", and
+optionally "opId". The value is stored exactly as it is written: 1.10 stays 1.10.
+
+A line such as {"retire":"ledger","before":"5000"} is a rule of \`stele retire\`. The import first
+retires those names in this cluster, for ever, and skips the registers that they cover. If that
+would erase registers of this cluster, it changes nothing unless you give --yes. This user then
+needs permission to publish on $RETIRE.register.@.<name>, and to list the registers.
+
 A line is printed for each register that does not have the value of its line afterwards:
   conflict  it has another value, which stays (the same JSON in other bytes is the same value)
-  refused   the value is not allowed, for instance too large; the reason follows
+  refused   the value is too large, say, or this cluster has retired the name; the reason follows
   unknown   it may or may not have been written; run the same import again to settle it
 
 Examples:
@@ -29,17 +40,19 @@ Examples:
 Exit codes:
   0  every register has the value of its line, written now or before
   1  some have another value
-  2  bad usage or input, or some were refused
+  2  bad usage or input, or some were refused, or the rules would erase registers
   3  some are unknown, or NATS cannot be reached or does not permit it: run it again`;
 
 /** The numbers of registers by outcome. */
-type Counts = Record<Restored['outcome'], number>;
+type Counts = Record<Exclude<Restored['outcome'], 'retired'>, number> & { retired?: number };
 
 export function addImportCommand(program: Command): void {
   const command = program
     .command('import')
     .description('Write the registers of an export')
     .argument('<file>', 'the lines of an export; - reads standard input')
+    .option('--yes', 'apply the rules of retirement even if they erase registers of this cluster')
+    .option('--no-retire', 'ignore the rules of retirement, and leave those names open')
     .addOption(timeoutOption('each register', OPERATION_TIMEOUT_MS))
     .option('--json', 'print the outcomes as JSON')
     .addHelpText('after', MORE)
@@ -47,29 +60,58 @@ export function addImportCommand(program: Command): void {
   addServiceFlags(command);
 }
 
-async function importRegisters(file: string, flags: ServiceFlags & { readonly timeout: number }): Promise<number> {
+interface ImportFlags extends ServiceFlags {
+  readonly timeout: number;
+  readonly retire: boolean;
+  readonly yes?: true;
+}
+
+const NOTHING = 'Nothing was written.';
+const THE_FIRST = 'The lines before it were imported.';
+
+async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { isReadOnce, readLines } = await import('../journal/lines.ts');
+  const { isRule } = await import('../journal/parse-line.ts');
+  const { ImportedRules } = await import('../journal/imported-rules.ts');
+  const isPipe = await isReadOnce(file);
   let total = 0;
-  if (!(await isReadOnce(file))) for await (const _ of readLines(file, 'Nothing was written.')) total += 1;
+  /** The rules that are read, but not applied yet. */
+  const waiting: Retirement[] = [];
+  for await (const line of isPipe ? [] : readLines(file, NOTHING)) {
+    if (!isRule(line)) total += 1;
+    else if (flags.retire) waiting.push(line);
+  }
   const counts: Counts = { won: 0, there: 0, conflict: 0, refused: 0, unknown: 0 };
   const soFar = () => `${showCounts(counts)} Run it again to continue: written registers stay.`;
-  const importAll = async (registers: Registers) => {
+  async function* registersOf(rules: ImportedRules): AsyncGenerator<ExportedRegister> {
+    let meaning = NOTHING;
+    for await (const line of readLines(file, `${THE_FIRST} Fix the line, then run it again.`)) {
+      if (!isRule(line)) {
+        if (waiting.length > 0) await rules.apply(waiting.splice(0), meaning);
+        meaning = THE_FIRST;
+        yield line;
+      } else if (isPipe && flags.retire) waiting.push(line);
+    }
+  }
+  const importAll = async (registers: Registers, rules: ImportedRules) => {
     const progress = new Progress();
     let count = 0;
-    const lines = readLines(file, 'The lines before it were imported. Fix the line, then run it again.');
-    for await (const restored of writeExported(registers, lines)) {
+    for await (const restored of writeExported(registers, rules, registersOf(rules))) {
       count += 1;
-      counts[restored.outcome] += 1;
+      counts[restored.outcome] = (counts[restored.outcome] ?? 0) + 1;
       progress.show(count, total === 0 ? 0 : count / total);
-      if (restored.outcome === 'won' || restored.outcome === 'there') continue;
+      if (['won', 'there', 'retired'].includes(restored.outcome)) continue;
       progress.end();
       await printLine(lineOf(restored, flags));
     }
     progress.end();
+    await rules.apply(waiting, count === 0 ? NOTHING : 'Its registers were imported, but not its last rules.');
   };
-  return await withRegisters(flags, async (registers) => {
-    await interruptible(soFar, () => importAll(registers)).finally(() => say(`stele: ${showCounts(counts)}`));
+  return await withRegisters(flags, async (registers, connection) => {
+    const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
+    const rules = new ImportedRules({ ...target, mayErase: flags.yes === true });
+    await interruptible(soFar, () => importAll(registers, rules)).finally(() => say(`stele: ${showCounts(counts)}`));
     if (flags.json) await printLine(JSON.stringify(counts));
     if (counts.unknown > 0) return EXIT.unavailable;
     if (counts.refused > 0) return EXIT.badInput;
@@ -77,8 +119,9 @@ async function importRegisters(file: string, flags: ServiceFlags & { readonly ti
   });
 }
 
-function showCounts({ won, there, conflict, refused, unknown }: Counts): string {
-  const more = refused === 0 ? '' : `, ${refused} refused`;
+function showCounts({ won, there, conflict, refused, retired, unknown }: Counts): string {
+  const skipped = retired === undefined ? '' : `, ${retired} retired by the rules in the input`;
+  const more = `${refused === 0 ? '' : `, ${refused} refused`}${skipped}`;
   return `${won} written, ${there} already there, ${conflict} with another value${more}, ${unknown} unknown.`;
 }
 
@@ -94,8 +137,11 @@ const FAILURES_MAX = 2_000;
 /** The outcome for one register. */
 export interface Restored {
   readonly name: string;
-  /** `won`: written now. `there`: it had this value before. `refused`: no register can have this value. */
-  readonly outcome: 'won' | 'there' | 'conflict' | 'refused' | 'unknown';
+  /**
+   * `won`: written now. `there`: it had this value before. `refused`: the register cannot have this value. `retired`: a
+   * rule of the import covers it.
+   */
+  readonly outcome: 'won' | 'there' | 'conflict' | 'refused' | 'retired' | 'unknown';
   /** The reason, for `refused` and `unknown`. */
   readonly why?: string;
 }
@@ -106,11 +152,13 @@ export interface Restored {
  */
 async function* writeExported(
   registers: Registers,
+  rules: ImportedRules,
   exported: AsyncIterable<ExportedRegister>,
 ): AsyncGenerator<Restored> {
   const writing = new Map<string, Promise<Restored>>();
   const restore = (register: ExportedRegister): Promise<Restored> => {
     const { name } = register;
+    if (rules.covers(name)) return Promise.resolve({ name, outcome: 'retired' });
     // If there are several lines for one register, the first one counts.
     const before = writing.get(name)?.catch(() => undefined);
     const restored = Promise.resolve(before).then(() => restoreOne(registers, register));
@@ -121,7 +169,7 @@ async function* writeExported(
   };
   let failures = 0;
   for await (const outcome of eachOf(exported, ({ name }) => name, restore)) {
-    const restored = outcome.outcome === 'failed' ? failureOf(outcome.name, outcome.error) : outcome;
+    const restored = outcome.outcome === 'failed' ? failureOf(outcome.name, outcome.error, rules) : outcome;
     yield restored;
     failures = restored.outcome === 'unknown' ? failures + 1 : 0;
     if (failures < FAILURES_MAX) continue;
@@ -152,7 +200,9 @@ function isSameValue(held: Uint8Array, bytes: Uint8Array): boolean {
   }
 }
 
-function failureOf(name: string, error: unknown): Restored {
-  const isRefused = exitCodeOf(error, EXIT.unavailable) === EXIT.badInput;
+function failureOf(name: string, error: unknown, rules: ImportedRules): Restored {
+  const isRetired = RetiredError.is(error);
+  if (isRetired && (rules.covers(name) || rules.hasExpired(name))) return { name, outcome: 'retired' };
+  const isRefused = isRetired || exitCodeOf(error, EXIT.unavailable) === EXIT.badInput;
   return { name, outcome: isRefused ? 'refused' : 'unknown', why: sentenceOf(error) };
 }

@@ -1,14 +1,22 @@
 import type { Command } from 'commander';
 import type { FailedOutcome, RegisterClient } from '../../client/index.ts';
-import { problemWithPattern } from '../../contract/names.ts';
+import { problemWithName } from '../../contract/names.ts';
+import { problemWithPattern } from '../../contract/patterns.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
-import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import {
+  addServiceFlags,
+  checked,
+  OPERATION_TIMEOUT_MS,
+  type ServiceFlags,
+  timeoutOption,
+  wholeNumber,
+} from '../options.ts';
 import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
 const MORE = `
-The output has one line for each register, in no particular order: its name and, with --values, its
-value and its ballot, as in \`stele watch\`. No register that was decided before the start is missing.
-If there are more than 100,000, one may come twice.
+The output has one line for each register, in the byte order of the names: its name and, with
+--values, its value and its ballot, as in \`stele watch\`. No register that was decided before the
+start is missing.
 
 This user needs permission to read the registers in a batch.
 
@@ -16,7 +24,8 @@ Examples:
   stele list 'orders.>'              # orders.17, orders.eu.18, …
   stele list 'orders.*' --values
   stele list 'orders.>' --json       # one JSON object a line
-  stele list | sort -u | wc -l       # how many there are
+  stele list | wc -l                 # how many there are
+  stele list 'orders.>' --limit 100 --after orders.17
 
 Exit codes:
   0  every register that matches was printed, or the output was closed
@@ -29,6 +38,8 @@ type Item = ReturnType<RegisterClient['list']> extends AsyncIterable<infer One> 
 interface ListFlags extends ServiceFlags {
   readonly timeout: number;
   readonly values?: true;
+  readonly limit?: number;
+  readonly after?: string;
 }
 
 export function addListCommand(program: Command): void {
@@ -37,6 +48,8 @@ export function addListCommand(program: Command): void {
     .description('List decided registers')
     .argument('[pattern]', 'a name, with * for one token and > for all that follow', checked(problemWithPattern), '>')
     .option('--values', 'print their values too')
+    .option('--limit <n>', 'print at most this many', wholeNumber(1, 1e12))
+    .option('--after <name>', 'begin after this name', checked(problemWithName))
     .addOption(timeoutOption('each part of the list', OPERATION_TIMEOUT_MS))
     .option('--json', 'print each register as JSON')
     .addHelpText('after', MORE)
@@ -44,12 +57,12 @@ export function addListCommand(program: Command): void {
   addServiceFlags(command);
 }
 
-async function list(pattern: string, { values, ...flags }: ListFlags): Promise<number> {
+async function list(pattern: string, { values, limit, after, ...flags }: ListFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   onReaderGone(() => process.exit(EXIT.ok));
   return await withRegisters(flags, async (registers) => {
     let code: number = EXIT.ok;
-    for await (const item of registers.list(pattern, { values })) {
+    for await (const item of registers.list(pattern, { values, limit, after })) {
       if (item.outcome !== 'failed') await printLine(lineOf(item, flags));
       else {
         say(`stele: ${sentenceOf(item.error)}`);

@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
-import type { ChangeKind } from '../members/change.ts';
+import type { ChangeKind } from '../members/checks.ts';
 import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -28,9 +28,9 @@ Exit codes:
   0  the members have changed, and a majority of them votes
   2  bad usage or input; or the change is impossible, or would leave too few members up to serve:
      nothing was changed
-  3  no majority is up, so nothing was changed; or the change takes longer than --timeout, and may
-     still complete; or no member answered; or NATS cannot be reached or trusted, rejected this
-     user, or does not permit the change`;
+  3  too few members are up, or a store got no closer to the others for --timeout, so nothing was
+     changed; or the change takes longer than --timeout, and may still complete; or no member
+     answered; or NATS cannot be reached or trusted, rejected this user, or does not permit it`;
 
 const LIST = `
 The first member is the home, which takes the writes.
@@ -72,8 +72,7 @@ Examples:
   home: [
     'Make a member the home, which takes the writes',
     `
-The home decides a write in one round trip. Another member needs two, and takes writes only while the
-home is down.
+The home takes the writes whenever it is up. Choose the member that is nearest to your clients.
 
 Examples:
   stele members home n2`,

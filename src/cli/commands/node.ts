@@ -5,7 +5,7 @@ import type { GivenSettings } from '../../settings.ts';
 import { action, EXIT, exitCodeOf, runbookIn, sentenceOf } from '../failure.ts';
 import { parseAddress, problemWithAddress, type Running, serveHttp } from '../http.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
+import { addServiceFlags, checked, domainOption, type ServiceFlags } from '../options.ts';
 import { patiently } from '../patience.ts';
 
 /** Matches a setting, such as `operationTimeoutMs=3000`. */
@@ -84,6 +84,7 @@ export function addNodeCommand(program: Command): void {
     )
     .option('--setting <name=value>', 'change a setting of docs/SETTINGS.md; can be repeated', settingsIn)
     .option('--observer', 'only answer reads, without a vote; needs the store of a learner')
+    .addOption(domainOption())
     .addOption(levels.choices(['debug', 'info', 'warn', 'error', 'silent']).default('info'))
     .addOption(formats.choices(['text', 'json']))
     .addHelpText('after', MORE)
@@ -146,9 +147,9 @@ async function runNode(flags: NodeFlags): Promise<number> {
     const nats = await Promise.race([connectMember(access, 'stele member', signal), requested]);
     endOutage();
     if (typeof nats === 'string') return EXIT.ok;
-    const { data: dataDir, prefix, observer = false } = flags;
+    const { data: dataDir, prefix, jetstreamDomain, observer = false } = flags;
     const member = await patiently(log, signal, () =>
-      createNode({ nats, dataDir, prefix, settings, observer, onProgress: logOpening(log) }),
+      createNode({ nats, dataDir, prefix, jetstreamDomain, settings, observer, onProgress: logOpening(log) }),
     );
     running.member = member;
     const { cluster, member: id, members, incarnation, state } = member.status();

@@ -11,9 +11,9 @@ the messages between them about some registers. Playback is slowed down, and can
 The page cannot change anything; that of \`stele dev\` can.
 
 Members report to the page only while it is open in a browser. This user needs permission to publish
-on $SRV.STATS.register and _register.@.trace.watch. Anyone who can reach the address sees the names
-and values of those registers, so keep it on this machine unless you know who that is
-(docs/PAGE.md).
+on $SRV.STATS.register and _register.@.trace.watch, and to read, so that the page can list the first
+registers that were written earlier. Anyone who can reach the address sees those names and values,
+so keep it on this machine unless you know who that is (docs/PAGE.md).
 
 Examples:
   stele page

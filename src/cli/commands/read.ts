@@ -18,7 +18,8 @@ Exit codes:
   1  it is empty: no value has been written
   2  bad usage or input
   3  unavailable: no quorum answered in time, NATS cannot be reached, or the value is larger than
-     NATS carries`;
+     NATS carries
+  6  the name is retired: it can never be read again`;
 
 export function addReadCommand(program: Command): void {
   const command = program

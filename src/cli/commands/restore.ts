@@ -1,7 +1,12 @@
 import type { Command } from 'commander';
-import type { Pulled } from '../../contract/journal.ts';
+import { BadInputError } from '../../contract/errors.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
+import type { Pulled } from '../../formats/journal.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { isRetirementEntry } from '../../protocol/register.ts';
+import type { SavedRegister } from '../../store/restored-registers.ts';
 import type { Summary } from '../backup/backup-file.ts';
+import { savedIn } from '../backup/saved-registers.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { checked } from '../options.ts';
@@ -16,7 +21,7 @@ those restored from other backups.
 
 The backups of any majority of the old members have every decided register. With fewer, registers
 may be missing, and can be written again with another value: stop all clients that remember the old
-ones.
+ones. A name that any of the backups has retired stays retired, and its value is left out.
 
 Examples:
   stele restore n1.backup n2.backup --id a1 --members a1,a2,a3 --data /var/lib/stele
@@ -25,8 +30,8 @@ Examples:
 Exit codes:
   0  the store was created
   1  the disk could not be read or written
-  2  bad usage or input; or a backup is damaged, incomplete, or contradicts another: nothing was
-     created
+  2  bad usage or input; or a backup is damaged, incomplete, of another cluster than the others, or
+     contradicts another: nothing was created
   4  the directory is not empty: it was left unchanged
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
@@ -56,19 +61,27 @@ export function addRestoreCommand(program: Command): void {
 
 async function restore(files: readonly string[], flags: RestoreFlags): Promise<number> {
   const { id, members, data, json } = flags;
-  const { readBackup, summaryOf } = await import('../backup/backup-file.ts');
+  const { readBackup, statesIn, summaryOf } = await import('../backup/backup-file.ts');
   const { restoreStores } = await import('../../store/restore.ts');
   const { nameOfNewCluster } = await import('../members/new-cluster.ts');
   // Check all files first, so that a damaged one is found before anything is created.
   const summaries: Summary[] = [];
-  for (const file of files) summaries.push(await summaryOf(file));
+  const entries: SavedRegister[] = [];
+  const addEntries = (page: Pulled) => entries.push(...savedIn(page).filter(({ name }) => isRetirementEntry(name)));
+  for (const file of files) summaries.push(await summaryOf(file, addEntries));
+  await requireOneCluster(files, readBackup);
   const states = summaries.reduce((sum, summary) => sum + summary.states, 0);
   const progress = new Progress();
-  const onPage = (done: number) => progress.show(done, done / states);
+  let done = 0;
+  const onPage = (page: Pulled) => {
+    done += statesIn(page);
+    progress.show(done, done / Math.max(1, states));
+  };
   const hashes = summaries.map(({ sha256 }) => sha256);
   const cluster = nameOfNewCluster(flags.cluster, hashes);
   const store = {
     options: { dataDir: data, member: id, members, cluster },
+    entries,
     registers: registersOf(files.map(readBackup), onPage),
   };
   const { registers } = await restoreStores([store], orNothing).finally(() => progress.end());
@@ -77,18 +90,48 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   return EXIT.ok;
 }
 
+/**
+ * Refuses backups of several clusters, such as two groups. Their ballots cannot be compared, so a merge could choose a
+ * value that was never decided.
+ * @throws BadInputError
+ */
+async function requireOneCluster(
+  files: readonly string[],
+  read: (file: string) => AsyncIterable<Pulled>,
+): Promise<void> {
+  const earlier: { file: string; sender: Sender }[] = [];
+  for (const file of files) {
+    for await (const { sender } of read(file)) {
+      for (const other of earlier) {
+        const why = differenceOf(other.sender, sender);
+        if (why === undefined) continue;
+        throw new BadInputError(
+          `${other.file} and ${file} are backups of different clusters: ${why}. Nothing was created. Restore each cluster by itself. To merge them afterwards, use \`stele export\` and \`stele import\`.`,
+        );
+      }
+      earlier.push({ file, sender });
+      break;
+    }
+  }
+}
+
+type Sender = Pulled['sender'];
+
+/** Describes what shows that two stores belong to different clusters. Returns undefined if nothing does. */
+function differenceOf(one: Sender, other: Sender): string | undefined {
+  if (one.cluster !== other.cluster) return `${one.cluster} and ${other.cluster}`;
+  // Within one epoch, a member votes with one store only.
+  const isOneSeat = one.member === other.member && one.epoch === other.epoch && one.epoch !== NO_EPOCH;
+  if (!isOneSeat || one.storeId === other.storeId) return undefined;
+  return `both are called ${one.cluster}, but have different stores for ${one.member}`;
+}
+
 /** Reads the registers of all backups. */
-async function* registersOf(backups: readonly AsyncIterable<Pulled>[], onPage: (states: number) => void) {
-  let states = 0;
+async function* registersOf(backups: readonly AsyncIterable<Pulled>[], onPage: (page: Pulled) => void) {
   for (const pages of backups) {
-    for await (const { registers, sender } of pages) {
-      const { epoch } = sender;
-      // A register without a proposal was never written.
-      yield registers.flatMap(({ accepted, ...register }) =>
-        accepted === null ? [] : [{ ...register, epoch, accepted }],
-      );
-      states += registers.length;
-      onPage(states);
+    for await (const page of pages) {
+      yield savedIn(page);
+      onPage(page);
     }
   }
 }

@@ -10,26 +10,24 @@ import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type NatsFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
+import { counted } from '../retirement/words.ts';
 import type { MemberAnswer } from '../status/gather.ts';
 import { answersOf, type ClusterReport, reportOf, silence } from '../status/report.ts';
+import { columnsOf } from '../status/table.ts';
 
-const COLUMNS = ['member', 'state', 'incarnation', 'registers', 'lag', 'pending', 'note'] as const;
-const WORDS: readonly string[] = ['member', 'state', 'note'];
+const COLUMNS = ['member', 'state', 'incarnation', 'registers', 'lag', 'pending', 'version', 'note'] as const;
+const WORDS: readonly string[] = ['member', 'state', 'version', 'note'];
 
 /** Formats a report for people. The last line says whether there is a quorum. */
 export function tableOf(report: ClusterReport): string {
-  const { cluster, prefix, clash, members } = report;
-  const columns = COLUMNS.map((name) => {
-    const cells = [name, ...members.map((row) => String(row[name] ?? '-'))];
-    const width = Math.max(...cells.map(({ length }) => length));
-    return cells.map((cell) => (WORDS.includes(name) ? cell.padEnd(width) : cell.padStart(width)));
-  });
-  const lines = ['headings', ...members].map((_, line) => columns.map((cells) => cells[line]).join('  '));
+  const { cluster, prefix, floor, clash, members, retirementRules } = report;
+  const rows = members.map((row) => COLUMNS.map((name) => String(row[name] ?? '-')));
   return [
-    `cluster ${cluster}, prefix ${prefix}`,
+    `cluster ${cluster}, prefix ${prefix}${floor === null ? '' : `, floor ${floor}`}`,
     '',
-    ...lines.map((line) => line.trimEnd()),
+    ...columnsOf([COLUMNS, ...rows], (column) => !WORDS.includes(COLUMNS[column] ?? '')),
     '',
+    ...(retirementRules === undefined ? [] : [`retirement: ${counted(retirementRules, 'rule')}, see stele retired`]),
     ...(clash === null ? [] : [`clash: ${clash}`]),
     quorumLine(report),
     ...(report.quorum ? [] : [`See ${runbookOf(clash === null ? 'no-quorum' : 'other-cluster')}`]),
@@ -60,6 +58,7 @@ Columns:
   registers    how many registers the member has a state of
   lag          how many fewer it has than the fullest member that answered
   pending      operations in progress or waiting at the member
+  version      its release of stele; those before 0.2.0 all show 0.1.0
 
 Examples:
   stele status

@@ -1,9 +1,10 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { Decided, Decisions, Registers, Watch, WatchGap } from '../../client/index.ts';
-import { problemWithName, problemWithPattern } from '../../contract/names.ts';
+import { problemWithName } from '../../contract/names.ts';
+import { problemWithPattern } from '../../contract/patterns.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, type ServiceFlags, wholeNumber } from '../options.ts';
+import { addServiceFlags, checked, domainOption, type ServiceFlags, wholeNumber } from '../options.ts';
 import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
 const MORE = `
@@ -31,7 +32,8 @@ Exit codes:
      the decision of the given name
   2  bad usage or input
   3  NATS cannot be reached, rejected this user, does not permit it to watch, or has no stream of
-     decisions`;
+     decisions
+  6  the given name is retired`;
 
 interface WatchFlags extends ServiceFlags {
   readonly count?: number;
@@ -49,6 +51,7 @@ export function addWatchCommand(program: Command): void {
       'begin with the first decision (start), the next one (now), or a sequence in the stream',
       place,
     )
+    .addOption(domainOption())
     .option('--json', 'print each decision as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.unavailable, watch));
@@ -71,7 +74,7 @@ async function watch(pattern: string, flags: WatchFlags): Promise<number> {
       await printOne(registers, pattern, flags, signal);
     } else {
       const { from } = flags;
-      const items = from === undefined ? registers.watch(pattern) : registers.decisions({ pattern, from });
+      const items = from === undefined ? registers.watch(pattern, {}) : registers.decisions({ pattern, from });
       signal.addEventListener('abort', () => items.stop());
       if (signal.aborted) items.stop();
       await connection.flush();

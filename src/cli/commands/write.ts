@@ -29,7 +29,8 @@ Exit codes:
   1  lost: the register already had the value of another operation, which is printed
   2  bad usage or input: nothing was written
   3  unknown (it may still take effect), or unavailable: NATS or the service cannot be reached, or
-     refuses for now`;
+     refuses for now
+  6  the name is retired: it can never be written again, and an earlier write may have won`;
 
 export function addWriteCommand(program: Command): void {
   const command = program

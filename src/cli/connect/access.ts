@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext, type PeerCertificate } from 'node:tls';
 import {
@@ -73,6 +74,7 @@ function tlsOf({ tlsCa, tlsCert, tlsKey, tlsFirst = false }: NatsFlags, servers:
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw new BadInputError('--tls-cert and --tls-key go together, but one of them is missing.');
   }
+  if (tlsFirst) requireTlsFirst();
   if (tlsCa !== undefined) readCertificate('--tls-ca (STELE_TLS_CA)', tlsCa);
   // The library gets the paths, not the contents, so that a member uses new certificates when it reconnects.
   const files = { ...(tlsCa === undefined ? {} : { caFile: tlsCa }) };
@@ -86,6 +88,15 @@ function tlsOf({ tlsCa, tlsCert, tlsKey, tlsFirst = false }: NatsFlags, servers:
   const isDemanded = tlsFirst || servers.some(({ isTls }) => isTls) || Object.keys(files).length > 0;
   const first = tlsFirst ? { handshakeFirst: true } : {};
   return isDemanded ? { ...files, ...first, checkServerIdentity: identityCheck(servers) } : undefined;
+}
+
+/** @throws BadInputError if the package `nats` is too old for `--tls-first`, which it would ignore. */
+function requireTlsFirst(): void {
+  const { version }: { version: string } = createRequire(import.meta.url)('nats/package.json');
+  if (Number(version.split('.')[1]) >= 22) return;
+  throw new BadInputError(
+    `--tls-first (STELE_TLS_FIRST) needs the package nats 2.22 or later, and ${version} is installed. Nothing was sent. Upgrade it: "npm install nats@2.29".`,
+  );
 }
 
 /** Returns the day on which the certificate of this client expired. Undefined if it is valid. */

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { createRegisters, type RegisterClient } from '../../client/index.ts';
 import { SteleError } from '../../contract/errors.ts';
-import { Pulse } from '../../contract/pulse.ts';
+import { Pulse } from '../../nats-libraries/pulse.ts';
 import type { NatsFlags, ServiceFlags } from '../options.ts';
 import { type Access, parseAccess } from './access.ts';
 import { diagnose, dial, RECONNECT_PAUSE_MS, showFailures } from './dial.ts';
@@ -64,9 +64,13 @@ export async function withRegisters(
   flags: ServiceFlags & { readonly timeout?: number },
   command: (registers: RegisterClient, connection: NatsConnection) => Promise<number>,
 ): Promise<number> {
-  const { prefix, timeout: timeoutMs } = flags;
+  const { prefix, jetstreamDomain, timeout: timeoutMs } = flags;
   return await withConnection(flags, async (connection) => {
-    const registers = createRegisters(connection, { prefix, ...(timeoutMs === undefined ? {} : { timeoutMs }) });
+    const registers = createRegisters(connection, {
+      prefix,
+      jetstreamDomain,
+      ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    });
     return await command(registers, connection);
   });
 }

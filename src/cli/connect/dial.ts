@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect as connectTcp } from 'node:net';
 import { type Authenticator, type ConnectionOptions, connect, type NatsConnection } from 'nats';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
-import { Pulse } from '../../contract/pulse.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { Pulse } from '../../nats-libraries/pulse.ts';
 import { strayAround } from '../environment.ts';
 import { systemReason } from '../failure.ts';
 import { type Access, expiredOn, type Tls } from './access.ts';
@@ -16,11 +16,11 @@ const GREETING_MS = 500;
  * server sends.
  * @returns undefined if that explains nothing.
  */
-async function faultInGreeting(server: Server): Promise<Fault | undefined> {
+async function faultInGreeting(server: Server, tls: Tls | undefined): Promise<Fault | undefined> {
   const greeting = await greetingOf(server);
   if (greeting === '') {
-    const reason =
-      'no answer in time, but something listens there: it hangs, or it is a NATS server that starts with TLS (handshake_first) and needs --tls-first';
+    const orTls = ', or it is a NATS server that starts with TLS (handshake_first) and needs --tls-first';
+    const reason = `no answer in time, but something listens there: it hangs${tls?.handshakeFirst ? '' : orTls}`;
     return { isThere: false, isHeard: true, reason };
   }
   if (greeting?.includes('maximum connections exceeded')) {
@@ -135,7 +135,7 @@ export async function diagnose(access: Access, timeoutMs = DIAGNOSIS_TIMEOUT_MS)
         return undefined;
       } catch (error) {
         const fault = faultOf(error, access.tls);
-        return { server, ...((fault.isThere ? undefined : await faultInGreeting(server)) ?? fault) };
+        return { server, ...((fault.isThere ? undefined : await faultInGreeting(server, access.tls)) ?? fault) };
       }
     }),
   );

@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net';
-import { nameOfCharacter } from '../../characters.ts';
+import { nameOfCharacter } from '../../contract/characters.ts';
 import { BadInputError } from '../../contract/errors.ts';
 
 /** The credentials in the URL of a server. */

@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SteleError } from '../../contract/errors.ts';
+import { install, mayInstall, runs } from './apt.ts';
 
 /** Directories with installed servers that the PATH of a user may lack. */
 const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
@@ -10,11 +10,8 @@ const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/hom
 const HOW_TO_GET_IT =
   'There is no nats-server on this machine. Install it with `sudo apt-get install nats-server` (Debian, Ubuntu), `brew install nats-server` (macOS) or `choco install nats-server` (Windows), or get it from https://github.com/nats-io/nats-server/releases. Or run one with `docker run -p 4222:4222 nats`, and start the members with `stele node`.';
 
-/** Installs the package. It starts its own server, on the port of `stele dev`, so that is disabled. */
-const INSTALL = `set -e
-apt-get update -qq
-DEBIAN_FRONTEND=noninteractive apt-get install -qq -y nats-server
-if [ -d /run/systemd/system ]; then systemctl disable --now nats-server; fi`;
+/** The package starts its own server, on the port of `stele dev`. */
+const DISABLE_SERVICE = 'if [ -d /run/systemd/system ]; then systemctl disable --now nats-server; fi';
 
 /** The error if `nats-server` is missing and could not be installed. */
 class NatsServerMissingError extends SteleError {
@@ -30,17 +27,11 @@ class NatsServerMissingError extends SteleError {
 export async function ensureNatsServer(tell: (sentence: string) => void): Promise<void> {
   process.env.PATH = [process.env.PATH ?? '/usr/bin', ...MORE_PLACES].join(delimiter);
   if (runs('nats-server', '--version')) return;
-  const asRoot = process.getuid?.() === 0 ? [] : ['sudo', '-n'];
-  if (!runs(...asRoot, 'apt-get', '--version')) throw new NatsServerMissingError(HOW_TO_GET_IT);
+  if (!mayInstall()) throw new NatsServerMissingError(HOW_TO_GET_IT);
   tell('There is no nats-server on this machine yet. Installing it with apt-get, without the service of its package.');
-  const [command = '', ...args] = [...asRoot, 'sh', '-c', INSTALL];
-  spawnSync(command, args, { stdio: ['ignore', process.stderr, 'inherit'] });
+  install(['nats-server'], DISABLE_SERVICE);
   if (runs('nats-server', '--version')) return;
   throw new NatsServerMissingError(`apt-get could not install nats-server. ${HOW_TO_GET_IT}`);
-}
-
-function runs(command = '', ...args: string[]): boolean {
-  return spawnSync(command, args).status === 0;
 }
 
 const SHARED = fileURLToPath(new URL('../../../nats-server.conf', import.meta.url));

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import type { Action, MemberStage } from '../../contract/recording.ts';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
+import type { Action, MemberStage } from '../../formats/recording.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { connectClient } from '../connect/connection.ts';
 import { sentenceOf } from '../failure.ts';
@@ -10,7 +10,7 @@ import { makeLearner } from '../members/learner.ts';
 import { lookAt, type Present } from '../members/present.ts';
 import { say } from '../output.ts';
 import type { Network } from './network.ts';
-import { steleCommand } from './screen.ts';
+import { steleCommand } from './own-command.ts';
 import { rememberMembers, storesIn } from './stores.ts';
 import { Supervised } from './supervised.ts';
 
@@ -113,7 +113,7 @@ export class Roster {
   #run(id: string): void {
     this.#network.admit([id]).catch((error: unknown) => say(`NATS did not admit ${id}: ${sentenceOf(error)}`));
     const flags = ['--data', join(this.#dataDir, id), '--nats', this.#network.urlFor(id, this.#url)];
-    this.#processes.push(new Supervised(id, ['node', ...flags, '--log-format', 'text']));
+    this.#processes.push(new Supervised(id, ['node', ...flags, '--http', '127.0.0.1:0', '--log-format', 'text']));
   }
 
   async #runNew(): Promise<void> {

@@ -1,12 +1,8 @@
-import { basename, relative } from 'node:path';
+import { relative } from 'node:path';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { DEFAULT_NATS_PORT } from '../options.ts';
+import { steleCommand } from './own-command.ts';
 import type { Supervised } from './supervised.ts';
-
-/** Returns the command that runs this program again. */
-export function steleCommand(): string {
-  return basename(process.argv[1] ?? '') === 'stele' ? 'stele' : 'npx stele';
-}
 
 /** Describes a serving cluster, with commands to try next. */
 export function devScreen(
@@ -45,7 +41,9 @@ A NATS server and ${up.length} ${up.length === 1 ? 'member' : 'members'} are up 
   nats  ${url}  (process ${nats.pid})
 ${processes.join('\n')}
 ${page === undefined ? '' : `\nSee it, and break it:  ${page}\n`}
-Try next, in another terminal:
+Each member has logged the address of its metrics above.
+
+Try next, in another terminal in this directory:
 
 ${steps.map(([command = '', what]) => `  ${command.padEnd(width)}   # ${what}`).join('\n')}
 

@@ -4,7 +4,7 @@ import { BadInputError } from '../../contract/errors.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
 import { beginning, byteLines, COMPRESSED } from '../byte-lines.ts';
 import { systemReason } from '../failure.ts';
-import { type ExportedRegister, LINE_BYTES_MAX, parseLine } from './parse-line.ts';
+import { type ExportedRegister, LINE_BYTES_MAX, type Line, parseLine } from './parse-line.ts';
 
 /** The first bytes of other kinds of files, in hex, and what to do with them. */
 const KINDS: readonly (readonly [RegExp, string])[] = [
@@ -36,7 +36,7 @@ export async function isReadOnce(file: string): Promise<boolean> {
 }
 
 /**
- * Reads the registers in a file; `-` is standard input.
+ * Reads the registers and rules in a file; `-` is standard input.
  * @param meaning the consequence of a refusal, as a sentence.
  * @param bytes the bytes to read. The whole file by default.
  * @throws BadInputError for the first line that is not a register.
@@ -45,7 +45,7 @@ export async function* readLines(
   file: string,
   meaning: string,
   bytes = Number.POSITIVE_INFINITY,
-): AsyncGenerator<ExportedRegister> {
+): AsyncGenerator<Line> {
   if (bytes === 0) return;
   const input = file === '-' ? process.stdin : createReadStream(file, { end: bytes - 1 });
   const name = file === '-' ? 'standard input' : file;

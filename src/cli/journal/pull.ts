@@ -1,18 +1,10 @@
 import { type NatsConnection, RequestStrategy } from 'nats';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
-import {
-  decodePulled,
-  encodePull,
-  JOURNAL_START,
-  type JournalPosition,
-  type Pull,
-  type Pulled,
-} from '../../contract/journal.ts';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import { ask } from '../../contract/way-in.ts';
-import { Follower } from '../../follow/follower.ts';
 import type { Source } from '../../follow/source.ts';
+import { decodePulled, encodePull, type Pull, type Pulled } from '../../formats/journal.ts';
+import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
@@ -21,23 +13,6 @@ import { isOfEpochs } from '../../protocol/register.ts';
 const ATTEMPTS = 5;
 
 type Sender = Pulled['sender'];
-
-/**
- * Pulls the journal of a member, page by page, up to its last commit at the time of the first page. To continue
- * later, start after the `next` of the last page. It throws the errors of `memberSource`.
- */
-export function pullJournal(
-  connection: NatsConnection,
-  subjects: Subjects,
-  member: MemberId,
-  after: JournalPosition = JOURNAL_START,
-  timeoutMs?: number,
-): AsyncGenerator<Pulled> {
-  return new Follower(memberSource(connection, subjects, { member, epoch: 0 }, timeoutMs), {
-    after,
-    withProposals: true,
-  }).pages();
-}
 
 /**
  * Creates a source for the journal of a member. All pages are from one store, which votes in `epoch` or later: a store
@@ -56,7 +31,7 @@ export function memberSource(
     const page = await persist(subject, () => askForPage(connection, subject, pull, timeoutMs, isWanted));
     isWanted = ({ storeId }) => storeId === page.sender.storeId;
     if (pull.names !== undefined) return page;
-    // The registers of the system have no meaning elsewhere.
+    // The registers of epochs have no meaning elsewhere.
     return { ...page, registers: page.registers.filter(({ name }) => !isOfEpochs(name)) };
   };
 }

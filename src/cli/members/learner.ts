@@ -1,12 +1,15 @@
 import type { NatsConnection } from 'nats';
-import { RefusedError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
-import { listenForMembers } from '../../nats/heartbeats.ts';
+import { RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { listenForMembers } from '../../nats/discovery.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Replica } from '../../protocol/epochs.ts';
 import { initLearner } from '../../store/init.ts';
 import { answersOf } from '../status/report.ts';
 import { lookAt, type Where } from './present.ts';
+
+const NONE_SERVES =
+  'No member serves yet, so the stores of the cluster are not known. Nothing was created. Try again once "stele status" shows a quorum.';
 
 interface FoundCluster {
   readonly cluster: string;
@@ -15,7 +18,7 @@ interface FoundCluster {
 
 /**
  * Creates the store of a learner, which has to know the members.
- * @throws UnavailableError if no member answers.
+ * @throws UnavailableError if no member answers, or only new stores that do not serve.
  * @throws RefusedError if NATS permits this user neither to ask the members nor to listen to them.
  * @throws as `initLearner`.
  */
@@ -32,7 +35,11 @@ export async function makeLearner(
 async function findMembers(connection: NatsConnection, where: Where): Promise<FoundCluster> {
   try {
     const { cluster, members } = await lookAt(connection, where);
-    const replicas = members.flatMap(({ member, storeId }) => (storeId === null ? [] : [{ member, storeId }]));
+    // An empty store that does not serve may be a new one under a member's id, which the members are about to refuse.
+    const replicas = members.flatMap(({ member, storeId, state, registers }) =>
+      storeId === null || (state !== 'serving' && registers === 0) ? [] : [{ member, storeId }],
+    );
+    if (replicas.length === 0) throw new UnavailableError(NONE_SERVES);
     return { cluster, replicas };
   } catch (error) {
     if (!isDenied(error)) throw error;

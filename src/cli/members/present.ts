@@ -57,7 +57,9 @@ export async function lookAt(
 ): Promise<Present> {
   const learns = ({ member, epoch }: ServiceStatus) => epoch === NO_EPOCH && member === learner;
   const isEnough = (all: readonly ServiceStatus[]) => learner === undefined || all.some(learns);
-  const answers = answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+  const all = answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+  // Of two processes under one id, only the member can serve: the other is still waiting to be refused.
+  const answers = all.toSorted((a, b) => Number(b.state === 'serving') - Number(a.state === 'serving'));
   const epoch = Math.max(...answers.map((answer) => answer.epoch));
   const [latest] = answers.filter((answer) => answer.epoch === epoch);
   const learners = answers.filter((answer) => answer.epoch === NO_EPOCH);
@@ -66,7 +68,9 @@ export async function lookAt(
     epoch,
     members: (latest?.members ?? []).map((member) => voterOf(member, epoch, answers)),
     learners: learners.map((answer) => {
-      const { member, storeId, registers, behindMs } = answer;
+      const { member, storeId, registers, peers } = answer;
+      // A learner of an earlier release reports 0 when it hears nobody.
+      const behindMs = peers.some(({ up }) => up) ? answer.behindMs : null;
       return { member, storeId, observes: isObserver(answer), registers, behindMs };
     }),
   };

@@ -1,14 +1,18 @@
 import { basename, resolve } from 'node:path';
 import { BadInputError } from '../../contract/errors.ts';
 import { Follower } from '../../follow/follower.ts';
-import { JournalPages, type Source } from '../../follow/source.ts';
+import { JournalPages } from '../../follow/journal-pages.ts';
+import type { Source } from '../../follow/source.ts';
 import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
-import { isOfEpochs } from '../../protocol/register.ts';
+import { entriesAfter } from '../../protocol/retirement-log.ts';
 import { openStore } from '../../store/open.ts';
-import { restoreStores, type SavedRegister } from '../../store/restore.ts';
+import { restoreStores } from '../../store/restore.ts';
+import type { SavedRegister } from '../../store/restored-registers.ts';
+import { statesIn } from '../backup/backup-file.ts';
+import { savedIn } from '../backup/saved-registers.ts';
 import { orNothing } from '../interruption.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
 
@@ -46,6 +50,7 @@ export async function rewriteMembers({ from, to, cluster: first, onProgress }: R
     requireOneCluster(stores);
     const sources = stores.map(({ identity: { storeId, incarnation } }) => `${storeId} ${incarnation}`);
     const cluster = nameOfNewCluster(first, sources);
+    const entries = await entriesOf(stores);
     let states = 0;
     const onPageOf = (at: number) => (count: number, share: number) => {
       states += count;
@@ -55,6 +60,7 @@ export async function rewriteMembers({ from, to, cluster: first, onProgress }: R
     const { registers } = await restoreStores(
       members.map(({ member, data }, at) => ({
         options: { dataDir: data, member, members: ids, cluster },
+        entries,
         registers: registersOf(stores, onPageOf(at)),
       })),
       orNothing,
@@ -77,15 +83,27 @@ async function* registersOf(
   onPage: (states: number, share: number) => void,
 ): AsyncGenerator<readonly SavedRegister[]> {
   for (const [at, store] of stores.entries()) {
-    const { epoch } = store.identity;
-    for await (const { registers, next } of new Follower(sourceOf(store), { withProposals: true }).pages()) {
-      const saved = registers.flatMap(({ name, accepted, decided }) =>
-        accepted === null || isOfEpochs(name) ? [] : [{ name, epoch, accepted, decided }],
-      );
-      yield saved;
-      onPage(saved.length, (at + next.commit / Math.max(1, store.commits)) / stores.length);
+    for await (const page of new Follower(sourceOf(store), { withProposals: true }).pages()) {
+      yield savedIn(page);
+      onPage(statesIn(page), (at + page.next.commit / Math.max(1, store.commits)) / stores.length);
     }
   }
+}
+
+/** Loads the entries of the log of retirement from all stores, until none of them has any of the next ones. */
+async function entriesOf(stores: readonly Store[]): Promise<readonly SavedRegister[]> {
+  const entries: SavedRegister[] = [];
+  for (let after = 0, found = -1; found < entries.length; ) {
+    found = entries.length;
+    const names = entriesAfter(after);
+    for (const store of stores) {
+      for (const [name, { accepted, decided }] of await store.load(names)) {
+        if (accepted !== null) entries.push({ name, epoch: store.identity.epoch, accepted, decided });
+      }
+    }
+    after += names.length;
+  }
+  return entries;
 }
 
 /** Returns the journal of a store whose member does not run. */

@@ -1,125 +1,7 @@
-import type { MemberCounts, MemberStage, RecordedEvent } from '../../contract/recording.ts';
-import type { Report, Sample, Totals } from '../../contract/trace.ts';
+import type { MemberCounts, MemberStage, RecordedEvent } from '../../formats/recording.ts';
+import type { Report, Totals } from '../../formats/trace.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-
-/**
- * Converts the times of members to a shared clock. Their clocks differ, but no message arrives before it was sent. So
- * a clock is shifted only if its times contradict that, and then so that the fastest messages in both directions take
- * equally long.
- */
-class Clocks {
-  readonly #offsetsMs = new Map<MemberId, number>();
-  /** The least time from one member to another, by their own clocks. */
-  readonly #leastMs = new Map<string, number>();
-
-  /** Converts a time of a member to the shared one. */
-  toShared(member: MemberId, atMs: number): number {
-    return atMs + (this.#offsetsMs.get(member) ?? 0);
-  }
-
-  /** Records when a message was sent and received, by the clocks of its two ends. */
-  onMessage(from: MemberId, sentMs: number, to: MemberId, receivedMs: number): void {
-    const way = `${from} ${to}`;
-    const least = Math.min(receivedMs - sentMs, this.#leastMs.get(way) ?? Number.POSITIVE_INFINITY);
-    this.#leastMs.set(way, least);
-    if (this.toShared(to, receivedMs) >= this.toShared(from, sentMs)) return;
-    const back = this.#leastMs.get(`${to} ${from}`) ?? -least;
-    this.#offsetsMs.set(to, (this.#offsetsMs.get(from) ?? 0) + (back - least) / 2);
-  }
-}
-
-/** The time for which one end of a message waits for the other. */
-const WAIT_MS = 5_000;
-
-type Out = Extract<Sample, { type: 'out' }>;
-type In = Extract<Sample, { type: 'in' }>;
-
-/** A sent message without its arrival. */
-interface Sent {
-  readonly id: string;
-  readonly key: string;
-  readonly from: MemberId;
-  readonly to: MemberId;
-  /** By the clock of the sender. */
-  readonly sentMs: number;
-  readonly message: Out['message'];
-  isLost: boolean;
-}
-
-/** Combines the two ends of each message, as two members have reported them. */
-export class Meeting {
-  readonly clocks = new Clocks();
-  #sent: Sent[] = [];
-  /** The arrivals without their messages, by a key that both ends have. */
-  readonly #arrivals = new Map<string, number[]>();
-  #messages = 0;
-
-  onSent(from: MemberId, { atMs, to, message }: Out): void {
-    for (const one of to) {
-      this.#messages += 1;
-      const key = keyOf(from, one, message);
-      this.#sent.push({ id: `${this.#messages}`, key, from, to: one, sentMs: atMs, message, isLost: false });
-    }
-  }
-
-  onReceived(to: MemberId, { atMs, from, message }: In): void {
-    const key = keyOf(from, to, message);
-    this.#arrivals.set(key, [...(this.#arrivals.get(key) ?? []), atMs]);
-  }
-
-  /**
-   * Returns the messages up to a time. One without an arrival is lost if its recipient has been silent since. If the
-   * recipient has reported since, the message was not in its sample, and is left out.
-   */
-  upTo(horizonMs: number, heardMs: (member: MemberId) => number): RecordedEvent[] {
-    const events: RecordedEvent[] = [];
-    this.#sent = this.#sent.filter((sent) => {
-      const atMs = this.clocks.toShared(sent.from, sent.sentMs);
-      if (atMs > horizonMs) return true;
-      const receivedMs = this.#arrivalOf(sent.key);
-      if (receivedMs !== undefined) {
-        events.push(...this.#met(sent, receivedMs));
-        return false;
-      }
-      if (!sent.isLost && heardMs(sent.to) < atMs) {
-        sent.isLost = true;
-        // The time of the loss is unknown. The message may still arrive, if a member was paused.
-        events.push(sentEvent(sent, atMs), { atMs: atMs + 1, type: 'lost', id: sent.id });
-      }
-      return atMs > horizonMs - (sent.isLost ? 12 * WAIT_MS : WAIT_MS);
-    });
-    this.#forget(horizonMs);
-    return events;
-  }
-
-  #met(sent: Sent, arrivedMs: number): RecordedEvent[] {
-    const { id, from, to, sentMs, isLost } = sent;
-    this.clocks.onMessage(from, sentMs, to, arrivedMs);
-    const received: RecordedEvent = { atMs: this.clocks.toShared(to, arrivedMs), type: 'received', id };
-    return isLost ? [received] : [sentEvent(sent, this.clocks.toShared(from, sentMs)), received];
-  }
-
-  #arrivalOf(key: string): number | undefined {
-    const [first, ...others] = this.#arrivals.get(key) ?? [];
-    if (others.length === 0) this.#arrivals.delete(key);
-    else this.#arrivals.set(key, others);
-    return first;
-  }
-
-  /** Removes arrivals of messages that nobody reported as sent. */
-  #forget(horizonMs: number): void {
-    for (const [key, [first = 0]] of this.#arrivals) if (first < horizonMs - WAIT_MS) this.#arrivals.delete(key);
-  }
-}
-
-function sentEvent({ id, from, to, message }: Sent, atMs: number): RecordedEvent {
-  return { atMs, type: 'sent', id, from, to, message };
-}
-
-/** Returns the key of a message. Both ends describe it in the same way. */
-function keyOf(from: MemberId, to: MemberId, message: Out['message']): string {
-  return JSON.stringify([from, to, message]);
-}
+import { Meeting } from './meeting.ts';
 
 /** The delay of events, so that all members have reported them and they are in order. */
 const DELAY_MS = 400;
@@ -138,6 +20,9 @@ interface KnownMember {
   heardMs: number;
   stage: MemberStage;
   takesWrites: boolean;
+  oneRoundTrip?: boolean | undefined;
+  /** False while the member is silent, or does not know how far behind it is. */
+  isLagKnown: boolean;
   totals: Totals;
   counted: Totals;
 }
@@ -179,9 +64,9 @@ export class Chronicle {
     }
     const known = this.#members.get(member) ?? newlyKnown(totals);
     this.#members.set(member, known);
-    Object.assign(known, { heardMs: atMs, totals });
+    Object.assign(known, { heardMs: atMs, totals, isLagKnown: report.isLagKnown ?? false });
     this.#setStage(member, known, report.state === 'stopped' ? 'down' : report.state, atMs);
-    this.#setCharge(member, known, report.takesWrites, atMs);
+    this.#setCharge(member, known, report, atMs);
     for (const sample of samples) {
       if (sample.type === 'out') this.#meeting.onSent(member, sample);
       else if (sample.type === 'in') this.#meeting.onReceived(member, sample);
@@ -208,9 +93,10 @@ export class Chronicle {
     const known = this.#members.get(member) ?? newlyKnown(NOTHING);
     this.#members.set(member, known);
     if (nowMs - known.heardMs < SILENT_MS) return;
+    known.isLagKnown = false;
     // The first missing report was due at about this time.
     const atMs = known.heardMs === 0 ? nowMs - DELAY_MS : known.heardMs + 1;
-    this.#setCharge(member, known, false, atMs);
+    this.#setCharge(member, known, { takesWrites: false }, atMs);
     this.#setStage(member, known, this.#stageAfterSilence(member, known.stage), atMs);
   }
 
@@ -220,15 +106,23 @@ export class Chronicle {
     this.#events.push({ atMs, type: 'state', member, state: stage });
   }
 
-  #setCharge(member: MemberId, known: KnownMember, takesWrites: boolean, atMs: number): void {
-    if (known.takesWrites === takesWrites) return;
-    known.takesWrites = takesWrites;
-    this.#events.push({ atMs, type: 'charge', member, takesWrites });
+  #setCharge(
+    member: MemberId,
+    known: KnownMember,
+    report: Pick<Report, 'takesWrites' | 'oneRoundTrip'>,
+    atMs: number,
+  ): void {
+    const { takesWrites } = report;
+    const oneRoundTrip = takesWrites ? report.oneRoundTrip : undefined;
+    if (known.takesWrites === takesWrites && known.oneRoundTrip === oneRoundTrip) return;
+    Object.assign(known, { takesWrites, oneRoundTrip });
+    this.#events.push({ atMs, type: 'charge', member, takesWrites, oneRoundTrip });
   }
 
   #count(nowMs: number, atMs: number): void {
     const seconds = (nowMs - this.#countedMs) / 1_000;
-    const members = Array.from(this.#members, ([member, known]) => [member, countsOf(known, seconds)] as const);
+    const heard = [...this.#members].filter(([, { totals }]) => totals !== NOTHING);
+    const members = heard.map(([member, known]) => [member, countsOf(known, seconds)] as const);
     for (const known of this.#members.values()) known.counted = known.totals;
     this.operationsPerSecond = members.reduce((sum, [, one]) => sum + one.writesPerSecond + one.readsPerSecond, 0);
     const isFirst = this.#countedMs === 0;
@@ -248,10 +142,10 @@ export class Chronicle {
 const NOTHING: Totals = { writes: 0, reads: 0, commits: 0, registers: 0, behindCommits: 0 };
 
 function newlyKnown(totals: Totals): KnownMember {
-  return { heardMs: 0, stage: 'joining', takesWrites: false, totals, counted: totals };
+  return { heardMs: 0, stage: 'joining', takesWrites: false, isLagKnown: false, totals, counted: totals };
 }
 
-function countsOf({ totals, counted }: KnownMember, seconds: number): MemberCounts {
+function countsOf({ totals, counted, isLagKnown }: KnownMember, seconds: number): MemberCounts {
   const rate = (name: 'writes' | 'reads' | 'commits') => Math.max(0, totals[name] - counted[name]) / seconds;
   const { registers, behindCommits } = totals;
   return {
@@ -259,6 +153,6 @@ function countsOf({ totals, counted }: KnownMember, seconds: number): MemberCoun
     readsPerSecond: rate('reads'),
     commitsPerSecond: rate('commits'),
     registers,
-    behindCommits,
+    behindCommits: isLagKnown ? behindCommits : null,
   };
 }

@@ -1,8 +1,8 @@
 import { createInbox, type Msg, type NatsConnection } from 'nats';
 import { z } from 'zod';
 import { jsonIn } from '../../contract/json-bytes.ts';
-import { type RecordedEvent, type RecordingHeader, trimmed } from '../../contract/recording.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
+import { type RecordedEvent, type RecordingHeader, trimmed } from '../../formats/recording.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -11,9 +11,9 @@ import {
   TRACE_LIMITS,
   type TraceRequest,
   WATCH_LEASE_MS,
-} from '../../contract/trace.ts';
-import { every, listen } from '../../contract/way-in.ts';
-import { send } from '../../contract/way-out.ts';
+} from '../../formats/trace.ts';
+import { every, listen } from '../../nats-libraries/guarded-callbacks.ts';
+import { send } from '../../nats-libraries/sending.ts';
 import { Chronicle, type StageAfterSilence } from './chronicle.ts';
 
 const COUNT = z.number().nonnegative();
@@ -24,6 +24,8 @@ const REPORT: z.ZodType<Report> = z.object({
   epoch: z.int(),
   state: z.enum(['joining', 'serving', 'draining', 'stopped', 'failed']),
   takesWrites: z.boolean(),
+  oneRoundTrip: z.boolean().optional(),
+  isLagKnown: z.boolean().optional(),
   atMs: z.number(),
   totals: z.object({ writes: COUNT, reads: COUNT, commits: COUNT, registers: COUNT, behindCommits: COUNT }),
   samples: z.array(

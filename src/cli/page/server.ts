@@ -7,59 +7,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 import { BadInputError } from '../../contract/errors.ts';
-import type { Action } from '../../contract/recording.ts';
 import { asError } from '../../contract/thrown.ts';
-import { TRACE_LIMITS } from '../../contract/trace.ts';
+import type { Action, EarlierRegisters } from '../../formats/recording.ts';
+import { TRACE_LIMITS } from '../../formats/trace.ts';
 import { systemReason } from '../failure.ts';
 import { type Address, listenAt } from '../http.ts';
+import { Audience } from './audience.ts';
+import { listEarlier } from './earlier.ts';
 import { Recorder, type RecorderOptions } from './recorder.ts';
-
-/** The number of successive delays after which a slow browser is dropped. */
-const LATE_MAX = 30;
-
-/** The browsers that receive a recording as server-sent events. */
-class Audience {
-  readonly #late = new Map<ServerResponse, number>();
-  readonly #onChange: (isAnybodyThere: boolean) => void;
-
-  /**
-   * Creates the audience.
-   * @param onChange called when the first browser arrives, and when the last one has left.
-   */
-  constructor(onChange: (isAnybodyThere: boolean) => void) {
-    this.#onChange = onChange;
-  }
-
-  /** Admits a browser, unless there are too many. */
-  admit(response: ServerResponse): boolean {
-    if (this.#late.size >= TRACE_LIMITS.pageClientsMax) return false;
-    this.#late.set(response, 0);
-    response.on('close', () => {
-      this.#late.delete(response);
-      if (this.#late.size === 0) this.#onChange(false);
-    });
-    if (this.#late.size === 1) this.#onChange(true);
-    return true;
-  }
-
-  /**
-   * Sends data to all browsers. One that does not keep up is dropped: it reconnects, and starts with the recent
-   * events.
-   */
-  tell(data: unknown): void {
-    const text = `data: ${JSON.stringify(data)}\n\n`;
-    for (const [response, late] of this.#late) {
-      const isLate = response.writableNeedDrain;
-      this.#late.set(response, isLate ? late + 1 : 0);
-      if (late >= LATE_MAX) response.destroy();
-      else response.write(text);
-    }
-  }
-
-  dismiss(): void {
-    for (const response of this.#late.keys()) response.destroy();
-  }
-}
 
 const ROOT = new URL('../../../', import.meta.url);
 const PAGE = new URL('dist/page/index.html', ROOT);
@@ -131,6 +86,15 @@ export async function servePage(
       `event: greeting\ndata: ${JSON.stringify(greeting)}\n\ndata: ${JSON.stringify(recorder.events)}\n\n`,
     );
   };
+  /** The list under way, which all browsers share. */
+  let listing: Promise<EarlierRegisters> | undefined;
+  const sendEarlier = async (response: ServerResponse) => {
+    listing ??= listEarlier(watched).finally(() => {
+      listing = undefined;
+    });
+    const body = JSON.stringify(await listing);
+    response.writeHead(200, { ...SAFE, 'content-type': 'application/json' }).end(body);
+  };
   const server = createServer((request, response) => {
     if (!isOurs(request, host))
       return refuse(response, 403, 'This page is not served under that name. Use the address that was printed.');
@@ -141,6 +105,8 @@ export async function servePage(
           .end(html);
       case 'GET /events':
         return follow(response);
+      case 'GET /earlier':
+        return void sendEarlier(response);
       case 'POST /act':
         return void act(request, response, stage);
       default:

@@ -1,11 +1,11 @@
 import { createInbox, type NatsConnection } from 'nats';
 import { z } from 'zod';
-import { followStatus } from '../../contract/connection-status.ts';
 import { RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
-import { after, listenToEnd } from '../../contract/way-in.ts';
-import { send } from '../../contract/way-out.ts';
+import { followStatus } from '../../nats-libraries/connection-status.ts';
+import { after, listenToEnd } from '../../nats-libraries/guarded-callbacks.ts';
+import { send } from '../../nats-libraries/sending.ts';
 
 const SUBJECT = '$SRV.STATS.register';
 /** The time for a second process of the same name to answer, after the last member has. */
@@ -28,6 +28,8 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   epoch: z.int().min(-1).default(0),
   state: z.enum(['joining', 'serving', 'draining', 'stopped', 'failed']),
   takesWrites: z.boolean().default(false),
+  oneRoundTrip: z.boolean().optional(),
+  floor: z.string().optional(),
   incarnation: WHOLE,
   storeId: z.string(),
   registers: WHOLE,
@@ -37,6 +39,16 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
   learners: z.array(z.object({ member: z.string(), storeId: z.string() })).default([]),
+  retirement: z
+    .object({
+      entries: WHOLE,
+      rules: WHOLE,
+      erasedEntries: WHOLE,
+      erasedRegisters: WHOLE,
+      freedBytes: WHOLE,
+      markLagMs: WHOLE.optional(),
+    })
+    .optional(),
   peers: z.array(
     z.object({
       member: z.string(),

@@ -1,17 +1,25 @@
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
-import type { MemberId } from '../../protocol/ballot.ts';
+import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { showDuration } from './table.ts';
 
 /** A member that had all decisions this recently can lack only those of the last moments. */
 const HELD_MS_MAX = 5_000;
+
+/** A mark that is overdue by less than this is about to move. */
+export const MARK_LAG_MS_MAX = 60_000;
+
+type Answer = ServiceStatus & { readonly version?: string };
 
 /** A line of `stele status`. For a member that did not answer, everything that only itself knows is null. */
 export interface MemberRow {
   readonly member: MemberId;
   readonly state: MemberState | 'down';
+  /** Its release of stele. Those before 0.2.0 all report 0.1.0. */
+  readonly version: string | null;
   readonly incarnation: number | null;
   readonly registers: number | null;
   /** The number of registers that the fullest member has and it lacks. 0 if it has every decision. */
@@ -29,6 +37,8 @@ export interface ClusterReport {
   readonly cluster: string;
   /** The epoch in which the members vote: the number of changes of members so far. */
   readonly epoch: number;
+  /** The highest floor that a member knows in this epoch; null if none does. With one, stores cannot be rolled back. */
+  readonly floor: string | null;
   /** The number of members. Learners and removed members have their own line, but do not count. */
   readonly size: number;
   /**
@@ -41,6 +51,8 @@ export interface ClusterReport {
   /** The evidence that several clusters have this name and prefix. Null if there is none. */
   readonly clash: string | null;
   readonly members: readonly MemberRow[];
+  /** The number of rules of retirement. Absent if no member has one. With one, stores cannot be rolled back. */
+  readonly retirementRules?: number;
 }
 
 /**
@@ -101,7 +113,7 @@ export function isObserver({ epoch, state }: Pick<ServiceStatus, 'epoch' | 'stat
 }
 
 /** Summarizes the answers of the members of one cluster, at least one. */
-export function reportOf(all: readonly ServiceStatus[]): ClusterReport {
+export function reportOf(all: readonly Answer[]): ClusterReport {
   const epoch = Math.max(...all.map((answer) => answer.epoch));
   const answers = all.filter((answer) => answer.epoch === epoch);
   const members = distinct(answers.flatMap((answer) => answer.members));
@@ -114,17 +126,25 @@ export function reportOf(all: readonly ServiceStatus[]): ClusterReport {
       ? [rowOfSilent(member, answers)]
       : own.map((answer) => rowOf(answer, fullest, clash !== null, epoch));
   });
+  const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
     cluster,
     epoch,
+    floor: floorAmong(answers),
     size: members.length,
     quorum: clash === null && serving >= majority(members.length),
     serving,
     clash,
     members: rows,
+    ...(retirementRules > 0 && { retirementRules }),
   };
+}
+
+function floorAmong(answers: readonly ServiceStatus[]): string | null {
+  const floors = answers.flatMap(({ floor }) => parseBallot(floor ?? '') ?? []);
+  return floors.length === 0 ? null : formatBallot(floors.reduce(higherBallot));
 }
 
 /** Finds evidence of two clusters with one name: other members, or two stores of one member. */
@@ -140,28 +160,52 @@ function clashAmong(answers: readonly ServiceStatus[]): string | null {
   return witness === undefined ? null : `${witness.member} says: ${witness.clash}`;
 }
 
-function rowOf(status: ServiceStatus, fullest: number, isClash: boolean, epoch: number): MemberRow {
+function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number): MemberRow {
   const { member, members, storeId, state, takesWrites, incarnation, registers, pending, peers, savingMs = 0 } = status;
-  const isLearner = status.epoch === NO_EPOCH;
+  const isNonVoter = status.epoch === NO_EPOCH;
   const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
   const notes = [
-    ...(isLearner ? [isObserver(status) ? 'observes: answers reads, and never votes' : 'learns, and has no vote'] : []),
-    ...(!isLearner && status.epoch < epoch ? [`still in epoch ${status.epoch} of ${epoch}`] : []),
-    ...(takesWrites
-      ? [member === members[0] ? 'takes the writes' : `takes the writes for ${members[0]}, the home`]
+    ...(isNonVoter
+      ? [isObserver(status) ? 'observes: answers reads, and never votes' : 'learns, and has no vote']
       : []),
+    ...(!isNonVoter && status.epoch < epoch ? [`still in epoch ${status.epoch} of ${epoch}`] : []),
+    ...(takesWrites ? [chargeNote(status)] : []),
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
+    ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
   ];
   // The others may have more: registers whose writes no majority accepted.
   const holdsAll = status.behindMs !== null && status.behindMs <= HELD_MS_MAX;
   const lag = holdsAll ? 0 : fullest - registers;
-  return { member, state, incarnation, registers, lag, pending, note: notes.join('; ') };
+  return {
+    member,
+    state,
+    version: status.version ?? null,
+    incarnation,
+    registers,
+    lag,
+    pending,
+    note: notes.join('; '),
+  };
+}
+
+function retirementNotes({ retirement }: ServiceStatus): string[] {
+  const { entries = 0, erasedEntries = 0, markLagMs = 0 } = retirement ?? {};
+  return [
+    ...(erasedEntries < entries ? ['erases retired registers'] : []),
+    ...(markLagMs > MARK_LAG_MS_MAX ? [`by its clock a mark is overdue by ${showDuration(markLagMs)}`] : []),
+  ];
+}
+
+function chargeNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
+  const charge = member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
+  // Releases before 0.2.0 do not say.
+  return oneRoundTrip === undefined ? charge : `${charge}, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
 }
 
 function rowOfSilent(member: MemberId, answers: readonly ServiceStatus[]): MemberRow {
-  const row = { member, state: 'down', registers: null, lag: null, pending: null } as const;
+  const row = { member, state: 'down', version: null, registers: null, lag: null, pending: null } as const;
   const [last] = answers
     .flatMap(({ member: by, peers }) =>
       peers.flatMap(({ silentMs, ...peer }) =>
@@ -177,14 +221,6 @@ function rowOfSilent(member: MemberId, answers: readonly ServiceStatus[]): Membe
     ? `${heard}, but did not answer: it may just have gone, or be very busy`
     : `last ${heard}: it is down, or has lost NATS`;
   return { ...row, incarnation: last.incarnation, note };
-}
-
-function showDuration(durationMs: number): string {
-  const seconds = durationMs / 1_000;
-  if (seconds < 10) return `${seconds.toFixed(1)} s`;
-  if (seconds < 120) return `${Math.round(seconds)} s`;
-  if (seconds < 7_200) return `${Math.round(seconds / 60)} min`;
-  return `${Math.round(seconds / 3_600)} h`;
 }
 
 function distinct(texts: readonly string[]): string[] {

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import type { StreamCheck, StreamCheckRequest } from '../../contract/decisions-stream.ts';
 import { UnavailableError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../contract/nats-errors.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import { ask } from '../../contract/way-in.ts';
+import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { STATUS_TIMEOUT_MS } from '../options.ts';
@@ -16,6 +16,8 @@ const PAGE_TIMEOUT_MS = 60_000;
 const STORING_MS = 250;
 const VERIFY_AGAIN = 4;
 const REPAIR_AGAIN = 240;
+/** The number of comparisons after which missing decisions that JetStream calls duplicates show a damaged stream. */
+const BLOCKED_AGAIN = 20;
 /** The most names that a report lists. */
 export const NAMES_SHOWN = 20;
 
@@ -40,7 +42,9 @@ export interface JournalOptions {
  * journals of a majority, so the journals of any majority have all of them.
  * @throws UnavailableError if fewer than a majority serve, or a member gave no answer.
  */
-export async function compareJournals(options: JournalOptions): Promise<JournalReport[]> {
+export async function compareJournals(
+  options: JournalOptions,
+): Promise<{ readonly journals: readonly JournalReport[]; readonly hasRules: boolean }> {
   const { connection, subjects, inboxPrefix } = options;
   const { gatherStatus } = await import('../status/gather.ts');
   const statuses = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix });
@@ -53,7 +57,7 @@ export async function compareJournals(options: JournalOptions): Promise<JournalR
   }
   const reports: JournalReport[] = [];
   for (const member of members) reports.push(await compareJournal(member, options));
-  return reports;
+  return { journals: reports, hasRules: serving.some(({ retirement }) => retirement !== undefined) };
 }
 
 async function compareJournal(member: MemberId, options: JournalOptions): Promise<JournalReport> {
@@ -75,10 +79,17 @@ async function comparePage(member: MemberId, after: number, options: JournalOpti
   const first = await askForCheck(member, { after, repairs }, options);
   let last = first;
   let told: string | undefined;
+  let blocked = 0;
   for (let times = 0; last.lacking > 0 && times < (repairs ? REPAIR_AGAIN : VERIFY_AGAIN); times += 1) {
     if (repairs && last.refusal !== undefined && last.refusal !== told) {
       told = last.refusal;
       say(`waiting for JetStream to store what member ${member} publishes; it says: ${told}`);
+    }
+    blocked += Number(last.isBlocked === true);
+    if (blocked > BLOCKED_AGAIN) {
+      throw new UnavailableError(
+        `The stream is damaged beyond repair: it has lost decisions, such as that of ${last.names[0]}, but rejects them as duplicates. The registers keep them. Delete the stream and run \`stele stream create\`: the members fill it.`,
+      );
     }
     await sleep(STORING_MS);
     last = await askForCheck(member, { after, repairs }, options);

@@ -1,0 +1,19 @@
+import { signal } from '@preact/signals';
+import type { EarlierRegisters } from '../../src/formats/recording.ts';
+
+/** How long the page waits for the list before it starts to watch. */
+const WAIT_MS = 500;
+
+/** The registers that were decided before the page was opened; undefined until the server has listed them. */
+export const earlier = signal<EarlierRegisters | undefined>(undefined);
+
+/** Asks for those registers. Call it before watching, or members report the page's own reads to it. */
+export async function loadEarlier(): Promise<void> {
+  const loading = fetch('earlier')
+    .then(async (answer) => {
+      earlier.value = (await answer.json()) as EarlierRegisters;
+    })
+    // No cluster serves this page, as `openLive` finds out.
+    .catch(() => undefined);
+  await Promise.race([loading, new Promise((resolve) => setTimeout(resolve, WAIT_MS))]);
+}

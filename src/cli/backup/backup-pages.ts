@@ -1,0 +1,49 @@
+import { Follower } from '../../follow/follower.ts';
+import type { Source } from '../../follow/source.ts';
+import type { Pulled } from '../../formats/journal.ts';
+import { isRetirementEntry, retirementEntryOf } from '../../protocol/register.ts';
+import { pullEntries } from '../journal/entries.ts';
+
+/*
+ * A page leaves out the registers that its member has retired. So a backup needs every entry of the log of retirement
+ * that the member had applied for any of its pages. Without them, a restored cluster would take those names for new.
+ */
+
+/** Tracks which entries the pages of a backup rely on, and which they contain. */
+export class EntriesOfBackup {
+  /** The highest `retirements` of a page. */
+  needed = 0;
+  /** Whether a page has an entry, decided or not. Releases before 0.2.0 cannot restore such a backup. */
+  hasAny = false;
+  readonly #decided = new Set<string>();
+
+  add({ retirements = 0, registers }: Pulled): void {
+    this.needed = Math.max(this.needed, retirements);
+    for (const { name, decided } of registers) {
+      if (!isRetirementEntry(name)) continue;
+      this.hasAny = true;
+      if (decided) this.#decided.add(name);
+    }
+  }
+
+  /** The number of entries that the pages have as decided, up to the first one that they lack. */
+  get held(): number {
+    let held = 0;
+    while (this.#decided.has(retirementEntryOf(held + 1))) held += 1;
+    return held;
+  }
+}
+
+/** Pulls the journal of a member up to its present end, and then the rules that have arrived meanwhile. */
+export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
+  const entries = new EntriesOfBackup();
+  let last: Pulled | undefined;
+  for await (const page of new Follower(source, { withProposals: true }).pages()) {
+    entries.add(page);
+    last = page;
+    yield page;
+  }
+  if (last === undefined) return;
+  // These pages leave nothing out, so the rules that arrive during them are not needed.
+  for await (const { registers } of pullEntries(source, entries.held, entries.needed)) yield { ...last, registers };
+}

@@ -1,0 +1,147 @@
+import type { Command } from 'commander';
+import type { RegisterClient, RetireOptions, RetirePreview } from '../../client/index.ts';
+import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import { problemWithName } from '../../contract/names.ts';
+import { parseRetirement } from '../../contract/retirement.ts';
+import { subjectsOf } from '../../contract/subjects.ts';
+import type { Retirement } from '../../protocol/retirement.ts';
+import { action, EXIT } from '../failure.ts';
+import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import { printLine, say } from '../output.ts';
+import { isConfirmed } from '../retirement/confirm.ts';
+import { describePreview, warningOf } from '../retirement/preview.ts';
+import { meaningOf, showTime } from '../retirement/words.ts';
+
+const MORE = `
+A retired name can never be written or read again, and its value is erased. This cannot be undone,
+so the command first counts the registers, and asks. Repeating it is harmless.
+
+A mark covers <name>.<token> and all names below that, if the token is before the mark. A time mark
+covers dates (2026-10, 2026-10-31, 2026-10-31T23) that have ended by then, UUIDv7s and ULIDs.
+docs/RETIRE.md has more.
+
+This user needs permission to publish on $RETIRE.register.@.<name>, and to list the registers. The
+members need permission to subscribe to $RETIRE.register.@.>.
+
+Examples:
+  stele retire orders.2024               # that name, and all below it
+  stele retire ledger --before 5000      # ledger.0 to ledger.4999
+  stele retire leader --before epoch-40  # leader.epoch-0 to leader.epoch-39
+  stele retire pay --before 2026-11-01   # or a time: 2026-11-01T12:30:00Z
+  stele retire pay --keep 7d --dry-run   # the members move the mark; units are s, m, h and d
+  stele retire pay --keep forever        # stops that mark; retires nothing, and does not ask
+
+Exit codes:
+  0  retired: a majority of the members has the rule; with --dry-run: counted
+  1  the answer to the question was not yes: nothing was retired
+  2  bad usage or input, a mark in the future, too many rules, or neither a terminal nor --yes:
+     nothing was retired
+  3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
+     member runs a release before 0.2.0, or NATS cannot be reached or does not permit it`;
+
+interface RetireFlags extends ServiceFlags {
+  readonly timeout: number;
+  readonly before?: string;
+  readonly keep?: string;
+  readonly yes?: true;
+  readonly dryRun?: true;
+}
+
+type Mark = Pick<RetireOptions, 'before' | 'keep'>;
+
+export function addRetireCommand(program: Command): void {
+  const command = program
+    .command('retire')
+    .description('Close names for ever, and erase their values')
+    .argument('<name>', 'the name, such as orders.2024', checked(problemWithName))
+    .option('--before <mark>', 'only the names below it before this number, stem and number, or time')
+    .option('--keep <duration>', 'only the names below it with a time older than this, from now on')
+    .option('--yes', 'do not ask')
+    .option('--dry-run', 'count the registers, and change nothing')
+    .addOption(timeoutOption('each answer', OPERATION_TIMEOUT_MS))
+    .option('--json', 'print the outcome as JSON')
+    .addHelpText('after', MORE)
+    .action(action(EXIT.unavailable, retire));
+  addServiceFlags(command);
+}
+
+async function retire(name: string, flags: RetireFlags): Promise<number> {
+  const { before, keep, prefix } = flags;
+  const mark = { ...(before !== undefined && { before }), ...(keep !== undefined && { keep }) };
+  const rule = checkedRule(name, mark);
+  const { withRegisters } = await import('../connect/connection.ts');
+  const { isGroup } = await import('../status/groups.ts');
+  const { DENIES_PURGE, deniesPurge } = await import('../stream/erasure.ts');
+  return await withRegisters(flags, async (registers, connection) => {
+    if (await isGroup(connection, prefix)) {
+      throw new BadInputError(
+        `The prefix ${prefix} is that of one group, and ${name} may be in another. Nothing was retired. Use the prefix that the clients use.`,
+      );
+    }
+    await tell(meaningOf(rule), flags);
+    const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
+    if (!stopsMark(rule) && (await deniesPurge(connection, subjectsOf(prefix)))) say(`stele: warning: ${DENIES_PURGE}`);
+    const { outcome, isNew } = await carryOut(registers, rule, mark, flags);
+    const sentence = isNew === false ? 'nothing was changed, because the rules already say so' : SENTENCES[outcome];
+    await printLine(flags.json ? JSON.stringify({ outcome, rule, ...preview, isNew }) : `${outcome}: ${sentence}`);
+    return outcome === 'declined' ? EXIT.otherwise : EXIT.ok;
+  });
+}
+
+const SENTENCES = {
+  'dry-run': 'nothing was changed',
+  declined: 'nothing was retired',
+  stopped: 'the mark stays where it is',
+  retired: '`stele retired` shows when the values are erased',
+} as const;
+
+async function carryOut(
+  registers: RegisterClient,
+  rule: Retirement,
+  mark: Mark,
+  { dryRun, yes }: RetireFlags,
+): Promise<{ readonly outcome: keyof typeof SENTENCES; readonly isNew?: boolean }> {
+  if (dryRun) return { outcome: 'dry-run' };
+  if (!yes && !stopsMark(rule) && !(await isConfirmed())) return { outcome: 'declined' };
+  const { isNew } = await registers.retire(rule.name, mark);
+  return { outcome: stopsMark(rule) ? 'stopped' : 'retired', isNew };
+}
+
+function stopsMark(rule: Retirement): boolean {
+  return rule.kind === 'keep' && rule.keepMs === null;
+}
+
+/** Prints a text for people. With `--json`, standard output has the outcome only. */
+async function tell(text: string, { json }: RetireFlags): Promise<void> {
+  if (json) say(text);
+  else await printLine(text);
+}
+
+/** @throws BadInputError for a mark of no known form, or in the future. The members check their own clocks too. */
+function checkedRule(name: string, mark: Mark): Retirement {
+  const rule = parseRetirement(name, mark);
+  if (typeof rule === 'string') throw new BadInputError(`${rule} Nothing was retired.`);
+  if (rule.kind !== 'time' || rule.before <= Date.now()) return rule;
+  throw new BadInputError(
+    `The mark ${showTime(rule.before)} is in the future: by this machine's clock it is ${showTime(Date.now())}. Nothing was retired.`,
+  );
+}
+
+/** Counts and prints the covered registers. With `--yes`, a user that may not list them goes without. */
+async function showPreview(
+  registers: RegisterClient,
+  rule: Retirement,
+  mark: Mark,
+  flags: RetireFlags,
+): Promise<RetirePreview | undefined> {
+  try {
+    const preview = await registers.retire(rule.name, { ...mark, dryRun: true });
+    await tell(describePreview(preview), flags);
+    if (preview.covered === 0) say(`stele: warning: ${await warningOf(registers, rule)}`);
+    return preview;
+  } catch (error) {
+    if (!flags.yes || flags.dryRun || !RefusedError.is(error) || error.status !== 403) throw error;
+    say('stele: NATS does not permit this user to list the registers, so they are not counted.');
+    return undefined;
+  }
+}

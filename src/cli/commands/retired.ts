@@ -1,0 +1,89 @@
+import type { Command } from 'commander';
+import type { NatsConnection } from 'nats';
+import { BadInputError } from '../../contract/errors.ts';
+import { problemWithName } from '../../contract/names.ts';
+import type { ServiceStatus } from '../../contract/status.ts';
+import { subjectsOf } from '../../contract/subjects.ts';
+import { action, EXIT } from '../failure.ts';
+import { addServiceFlags, checked, type ServiceFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
+import { printLine, say } from '../output.ts';
+import { describeOverview, overviewOf } from '../retirement/overview.ts';
+import { answersOf } from '../status/report.ts';
+
+const MORE = `
+The first table has the rules of \`stele retire\`, and the second the stores. With a name, both are
+about the rules for that name, for names below it, and those that cover it. An observer or a learner
+that is down is not shown.
+
+This user needs permission to publish on $SRV.STATS.register, _register.*.pull and
+_register.*.stream.check. A line says how far the stream of decisions is erased, if there is one.
+
+Columns:
+  state        erased; erasing; behind, if it lacks some of the rules; or down
+  applied      how many changes of the rules the store has applied
+  erased       for how many of these changes it has erased all values
+  registers    how many registers it has erased so far
+  freed bytes  how much of its journal that has freed
+
+Examples:
+  stele retired
+  stele retired users.17
+  stele retired users.17 --json | jq '.isRetired and .isErased'
+
+Exit codes:
+  0  the rules were printed, whether or not all is erased
+  2  bad usage or input; or the prefix belongs to groups, or to several clusters
+  3  there is no quorum, so rules may be missing; or no member answered; or NATS cannot be reached
+     or does not permit it`;
+
+interface RetiredFlags extends ServiceFlags {
+  readonly timeout: number;
+}
+
+export function addRetiredCommand(program: Command): void {
+  const command = program
+    .command('retired')
+    .description('Show the retired names, and how far each store has erased them')
+    .argument('[name]', 'show only the rules that concern this name', checked(problemWithName))
+    .addOption(timeoutOption('members to answer', STATUS_TIMEOUT_MS))
+    .option('--json', 'print the rules and the stores as JSON')
+    .addHelpText('after', MORE)
+    .action(action(EXIT.unavailable, retired));
+  addServiceFlags(command);
+}
+
+async function retired(name: string | undefined, flags: RetiredFlags): Promise<number> {
+  const { withConnection } = await import('../connect/connection.ts');
+  const { memberSource } = await import('../journal/pull.ts');
+  const { entriesAt, listRules } = await import('../retirement/rule-list.ts');
+  const { streamProgressOf } = await import('../stream/erasure.ts');
+  return await withConnection(flags, async (connection) => {
+    const answers = await statusesOf(connection, flags);
+    const entriesOf = ({ retirement }: ServiceStatus) => retirement?.entries ?? 0;
+    const fullest = answers.reduce((a, b) => ((entriesOf(b) - entriesOf(a) || b.epoch - a.epoch) > 0 ? b : a));
+    const log = entriesAt(memberSource(connection, subjectsOf(flags.prefix), fullest), entriesOf(fullest));
+    const list = await listRules(log, Date.now(), name);
+    const stream =
+      list.entries === 0
+        ? undefined
+        : await streamProgressOf(connection, subjectsOf(flags.prefix), answers, list.entries);
+    const overview = overviewOf(list, answers, stream);
+    await printLine(flags.json ? JSON.stringify(overview) : describeOverview(overview, name));
+    if (overview.quorum) return EXIT.ok;
+    say('stele: There is no quorum, so rules may be missing. Run stele status.');
+    return EXIT.unavailable;
+  });
+}
+
+/** @throws BadInputError if NATS distributes the prefix over groups, and the errors of `answersOf`. */
+async function statusesOf(connection: NatsConnection, flags: RetiredFlags): Promise<readonly ServiceStatus[]> {
+  const { prefix, inboxPrefix, timeout } = flags;
+  const { gatherStatus } = await import('../status/gather.ts');
+  const { groupsBehind } = await import('../status/groups.ts');
+  const answers = await gatherStatus(connection, timeout, { inboxPrefix, prefixes: [prefix] });
+  const groups = answers.some((answer) => answer.prefix === prefix) ? [] : await groupsBehind(connection, flags);
+  if (groups.length === 0) return answersOf(answers, prefix);
+  throw new BadInputError(
+    `The prefix ${prefix} belongs to groups, and each has its own rules. Ask each with its --prefix (members answer on ${groups.join(', ')}).`,
+  );
+}

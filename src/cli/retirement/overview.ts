@@ -1,0 +1,110 @@
+import { runbookOf } from '../../contract/runbook.ts';
+import type { RetirementStatus, ServiceStatus } from '../../contract/status.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { isObserver, reportOf } from '../status/report.ts';
+import { columnsOf, showDuration } from '../status/table.ts';
+import type { StreamProgress } from '../stream/erasure.ts';
+import type { ListedRule, RuleList } from './rule-list.ts';
+import { counted, showKeep, showTime } from './words.ts';
+
+/** The progress of one store. Its numbers are absent if it did not answer. */
+interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLagMs'>> {
+  readonly member: MemberId;
+  readonly role: 'member' | 'observer' | 'learner';
+  /** `behind` if it lacks some of the listed rules. */
+  readonly state: 'erased' | 'erasing' | 'behind' | 'down';
+}
+
+/** The rules of a cluster, and how far its stores have erased. `--json` prints this object. */
+export interface Overview extends RuleList {
+  readonly cluster: string;
+  readonly prefix: string;
+  /** Whether a majority serves. Otherwise rules may be missing. */
+  readonly quorum: boolean;
+  /** Whether every member, and every observer and learner that answered, and the stream have erased what the listed rules cover. */
+  readonly isErased: boolean;
+  readonly stores: readonly StoreProgress[];
+  /** The stream of decisions, if there is one. */
+  readonly stream?: StreamProgress | undefined;
+}
+
+/** Combines the rules with the answers of the stores of one cluster, at least one. */
+export function overviewOf(list: RuleList, answers: readonly ServiceStatus[], stream?: StreamProgress): Overview {
+  const { cluster, prefix, quorum, members } = reportOf(answers);
+  // A learner may run under the name of a member that is down.
+  const silent = [...new Set(members.map(({ member }) => member))].filter(
+    (member) =>
+      answers.some(({ epoch, members }) => epoch !== NO_EPOCH && members.includes(member)) &&
+      !answers.some((answer) => answer.member === member && answer.epoch !== NO_EPOCH),
+  );
+  const stores = [
+    ...answers.map((answer) => progressOf(answer, list.entries)),
+    ...silent.map((member): StoreProgress => ({ member, role: 'member', state: 'down' })),
+  ];
+  const isErased =
+    quorum && (list.entries === 0 || [...stores, ...(stream ? [stream] : [])].every(({ state }) => state === 'erased'));
+  return { cluster, prefix, quorum, isErased, stores, ...(stream && { stream }), ...list };
+}
+
+function progressOf(answer: ServiceStatus, needed: number): StoreProgress {
+  const { entries = 0, erasedEntries = 0, erasedRegisters = 0, freedBytes = 0 } = answer.retirement ?? {};
+  const nonVoter = isObserver(answer) ? 'observer' : 'learner';
+  const unfinished = entries < needed ? 'behind' : 'erasing';
+  return {
+    member: answer.member,
+    role: answer.epoch === NO_EPOCH ? nonVoter : 'member',
+    state: erasedEntries >= needed ? 'erased' : unfinished,
+    entries,
+    erasedEntries,
+    erasedRegisters,
+    freedBytes,
+  };
+}
+
+/** Formats an overview for people. The last line says whether erasure is complete. */
+export function describeOverview(overview: Overview, name: string | undefined): string {
+  const { cluster, prefix, rules, stores, stream, isRetired } = overview;
+  const heading = `cluster ${cluster}, prefix ${prefix}: ${counted(rules.length, 'rule')}`;
+  const title = name === undefined ? heading : `${heading} for ${name}, which is ${isRetired ? '' : 'not '}retired`;
+  if (rules.length === 0) return title;
+  const ofStores = stores.map(({ member, role, state, entries, erasedEntries, erasedRegisters, freedBytes }) => [
+    member,
+    role,
+    state,
+    ...[entries, erasedEntries, erasedRegisters, freedBytes].map((number) => number?.toLocaleString('en') ?? '-'),
+  ]);
+  const headings = ['store', 'role', 'state', 'applied', 'erased', 'registers', 'freed bytes'];
+  const isOverdue = rules.some(({ overdueMs }) => overdueMs !== undefined);
+  return [
+    title,
+    columnsOf([['name', 'retired'], ...rules.map((rule) => [rule.name, extentOf(rule)])], () => false).join('\n'),
+    columnsOf([headings, ...ofStores], (column) => column > 2).join('\n'),
+    ...(stream === undefined ? [] : [streamLine(stream)]),
+    ...(isOverdue ? [`A mark is overdue by this machine's clock. See ${runbookOf('mark-stuck')}`] : []),
+    erasureLine(overview),
+  ].join('\n\n');
+}
+
+function extentOf(rule: ListedRule): string {
+  if (rule.kind === 'name') return 'all';
+  if (rule.kind === 'number') return `before ${rule.stem}${rule.before}`;
+  const { before, keepMs, overdueMs } = rule;
+  return [
+    `before ${showTime(before)}`,
+    ...(keepMs === undefined ? [] : [`keep ${showKeep(keepMs)}`]),
+    ...(overdueMs === undefined ? [] : [`overdue by ${showDuration(overdueMs)}`]),
+  ].join(', ');
+}
+
+function streamLine({ state, erasedEntries, problem }: StreamProgress): string {
+  const progress = state === 'erasing' ? `, done for ${counted(erasedEntries, 'change')} of the rules` : '';
+  return `stream of decisions: ${state}${progress}${problem === undefined ? '' : `. ${problem}`}`;
+}
+
+function erasureLine({ isErased, stores, stream }: Overview): string {
+  if (isErased) return 'erased: yes, at every store above';
+  const unfinished = stores.flatMap(({ member, state }) => (state === 'erased' ? [] : `${member} is ${state}`));
+  if (stream !== undefined && stream.state !== 'erased') unfinished.push(`the stream is ${stream.state}`);
+  return `erased: no, ${unfinished.join(', ') || 'there is no quorum'}`;
+}

@@ -1,0 +1,86 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { StreamConfig, StreamInfo } from 'nats';
+import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
+import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import { apiErrorOf, type CommandResult, findStream, requireStream, type StreamContext } from './context.ts';
+
+/** The number of replicas that survives the loss of any one NATS server. */
+const REPLICAS_IN_A_CLUSTER = 3;
+/** The error of a single server that is asked for several replicas. */
+const NOT_CLUSTERED = 10_074;
+
+/**
+ * Creates the stream of decisions, unless it exists with the right settings.
+ * The number of replicas is by default the present one, or 3 in a cluster of NATS servers, or 1 on a single one.
+ * @throws BadInputError if it exists with other settings.
+ * @throws RefusedError if JetStream refused it.
+ */
+export async function create(context: StreamContext): Promise<CommandResult> {
+  const { manager, subjects, stream, replicas } = context;
+  const wanted = decisionsStreamSettings(subjects, replicas ?? REPLICAS_IN_A_CLUSTER);
+  const existing = await findStream(manager, stream);
+  if (existing === undefined) {
+    const info = await addStream(context, wanted as unknown as StreamConfig).catch(refuse);
+    return {
+      data: { isNew: true, ...summaryOf(info) },
+      lines: [`created the stream ${stream}; the members fill it with all decisions`],
+    };
+  }
+  const config = existing.config as unknown as Readonly<Record<string, unknown>>;
+  const differences = Object.entries(wanted)
+    .filter(([key, value]) => !isDeepStrictEqual(config[key] ?? emptyLike(value), value))
+    // Releases before 0.2.0 denied purging. That matters only once names are retired, and `stele retire` says so.
+    .filter(([key]) => key !== 'deny_purge')
+    .filter(([key]) => key !== 'num_replicas' || replicas !== undefined)
+    .map(([key, value]) => `${key} is ${JSON.stringify(config[key])}, not ${JSON.stringify(value)}`);
+  if (differences.length === 0) {
+    return { data: { isNew: false, ...summaryOf(existing) }, lines: [`the stream ${stream} already exists`] };
+  }
+  throw new BadInputError(
+    `The stream ${stream} exists with other settings: ${differences.join('; ')}. Nothing was changed. Change them with the NATS tools, or delete the stream and create it again: the members fill it from the registers.`,
+  );
+}
+
+/**
+ * Adds the stream. JetStream itself is asked whether it is clustered: the server of this connection may be a leaf node,
+ * and those report a cluster even when they run alone.
+ */
+async function addStream({ manager, replicas }: StreamContext, config: StreamConfig): Promise<StreamInfo> {
+  try {
+    return await manager.streams.add(config);
+  } catch (error) {
+    if (replicas !== undefined || apiErrorOf(error)?.err_code !== NOT_CLUSTERED) throw error;
+    return await manager.streams.add({ ...config, num_replicas: 1 });
+  }
+}
+
+/** Returns the value that stands for a setting that JetStream leaves out. */
+function emptyLike(value: unknown): unknown {
+  return typeof value === 'boolean' ? false : typeof value === 'number' ? 0 : undefined;
+}
+
+function refuse(error: unknown): never {
+  const reason = apiErrorOf(error)?.description;
+  if (reason === undefined) throw error;
+  throw new RefusedError(
+    503,
+    `JetStream did not create the stream: ${reason}. Nothing was changed. If there are too few servers for the replicas, use fewer with --replicas; if another stream has these subjects, remove that one first.`,
+    error,
+  );
+}
+
+export async function info(context: StreamContext): Promise<CommandResult> {
+  const data = summaryOf(await requireStream(context));
+  const { stream, messages, bytes, replicas, subject, lastAt } = data;
+  const lines = [
+    `stream ${stream}, subjects ${subject}, replicas: ${replicas}`,
+    `${messages} decisions, ${bytes} bytes${messages === 0 ? '' : `; the last one was stored at ${lastAt}`}`,
+  ];
+  return { data, lines };
+}
+
+function summaryOf({ config, state }: StreamInfo) {
+  const { name: stream, subjects, num_replicas: replicas } = config;
+  const { messages, bytes, last_ts: lastAt } = state;
+  return { stream, subject: subjects.join(), replicas, messages, bytes, lastAt };
+}

@@ -1,0 +1,119 @@
+import type { MsgRequest, StoredMsg } from 'nats';
+import { BadInputError, RetiredError } from '../../contract/errors.ts';
+import { OP_ID_HEADER } from '../../contract/headers.ts';
+import { walk } from '../../follow/stream-walk.ts';
+import { EXIT } from '../failure.ts';
+import { compareJournals, NAMES_SHOWN } from './compare.ts';
+import { apiErrorOf, type CommandResult, requireStream, type StreamContext } from './context.ts';
+
+const MESSAGE_NOT_FOUND = 10_037;
+/** The number of messages that are fetched at once. */
+const AT_ONCE = 500;
+
+/** Compares the journals with the stream, and each message of the stream with its register. */
+export async function verify(context: StreamContext): Promise<CommandResult> {
+  await requireStream(context);
+  const { journals, hasRules } = await compareJournals({ ...context, repairs: false });
+  const { state } = await requireStream(context);
+  const batches = hasRules ? messagesBetweenGaps(context, state.last_seq) : messagesUpTo(context, state.last_seq);
+  const { messages, strangers, retired } = await checkMessages(context, batches);
+  const doubles = Math.max(0, messages - (state.num_subjects ?? 0));
+  const holes = state.last_seq - messages;
+  const isWhole = doubles === 0 && strangers.count === 0 && journals.every(({ lacking }) => lacking === 0);
+  const lines = [
+    ...journals.map(
+      ({ member, lacking, names }) => `decisions of ${member} that are missing: ${lacking}${listed(names)}`,
+    ),
+    `messages that are not the decision of their register: ${strangers.count}${listed(strangers.names)}`,
+    `second messages of a register: ${doubles}`,
+    ...(holes === 0
+      ? []
+      : [`sequences whose message ${hasRules ? 'is erased or lost' : 'JetStream has lost'}: ${holes}`]),
+    ...(retired === 0 ? [] : [`messages of retired registers that are not erased yet: ${retired}`]),
+    isWhole ? `whole: ${messages} decisions, one message each` : `not whole: ${adviceFor(strangers.count + doubles)}`,
+  ];
+  const data = { isWhole, messages, doubles, holes, strangers, journals, ...(hasRules && { retired }) };
+  return { code: isWhole ? EXIT.ok : EXIT.otherwise, data, lines };
+}
+
+/** Makes the members publish the decisions that the stream lacks. */
+export async function repair(context: StreamContext): Promise<CommandResult> {
+  await requireStream(context);
+  const { journals } = await compareJournals({ ...context, repairs: true });
+  const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);
+  return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
+}
+
+function adviceFor(wrongMessages: number): string {
+  if (wrongMessages === 0) return '`stele stream repair` publishes what is missing';
+  return 'a message stays for good. Permit only the members to publish decisions, delete the stream with the tools of NATS, and create it again: the members fill it';
+}
+
+function listed(names: readonly string[]): string {
+  return names.length === 0 ? '' : ` (${names.join(', ')})`;
+}
+
+/**
+ * Reads the register of each message. Returns the messages with another value, and the number of all messages: the count
+ * in the state of a damaged stream can be too high.
+ */
+async function checkMessages(context: StreamContext, batches: AsyncIterable<readonly StoredMsg[]>) {
+  const counts = { messages: 0, retired: 0, strangers: { count: 0, names: [] as string[] } };
+  const { strangers } = counts;
+  for await (const messages of batches) {
+    counts.messages += messages.length;
+    for await (const { name, isRetired } of mismatchesAmong(context, messages)) {
+      if (isRetired) counts.retired += 1;
+      else strangers.count += 1;
+      if (!isRetired && strangers.names.length < NAMES_SHOWN) strangers.names.push(name);
+    }
+  }
+  return counts;
+}
+
+/** Reads the register of each message, and yields those that are retired or have another value. */
+async function* mismatchesAmong({ registers, subjects }: StreamContext, messages: readonly StoredMsg[]) {
+  let index = 0;
+  for await (const found of registers.readMany(messages.map(({ subject }) => subjects.nameIn(subject)))) {
+    const isRetired = found.outcome === 'failed' && RetiredError.is(found.error);
+    if (found.outcome === 'failed' && !isRetired && !BadInputError.is(found.error)) throw found.error;
+    const message = messages[index];
+    const isSame = found.outcome === 'decided' && message !== undefined && isDecision(message, found);
+    if (!isSame) yield { name: found.name, isRetired };
+    index += 1;
+  }
+}
+
+/** Asks for each sequence by itself. */
+async function* messagesUpTo(context: StreamContext, last: number): AsyncGenerator<readonly StoredMsg[]> {
+  for (let from = 1; from <= last; from += AT_ONCE) {
+    const sequences = Array.from({ length: Math.min(AT_ONCE, last + 1 - from) }, (_, index) => from + index);
+    yield (await Promise.all(sequences.map((seq) => messageFor(context, { seq })))).flatMap((one) => one ?? []);
+  }
+}
+
+/** Skips the sequences without a message. After retiring, those can be most of them. */
+async function* messagesBetweenGaps(context: StreamContext, last: number): AsyncGenerator<readonly StoredMsg[]> {
+  const nextFrom = async (seq: number) => {
+    const request = { seq, next_by_subj: context.subjects.decidedOf('>') };
+    const message = await messageFor(context, request);
+    return message && { message, sequence: message.seq };
+  };
+  for await (const found of walk(nextFrom, 1, last)) {
+    yield found.flatMap(({ message, sequence }) => (sequence <= last ? message : []));
+  }
+}
+
+/** Returns a message. Undefined if JetStream has none. */
+async function messageFor({ manager, stream }: StreamContext, request: MsgRequest): Promise<StoredMsg | undefined> {
+  try {
+    return await manager.streams.getMessage(stream, request);
+  } catch (error) {
+    if (apiErrorOf(error)?.err_code === MESSAGE_NOT_FOUND) return undefined;
+    throw error;
+  }
+}
+
+function isDecision({ data, header }: StoredMsg, decided: { readonly bytes: Uint8Array; readonly winner: string }) {
+  return Buffer.compare(data, decided.bytes) === 0 && header.get(OP_ID_HEADER) === decided.winner;
+}
