@@ -9,6 +9,7 @@ import { Knowledge } from './knowledge.ts';
 import type { Life } from './life.ts';
 import { Network } from './network.ts';
 import type { Faults, Options } from './options.ts';
+import { RulesJudge } from './retirement/rules-judge.ts';
 import { Roster } from './roster.ts';
 import { fits } from './sizes.ts';
 import type { Timeline } from './timeline.ts';
@@ -66,7 +67,13 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
   };
   const flagLostDisk = (who: string) =>
     flag({ property: 'a disk that lost votes is refused', register: null, detail: who });
-  const votes = new Votes(options.members, flag, (storeId) => roster.diskOf(storeId));
+  const rulesJudge = new RulesJudge(() => world);
+  const votes = new Votes(
+    options.members,
+    flag,
+    (storeId) => roster.diskOf(storeId),
+    (rules) => rulesJudge.onChosen(rules),
+  );
   const witness: Witness | undefined = newWitness?.({ timeline, votes });
   const beside = new Beside(() => timeline.nowMs, options.settings.peerSilentMs, flag);
   const knowledge = new Knowledge(flag);
@@ -79,6 +86,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     trace,
     hosts,
     votes,
+    rulesJudge,
     conduct: new Conduct(() => timeline.moments, flag),
     beside,
     knowledge,
@@ -128,6 +136,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     flagBeside: (life, register) =>
       flag({ property: 'no member serves beside another cluster', register, detail: `${life} carried out a request` }),
     publish: (by, register, decision) => publications.push({ at: instant++, member: by, register, decision }),
+    instant: () => instant++,
     invocation: (client, by, register) => ({
       id: calls.length + 1,
       client,

@@ -70,7 +70,7 @@ export class Beside {
   }
 
   /** Whether a life had to end because its prefix is taken. */
-  mayLeave(life: Life): boolean {
+  mayExit(life: Life): boolean {
     return this.#answered.has(life) && !this.#accompanied.has(life);
   }
 }

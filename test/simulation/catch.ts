@@ -1,39 +1,36 @@
 import type { Control } from './control.ts';
-import { drawOptions } from './options.ts';
-import { simulate } from './simulate.ts';
+import { drawOptions, withoutRetirement } from './options.ts';
+import { play } from './scene.ts';
+import { type Run, type Scope, simulate } from './simulate.ts';
 import type { Mistake } from './world.ts';
 
 /** Members that are near each other wait for each other more often, and so get into each other's way. */
 const NEAR = { isFar: () => false };
 
-export interface Catch {
-  readonly control: string;
-  /** How many runs it took; undefined when it survived all of them. */
-  readonly runs: number | undefined;
-  /** The properties that the last run violated. */
-  readonly properties: readonly string[];
+/** One run with a planted mistake. */
+export interface Attempt {
+  readonly run: Run;
+  /** The same run without the mistake; undefined if no judge objected to the mistake. */
+  readonly honest: Run | undefined;
+  /** Whether a judge objected with the mistake, and none without it. */
+  readonly isCaught: boolean;
 }
 
-/**
- * Runs the members under a control over seed after seed, until a run is caught or `runsMax` have been. A run that fails
- * without the control as well is not caught by it.
- */
-export async function catchControl(control: Control, runsMax: number, firstSeed = control.seed ?? 1): Promise<Catch> {
-  for (let runs = 1; runs <= runsMax; runs += 1) {
-    const drawn = drawOptions(firstSeed + runs - 1);
-    const options = { ...drawn, listers: 0, ...control.world, faults: { ...drawn.faults, ...control.faults } };
-    const { violations } = await simulate(options, { ...control, rules: { ...NEAR, ...control.rules } });
-    if (violations.length === 0) continue;
-    const honest = await simulate(
-      options,
-      control.rules === undefined ? { rules: NEAR } : { ...tamperingOf(control), rules: NEAR },
-    );
-    if (honest.violations.length > 0) continue;
-    return { control: control.name, runs, properties: [...new Set(violations.map(({ property }) => property))] };
-  }
-  return { control: control.name, runs: undefined, properties: [] };
+/** Runs the members with a planted mistake: through its scenario, or else under the random faults of a seed. */
+export async function attempt(control: Control, seed: number): Promise<Attempt> {
+  const run = await runOf(control, seed, control, { stopsAtViolation: true });
+  if (run.violations.length === 0) return { run, honest: undefined, isCaught: false };
+  // Beside a broken rule, the tampering is only the fault that shows it.
+  const { rules, tampering } = control;
+  const fault = rules === undefined || tampering === undefined ? {} : { tampering };
+  const scope = run.phases === 1 ? { phases: 1, faultyMs: run.virtualMs } : { phases: run.phases };
+  const honest = await runOf(control, seed, fault, scope);
+  return { run, honest, isCaught: honest.violations.length === 0 };
 }
 
-function tamperingOf({ tampering }: Control): Mistake {
-  return tampering === undefined ? {} : { tampering };
+function runOf({ scenario, world, faults }: Control, seed: number, mistake: Mistake, scope: Scope): Promise<Run> {
+  const near = { ...mistake, rules: { ...NEAR, ...mistake.rules } };
+  if (scenario !== undefined) return play(scenario, { ...world, seed }, near);
+  const drawn = withoutRetirement(drawOptions(seed));
+  return simulate({ ...drawn, listers: 0, ...world, faults: { ...drawn.faults, ...faults } }, near, undefined, scope);
 }

@@ -1,9 +1,5 @@
 import { RULES } from '../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { CALM, type Control } from './control.ts';
-
-/** A home that is away is soon replaced. */
-const IMPATIENT = { settings: { ...DEFAULT_SETTINGS, homeAwayMs: 1_000 } };
 
 /** Mistakes with who takes the clients' writes, and with what one that stands in for the home may do. */
 export const CHARGE_CONTROLS: readonly Control[] = [
@@ -25,16 +21,4 @@ export const CHARGE_CONTROLS: readonly Control[] = [
   },
   { name: 'a member that never stands in', rules: { mustStandIn: () => false } },
   { name: 'a home that takes the writes though it hears nobody', rules: { mayTakeWrites: () => true } },
-  {
-    name: 'a home that is replaced although it comes back in time',
-    seed: 9,
-    rules: { mustReplaceHome: (standsInMs) => standsInMs > 0 },
-    world: { settings: DEFAULT_SETTINGS },
-  },
-  { name: 'a home that stays away and is never replaced', rules: { mustReplaceHome: () => false }, world: IMPATIENT },
-  {
-    name: 'a home that is replaced although its deputy alone does not hear it',
-    rules: { mayReplaceHome: () => true },
-    world: IMPATIENT,
-  },
 ];

@@ -7,8 +7,6 @@ const STEADY_MS = 1_000;
 const SETTLE_MAX_MS = 20_000;
 /** So long members may take until they hold nearly all that the others do. */
 const COMPARE_MAX_MS = 60_000;
-/** Nobody waits for a home to be replaced if that takes longer. */
-const AWAY_MAX_MS = 10_000;
 
 /** Who takes the clients' writes, and whether that is the right member. */
 export class Charges {
@@ -32,7 +30,7 @@ export class Charges {
 
   /**
    * Takes the home from the others again and again, once the faults have stopped. It takes the writes while it is there, and its deputy
-   * does while it is not. Only a home that stays away is replaced, and only once.
+   * does while it is not. Each regains one round trip, without a change of members.
    */
   async drill(): Promise<void> {
     const { network, hosts, roster, options } = this.#world;
@@ -44,7 +42,8 @@ export class Charges {
       go: (home) => home.vanish(),
       comeBack: (home) => home.comeBack(),
     });
-    // Clients still reach it.
+    // Clients still reach it. It lacks a permission, which NATS reports.
+    network.denied.add(roster.home.address);
     await this.#takeAway('hears nobody', {
       go: ({ address }) =>
         network.cut(
@@ -53,9 +52,8 @@ export class Charges {
         ),
       comeBack: () => network.heal(),
     });
-    if (homeAwayMs === 0 || homeAwayMs > AWAY_MAX_MS) return;
-    await this.#hideFromDeputy();
-    await this.#keepAway();
+    network.denied.clear();
+    if (homeAwayMs > 0) await this.#keepAway();
   }
 
   get #deputy(): Host {
@@ -70,59 +68,39 @@ export class Charges {
 
   /** Takes the home away until its deputy takes the writes. */
   async #takeAway(how: string, { go, comeBack }: Record<'go' | 'comeBack', (home: Host) => void>): Promise<void> {
-    const { roster, timeline, options } = this.#world;
-    const { homeAwayMs } = options.settings;
+    const { roster } = this.#world;
     const { home } = roster;
     const deputy = this.#deputy;
-    const backMs = timeline.nowMs + homeAwayMs - STEADY_MS;
     go(home);
     await this.#expectInCharge(() => deputy, `the deputy of a home that ${how}`);
-    const isInTime = homeAwayMs === 0 || timeline.nowMs < backMs;
     comeBack(home);
     await this.#expectInCharge(() => roster.home, `the home after one ${how}`);
-    if (isInTime && roster.home !== home) this.#violated(`${home.member} was replaced although it was back soon`);
   }
 
-  /** Cuts the home off from its deputy only: the others hear both. */
-  async #hideFromDeputy(): Promise<void> {
-    const { roster, timeline, network } = this.#world;
-    await this.#settle();
-    const { home, epoch } = roster;
-    network.cut([home.address], [this.#deputy.address]);
-    await timeline.pass(this.#replacedMs, () => roster.epoch !== epoch);
-    network.heal();
-    if (roster.epoch !== epoch) this.#violated(`${home.member} was replaced although a majority heard it`);
-    await this.#expectInCharge(() => roster.home, 'the home that its deputy hears again');
-  }
-
+  /** Keeps the home away until its deputy writes in one round trip, and then waits until the home does so again. */
   async #keepAway(): Promise<void> {
-    const { roster, timeline } = this.#world;
+    const { roster, timeline, options } = this.#world;
     await this.#settle();
     const { home, epoch } = roster;
     const deputy = this.#deputy;
     home.vanish();
     // The members may have much to compare first.
-    const endMs = this.#replacedMs + COMPARE_MAX_MS;
-    await timeline.pass(endMs, () => roster.home === deputy && this.isHomeInCharge);
-    home.comeBack();
-    await this.#expectInCharge(() => deputy, 'whoever replaced a home');
-    await timeline.pass(this.#replacedMs, () => roster.epoch !== epoch + 1);
-    if (roster.epoch !== epoch + 1) {
-      this.#violated(`${home.member} stayed away, and there were ${roster.epoch - epoch} changes of members`);
+    const takeOverMs = options.settings.homeAwayMs + COMPARE_MAX_MS;
+    if (!(await timeline.pass(timeline.nowMs + takeOverMs, () => deputy.writesInOneRoundTrip))) {
+      this.#violated(`${deputy.member} does not, although ${home.member} stays away`);
     }
+    home.comeBack();
+    await this.#expectInCharge(() => home, 'a home that has returned');
+    if (!(await timeline.pass(timeline.nowMs + takeOverMs, () => home.writesInOneRoundTrip))) {
+      this.#violated(`${home.member} does not after its return`);
+    }
+    if (roster.epoch !== epoch) this.#violated(`the members changed ${roster.epoch - epoch} times for it`);
   }
 
   /** Waits until a change of members that had begun is over. */
   async #settle(): Promise<void> {
     const { roster, timeline } = this.#world;
     await timeline.pass(timeline.nowMs + SETTLE_MAX_MS, () => roster.isSettled && this.isHomeInCharge);
-  }
-
-  /** When a home that leaves now has certainly been replaced. */
-  get #replacedMs(): number {
-    const { timeline, options } = this.#world;
-    const { homeAwayMs, peerSilentMs } = options.settings;
-    return timeline.nowMs + homeAwayMs + 2 * peerSilentMs;
   }
 
   async #expectInCharge(member: () => Host, who: string): Promise<void> {
@@ -138,6 +116,6 @@ export class Charges {
   }
 
   #violated(detail: string): void {
-    this.#world.flag({ property: 'a home is replaced once, if it stays away', register: null, detail });
+    this.#world.flag({ property: 'the member in charge regains one round trip', register: null, detail });
   }
 }

@@ -1,4 +1,5 @@
 import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import { isRetired } from '../../src/contract/retirement.ts';
 import type { MemberState } from '../../src/events.ts';
 import type { Epochs } from '../../src/node/epochs.ts';
 import type { Decision } from '../../src/protocol/register.ts';
@@ -47,7 +48,7 @@ export class Client {
     for (const call of calls) {
       for (;;) {
         const made = await call();
-        if (['decided', 'empty', 'won', 'lost'].includes(made.outcome ?? '')) break;
+        if (made.isRetired || ['decided', 'empty', 'won', 'lost'].includes(made.outcome ?? '')) break;
         if (isTimeUp()) return made;
         await this.#pause(50);
       }
@@ -80,7 +81,8 @@ export class Client {
     let proposal = this.#propose();
     for (let tries = 0; tries < 4; tries += 1) {
       const host = this.#writingHost();
-      const { outcome } = await this.write(host, register, proposal, this.#patienceMs());
+      const { outcome, isRetired } = await this.write(host, register, proposal, this.#patienceMs());
+      if (isRetired && this.#dice.chance(0.7)) return;
       const isRepeat = outcome === 'won' && this.#dice.chance(0.1);
       if (outcome !== 'unknown' && outcome !== 'refused' && !isRepeat) return;
       const next = this.#dice.next();
@@ -141,6 +143,7 @@ export class Client {
         if (call.outcome !== undefined) return;
         timeline.cancel(timer);
         call.outcome = result.outcome as NonNullable<Kind['outcome']>;
+        if (isRetired(result)) call.isRetired = true;
         if (result.decision !== undefined) call.seen = seenOf(result.decision.proposal);
         this.#world.finish(call);
         resolve(call);
@@ -171,6 +174,9 @@ export class Client {
       if (mustRefuse && result.outcome !== 'refused') this.#world.flagBeside(life, call.register);
       if (!life.isTurnOn()) return false;
       if (result.outcome === 'empty') onEmpty();
+      if (isRetired(result) && !life.votes.rules.covers(call.register)) {
+        this.#world.flag({ property: 'only a chosen rule retires a name', register: call.register, detail: `${life}` });
+      }
       if ('decision' in result) life.votes.onTold(`${life}`, call.register, seenOf(result.decision.proposal));
       return true;
     };

@@ -1,16 +1,11 @@
 import { CALM, type Control } from './control.ts';
 import { byNameAndList, unknownTaken } from './mistakes.ts';
 import type { Options } from './options.ts';
+import { namesakeOfAMemberNeverMet, oldCopyAfterHellos, stopAfterAHello } from './scenarios/peers.ts';
 
 const SAME_IDS = { isNamesake: true, members: ['n1', 'n2', 'n3'] };
 /** New stores with the ids of the members, beside them. */
 const NEW_NAMESAKES = { members: 3, strangers: { ...SAME_IDS, isFounded: false } } satisfies Partial<Options>;
-/** The same beside five, of whom two may serve that have never met. */
-const NEW_NAMESAKES_OF_FIVE = {
-  members: 5,
-  operations: 100,
-  strangers: { isNamesake: true, members: ['n1', 'n2', 'n3', 'n4', 'n5'], isFounded: false },
-} satisfies Partial<Options>;
 /** Two clusters that know nothing of each other, whose networks are joined. */
 const FOUNDED_NAMESAKES = { members: 3, strangers: { ...SAME_IDS, isFounded: true } } satisfies Partial<Options>;
 const OTHERS = {
@@ -41,13 +36,13 @@ export const CLUSTER_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a member that joins on a prefix that is taken',
-    rules: { mustLeave: () => false },
+    rules: { mustExit: () => false },
     faults: MEETINGS,
     world: { ...OTHERS, strangers: { ...OTHERS.strangers, isFounded: false } },
   },
   {
     name: 'a member that leaves its own cluster alone beside another one',
-    rules: { mustLeave: (isTaken) => isTaken },
+    rules: { mustExit: (isTaken) => isTaken },
     faults: { ...MEETINGS, crashMeanMs: 500 },
     world: OTHERS,
   },
@@ -72,28 +67,24 @@ export const CLUSTER_CONTROLS: readonly Control[] = [
   {
     // A member takes a new store for the one that it has not met, and then its own cluster for another one.
     name: 'a member that was never met taken for whoever comes under its id',
-    seed: 230,
     rules: { introduce: () => undefined },
-    faults: { ...CALM, strangersMeanMs: 20, partitionMeanMs: 200, lossShare: 0 },
-    world: NEW_NAMESAKES_OF_FIVE,
+    scenario: namesakeOfAMemberNeverMet,
+    world: { members: 5 },
   },
   {
     // Found by what is kept at an orderly stop, and by old copies that come back to whom nothing but hellos told of more.
     name: 'the live count of a hello dropped',
-    seed: 8,
     tampering: { dropsLiveCounts: 'of hellos' },
-    faults: { leaveMeanMs: 1_000 },
+    scenario: stopAfterAHello,
   },
   {
     name: 'an old copy let in by peers that only hellos told of more',
-    seed: 11,
     tampering: { dropsLiveCounts: 'of all' },
-    faults: { leaveMeanMs: 0, oldCopyMeanMs: 500 },
+    scenario: oldCopyAfterHellos,
   },
   {
     name: 'what is known of peers forgotten at an orderly stop',
-    seed: 2,
     tampering: { forgetsPeersAtClose: true },
-    faults: { leaveMeanMs: 1_000 },
+    scenario: stopAfterAHello,
   },
 ];

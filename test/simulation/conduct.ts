@@ -109,8 +109,8 @@ export class Conduct {
   }
 
   /** A store is asked for registers; the returned function is called as it answers. */
-  onLoad(life: Life, { registers }: Disk, names: readonly string[]): () => void {
-    const untouched = names.filter((name) => !registers.has(name));
+  onLoad(life: Life, { registers, erased }: Disk, names: readonly string[]): () => void {
+    const untouched = names.filter((name) => !registers.has(name) && !erased.has(name));
     return () => {
       const moment = this.#moment();
       const known = this.#foundUntouched.get(life);

@@ -1,15 +1,18 @@
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import type { Faults, Options } from './options.ts';
+import type { Scenario } from './scene.ts';
 import type { Mistake } from './world.ts';
 
 /** One rule broken on purpose: a checker that does not notice it checks nothing. */
 export interface Control extends Mistake {
   readonly name: string;
-  /** The first seed to try, known to show it soon; 1 otherwise. */
-  readonly seed?: number;
-  /** Faults that it takes to show; the seed's own otherwise. */
+  /**
+   * A script that shows the mistake: `scene.ts` says how to write one. A mistake may do without only if most seeds catch
+   * it, which `npm run simulate -- --controls <part of the name>` counts.
+   */
+  readonly scenario?: Scenario;
+  /** Without a scenario, the random faults that show it. The seed draws the others. */
   readonly faults?: Partial<Faults>;
-  /** The same for the rest of the world. */
+  /** Other options that it needs, with or without a scenario. */
   readonly world?: Partial<Options>;
 }
 
@@ -27,18 +30,6 @@ export const CROWDED: Partial<Options> = {
 
 /** Writes that go to any member, so that the home's openings and the rounds of others run into each other. */
 export const SCATTERED: Partial<Faults> = { straysShare: 1 };
-
-/** Many registers at once: what it takes for batches of more than one. */
-export const WIDE = {
-  members: 3,
-  clients: 60,
-  operations: 500,
-  registers: 300,
-  hotRegisters: 150,
-  pauseMaxMs: 1,
-  jitterMs: 15,
-  settings: { ...DEFAULT_SETTINGS, batchesInFlightMax: 1 },
-} satisfies Partial<Options>;
 
 /** Members that stay up: what keeps them from getting anywhere is the network alone. */
 export const CALM: Partial<Faults> = {

@@ -1,19 +1,25 @@
 import { describe, expect, it } from 'vitest';
-import { catchControl } from './catch.ts';
+import { attempt } from './catch.ts';
 import { CONTROLS } from './controls.ts';
+import { explain } from './report.ts';
 
-const RUNS_MAX = 150;
-/** So many runs take a while where the machine is small or busy. */
-const CONTROL_TIMEOUT_MS = 300_000;
+/** Most seeds catch a mistake that has no scenario. One that escapes this many needs a scenario: see `scene.ts`. */
+const SEEDS_MAX = 12;
 
-describe('a broken rule is caught', () => {
-  it.each(CONTROLS.map((control) => [control.name, control] as const))(
-    '%s',
-    async (name, control) => {
-      const { runs, properties } = await catchControl(control, RUNS_MAX);
-      console.log(`${name}: caught in run ${runs ?? 'none'} [${properties.join('; ')}]`);
-      expect(runs).toBeDefined();
-    },
-    CONTROL_TIMEOUT_MS,
-  );
+describe('a planted mistake is caught', () => {
+  for (const control of CONTROLS.filter(({ scenario }) => scenario !== undefined)) {
+    it(`by its scenario: ${control.name}`, async () => {
+      const { run, honest } = await attempt(control, 1);
+      expect(run.violations).not.toEqual([]);
+      expect(honest && [...explain(honest)]).toEqual([]);
+    });
+  }
+
+  for (const control of CONTROLS.filter(({ scenario }) => scenario === undefined)) {
+    it(`under random faults: ${control.name}`, async () => {
+      let isCaught = false;
+      for (let seed = 1; seed <= SEEDS_MAX && !isCaught; seed += 1) ({ isCaught } = await attempt(control, seed));
+      expect(isCaught).toBe(true);
+    });
+  }
 });

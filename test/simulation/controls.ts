@@ -1,11 +1,11 @@
 import { BallotSource, NO_BALLOT } from '../../src/protocol/ballot.ts';
 import { majority } from '../../src/protocol/quorum.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { CHARGE_CONTROLS } from './charge-controls.ts';
 import { CLUSTER_CONTROLS } from './cluster-controls.ts';
-import { CALM, type Control, CROWDED, SCATTERED } from './control.ts';
+import { type Control, CROWDED, SCATTERED } from './control.ts';
 import { copyOf } from './disk.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
+import { FLOOR_CONTROLS } from './floor-controls.ts';
 import {
   acceptsBelowPromise,
   acceptsWithoutPromising,
@@ -23,6 +23,16 @@ import {
 } from './mistakes.ts';
 import { NODE_CONTROLS } from './node-controls.ts';
 import { OPENING_CONTROLS } from './opening-controls.ts';
+import { RETIREMENT_CONTROLS } from './retirement/controls.ts';
+import {
+  duplicatedAnswers,
+  lateAccept,
+  latePromise,
+  lostVotes,
+  readOfALoneVote,
+  repeatedOperation,
+  roundAfterAnUnannouncedChoice,
+} from './scenarios/rounds.ts';
 
 /** Ballots of a member that uses its first incarnation again in each of its lives. */
 const firstIncarnation = (member: string) => new BallotSource(member, 1);
@@ -31,7 +41,6 @@ export const CONTROLS: readonly Control[] = [
   { name: 'a quorum of one', rules: quorumOf(1) },
   {
     name: 'a promise forgotten at restart',
-    seed: 18,
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, state] of registers) {
@@ -39,21 +48,19 @@ export const CONTROLS: readonly Control[] = [
         }
       },
     },
-    faults: { crashMeanMs: 300 },
-    world: CROWDED,
+    scenario: lateAccept,
   },
   {
     name: 'an acceptance forgotten at restart',
-    seed: 2,
     tampering: {
       beforeStart: ({ registers }) => {
         for (const [name, state] of registers) if (!state.decided) registers.set(name, { ...state, accepted: null });
       },
     },
-    faults: { crashMeanMs: 300 },
+    scenario: roundAfterAnUnannouncedChoice,
   },
   { name: 'a reply before the save', tampering: { resolvesEarly: true } },
-  { name: 'a reply without a save', rules: { mayLeave: () => true } },
+  { name: 'a reply without a save', rules: { maySend: () => true } },
   {
     name: 'a ballot used again after a restart',
     rules: { newBallotSource: firstIncarnation },
@@ -66,39 +73,33 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'the own value in place of the highest accepted',
-    seed: 3,
     rules: { onReply: ownInPlaceOfFound },
-    faults: SCATTERED,
+    scenario: roundAfterAnUnannouncedChoice,
   },
   {
     name: 'the lowest accepted in place of the highest',
-    seed: 39,
     rules: { onReply: lowestFound },
-    faults: { ...SCATTERED, lossShare: 0.2 },
-    world: CROWDED,
+    scenario: roundAfterAnUnannouncedChoice,
   },
   {
     name: 'a promise that does not tell what was accepted',
-    seed: 3,
     rules: { onRequest: hidesAccepted },
-    faults: SCATTERED,
+    scenario: roundAfterAnUnannouncedChoice,
   },
-  { name: 'accepted below a promise', rules: { onRequest: acceptsBelowPromise }, faults: SCATTERED },
+  { name: 'accepted below a promise', rules: { onRequest: acceptsBelowPromise }, scenario: lateAccept },
   { name: 'accepted without promising', rules: { onRequest: acceptsWithoutPromising }, faults: SCATTERED },
   { name: 'promised below a promise', rules: { onRequest: promisesBelowPromise }, faults: SCATTERED },
   {
     name: 'a vote counted twice',
-    seed: 3,
     rules: { onReply: countsTwice },
-    faults: { ...SCATTERED, duplicateShare: 0.3 },
+    scenario: duplicatedAnswers,
+    world: { members: 5 },
   },
   {
     name: 'a stale vote counted for a newer ballot',
-    seed: 7,
     rules: { onReply: countsStale },
     tampering: { crossesAnswers: true },
-    faults: { ...CALM, ...SCATTERED, lateShare: 0.3, duplicateShare: 0.3, lossShare: 0.3 },
-    world: { ...CROWDED, operations: 800, registers: 100, settings: { ...DEFAULT_SETTINGS, phaseTimeoutMs: 40 } },
+    scenario: latePromise,
   },
   {
     name: 'ballots compared by their round alone',
@@ -109,7 +110,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'an accepted value read without finishing it',
     rules: { findingOf: readsUnfinished },
-    faults: { openingStrikeShare: 0.05 },
+    scenario: readOfALoneVote,
   },
   { name: 'a read that is empty because one member is', rules: { findingOf: emptyByOne } },
   {
@@ -120,17 +121,18 @@ export const CONTROLS: readonly Control[] = [
         return result.outcome === 'unknown' ? { outcome: 'lost', decision: { ballot: NO_BALLOT, proposal } } : result;
       },
     },
+    scenario: lostVotes,
   },
-  { name: 'a write that had left reported as refused', seed: 6, rules: { outcomeInVain: () => 'refused' } },
+  { name: 'a write that had left reported as refused', rules: { outcomeInVain: () => 'refused' }, scenario: lostVotes },
   {
     name: 'a retry that loses to itself',
-    seed: 2,
     rules: { outcomeOf: (proposal, decision) => (decision.proposal === proposal ? 'won' : 'lost') },
+    scenario: repeatedOperation,
   },
   {
     name: 'another value under the same operation id taken for the same operation',
-    seed: 33,
     rules: { outcomeOf: ({ opId }, { proposal }) => (proposal.opId === opId ? 'won' : 'lost') },
+    scenario: repeatedOperation,
   },
   {
     name: 'a lost disk let back in',
@@ -147,6 +149,8 @@ export const CONTROLS: readonly Control[] = [
   ...NODE_CONTROLS,
   ...OPENING_CONTROLS,
   ...CHARGE_CONTROLS,
+  ...FLOOR_CONTROLS,
   ...CLUSTER_CONTROLS,
   ...EPOCH_CONTROLS,
+  ...RETIREMENT_CONTROLS,
 ];

@@ -13,11 +13,15 @@ export interface Disk {
   readonly storeId: string;
   /** Whether it holds all that the member has ever saved; a wiped disk and an old copy do not. */
   readonly isGenuine: boolean;
+  /** The time that each commit takes in addition. */
+  commitDelayMs: number;
   incarnation: number;
   /** The registers that each commit saved. */
   readonly journal: (readonly string[])[];
   enrolled: boolean;
   readonly registers: Map<string, RegisterState>;
+  /** The last states of the registers that were erased. Only judges look at them. */
+  readonly erased: Map<string, RegisterState>;
   peers: Map<MemberId, PeerRecord>;
   readonly followed: Map<MemberId, Followed>;
 }
@@ -35,10 +39,12 @@ export function emptyDisk({ cluster, member, members }: Owner, storeId: string, 
     isSealed: false,
     storeId,
     isGenuine,
+    commitDelayMs: 0,
     incarnation: 0,
     journal: [],
     enrolled: false,
     registers,
+    erased: new Map(),
     peers: new Map(),
     followed: new Map(),
   };
@@ -50,7 +56,21 @@ export function copyOf(disk: Disk): Disk {
     isGenuine: false,
     journal: [...disk.journal],
     registers: new Map(disk.registers),
+    erased: new Map(disk.erased),
     peers: new Map(disk.peers),
     followed: new Map(disk.followed),
   };
+}
+
+/** Removes registers from a disk and from its journal. The commits keep their numbers. */
+export function erase({ registers, erased, journal }: Disk, names: readonly string[]): void {
+  if (names.length === 0) return;
+  for (const [name, state] of registers) if (names.includes(name)) erased.set(name, state);
+  for (const name of names) registers.delete(name);
+  for (const [at, saved] of journal.entries()) journal[at] = saved.filter((name) => !names.includes(name));
+}
+
+/** Returns the state that a disk has of a register, or had when it was erased. */
+export function lastStateOn({ registers, erased }: Disk, name: string): RegisterState | undefined {
+  return registers.get(name) ?? erased.get(name);
 }

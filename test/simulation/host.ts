@@ -1,12 +1,17 @@
 import type { MemberEvent, MemberState } from '../../src/events.ts';
 import { Epochs } from '../../src/node/epochs.ts';
+import type { PassOn } from '../../src/ports.ts';
 import { NO_EPOCH, peersIn } from '../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
 import { copyOf, type Disk, emptyDisk, type Owner } from './disk.ts';
 import { Life } from './life.ts';
+import { WallClock } from './retirement/wall-clock.ts';
 import { INJECTED_FAILURE, SimulatedStore } from './store.ts';
 import { seenOf, type Votes } from './votes.ts';
 import type { World } from './world.ts';
+
+/** The time that a drained member may take to close its store, behind slow commits. */
+const CLOSE_MAX_MS = 10_000;
 
 /** The machine that one member runs on: its disk, its clock, and the process that comes and goes. */
 export class Host {
@@ -15,6 +20,11 @@ export class Host {
   readonly member: string;
   readonly cluster: string;
   readonly votes: Votes;
+  readonly wallClock: WallClock;
+  /** The sum of the forward jumps of its monotonic clock. */
+  jumpedAheadMs = 0;
+  /** Makes it an observer from its next start on. */
+  passOn: PassOn | undefined;
   life: Life | undefined;
   process: Epochs | undefined;
   state = 'down';
@@ -43,6 +53,7 @@ export class Host {
     this.member = owner.member;
     this.cluster = cluster;
     this.votes = votes;
+    this.wallClock = new WallClock(world.timeline);
     this.address = cluster === '' ? this.member : `${cluster}.${this.member}`;
     this.#dice = dice;
     this.genuine = emptyDisk(owner, `disk-of-${this.address}`);
@@ -60,8 +71,12 @@ export class Host {
   }
 
   /** Whether NATS hands it the clients' writes, which wait while its process is paused. */
+  get writesInOneRoundTrip(): boolean {
+    return this.takesWrites && this.process?.status().oneRoundTrip === true;
+  }
+
   get takesWrites(): boolean {
-    return this.#takesWrites && this.life?.isAlive === true;
+    return this.#takesWrites && this.life?.isAlive === true && this.life.hasService;
   }
 
   start(): void {
@@ -74,6 +89,7 @@ export class Host {
     const offset = () => this.#clockOffsetMs;
     const life = new Life(world, this, disk, offset, () => this.#onDeath('died in the middle of a turn'));
     world.conduct.onStart(life, disk);
+    world.network.links.reconnect(this.address);
     const store = new SimulatedStore(world, life, disk, this.#dice.fork());
     let epochs = 0;
     const ports = {
@@ -85,6 +101,8 @@ export class Host {
       },
       store,
       clock: life.clock,
+      wallClock: this.wallClock.now,
+      passOn: this.passOn,
       random: this.#dice.fork().next,
     };
     const process = new Epochs(world.options.settings, ports, world.rules);
@@ -115,9 +133,19 @@ export class Host {
     const { life, process } = this;
     if (!life?.isAlive || life.isPaused) return;
     this.#world.trace.note(`${life} is asked to leave`);
-    life.enter(() => {
-      void process?.current.leaveWrites().then(() => life.enter(() => void process.drain().catch(() => undefined)));
-    });
+    const drain = () => {
+      life.hasService = false;
+      const isLost = this.#world.tampering.losesDrain && this.disk.isSealed;
+      if (!isLost) void process?.drain().catch(() => undefined);
+      this.#expectExit(life, this.#world.options.settings.drainTimeoutMs + CLOSE_MAX_MS);
+    };
+    life.enter(() => void process?.handOverWrites().then(() => life.enter(drain)));
+  }
+
+  /** Counts in steps, so that the time in which the process is paused does not count. */
+  #expectExit(life: Life, withinMs: number): void {
+    if (withinMs > 0) life.plan(500, () => this.#expectExit(life, withinMs - 500));
+    else this.#world.flag({ property: 'a drain ends', register: null, detail: `${life} is ${this.state}` });
   }
 
   /** Crashes, and is not started again before `comeBack`. */
@@ -161,6 +189,7 @@ export class Host {
   jumpClock(jumpMs: number): void {
     this.#world.trace.note(`the clock of ${this.member} jumps by ${jumpMs.toFixed(0)} ms`);
     this.#clockOffsetMs += jumpMs;
+    this.jumpedAheadMs += Math.max(0, jumpMs);
     this.#clockJumps += 1;
   }
 
@@ -279,7 +308,7 @@ export class Host {
     const isRefusal = code === 'STELE_NOT_ADMITTED' || code === 'STELE_PREFIX_TAKEN';
     const wasRefused = !this.disk.isGenuine && isRefusal;
     const wasNew = isRefusal && !this.#wasEnrolled;
-    const wasTaken = code === 'STELE_PREFIX_TAKEN' && this.#world.beside.mayLeave(life);
+    const wasTaken = code === 'STELE_PREFIX_TAKEN' && this.#world.beside.mayExit(life);
     const wasOvertaken = code === 'STELE_NOT_ADMITTED' && this.#isOvertaken(life);
     this.#world.trace.note(`${this.life} stops: ${message}`);
     if (wasRefused) {
@@ -322,13 +351,13 @@ export class Host {
       case 'opening':
         votes.onOpening(life, disk.epoch, event.opening);
         this.#world.conduct.onOpening(life, event.opening);
+        if (event.opening.ballot.round > 0) this.#world.count('opening at a floor');
         return;
       case 'charge':
         this.#onCharge(life, event.takesWrites);
         return;
       case 'trouble':
         trace.note(`${life} has trouble: ${event.what}`);
-        if (event.what.includes('becomes the home')) this.#world.count('home replaced');
         if (event.what.includes('and their home is')) {
           this.#world.flag({ property: 'nobody opens what is not its own', register: null, detail: `${life}` });
         }

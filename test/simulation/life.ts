@@ -42,6 +42,8 @@ export class Life {
   isOpen = true;
   /** Whether it notes what others tell of themselves: not on its way from one epoch to the next. */
   isListening = true;
+  /** Whether clients reach it. A member that leaves stops its service first, and never starts it again. */
+  hasService = true;
   /** Whether a commit failed. Nothing is saved after it, also if its member was about to leave in order. */
   hasFailedCommit = false;
   readonly #disk: Disk;

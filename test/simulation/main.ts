@@ -1,22 +1,28 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { catchControl } from './catch.ts';
+import { attempt } from './catch.ts';
+import type { Control } from './control.ts';
 import { CONTROLS } from './controls.ts';
 import { writeFailure } from './failure-recording.ts';
+import { simulateMinority } from './minority.ts';
 import { drawOptions } from './options.ts';
 import { explain, Tally } from './report.ts';
+import { runServiceMistakes, ServiceRuns } from './service/command.ts';
 import { shrink } from './shrink.ts';
 import { type Run, simulate } from './simulate.ts';
 
-/** A control that has not been caught by so many runs has survived. */
-const CONTROL_RUNS_MAX = 200;
+/** The number of seeds for each planted mistake. */
+const CONTROL_RUNS = 10;
 
 interface Flags {
   readonly seed: number;
   readonly runs?: number;
   readonly minutes?: number;
   readonly trace: boolean;
-  readonly controls: boolean;
+  readonly controls: boolean | string;
   readonly shrink: boolean;
+  readonly minority: boolean;
+  /** Undefined for runs of both kinds. */
+  readonly service?: boolean;
 }
 
 const flags = new Command('simulate')
@@ -27,32 +33,49 @@ const flags = new Command('simulate')
   .option('--runs <number>', 'how many runs (200, unless --minutes is given)', wholeNumber)
   .option('--minutes <number>', 'for how long to go on', Number)
   .option('--trace', 'print everything that happened in the first run', false)
+  .option('--minority', 'let a minority fail without end, and check that the majority serves', false)
+  .option('--service', 'only runs of the library against the service, over a simulated NATS')
+  .option('--no-service', 'only runs of the members')
   .option('--no-shrink', 'do not look for a smaller failing run')
-  .option('--controls', 'run the negative controls instead: every one must be caught', false)
+  .option(
+    '--controls [name]',
+    'count the seeds that catch each planted mistake, or those with this in their name',
+    false,
+  )
   .parse()
   .opts<Flags>();
 
-process.exitCode = (flags.controls ? await runControls(flags.seed) : await runSeeds(flags)) ? 0 : 1;
+process.exitCode = (flags.controls ? await runControls(flags) : await runSeeds(flags)) ? 0 : 1;
 
-async function runSeeds({ seed, runs, minutes, trace, shrink: shrinks }: Flags): Promise<boolean> {
+async function runSeeds(flags: Flags): Promise<boolean> {
+  const { seed, runs, minutes, trace, minority, service } = flags;
   const startedMs = Date.now();
   const runsMax = runs ?? (minutes === undefined ? 200 : Number.POSITIVE_INFINITY);
   const endMs = startedMs + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   const tally = new Tally(startedMs);
   const failed: Run[] = [];
-  while (tally.runs < runsMax && Date.now() < endMs) {
-    const run = await simulate(drawOptions(seed + tally.runs));
-    tally.add(run);
-    if (trace && tally.runs === 1) print(run.trace.text());
-    if (run.violations.length === 0) continue;
-    print(explain(run));
-    if (failed.length === 0) await show(run, shrinks);
-    failed.push(run);
+  const withLibrary = new ServiceRuns();
+  const [runsLibrary, runsMembers] = [service ?? !minority, !service];
+  for (let index = 0; index < runsMax && Date.now() < endMs; index += 1) {
+    if (runsLibrary) await withLibrary.run(seed + index, trace && !runsMembers && index === 0);
+    if (runsMembers) await runMembers(seed + index, flags, tally, failed);
   }
-  print(tally.text(Date.now()));
-  const seeds = failed.map(({ options }) => options.seed);
-  console.log(failed.length === 0 ? 'no violation' : `VIOLATIONS with seeds ${seeds.join(', ')}`);
-  return failed.length === 0;
+  if (runsMembers) print(tally.text(Date.now()));
+  print(withLibrary.text());
+  const seeds = [...failed.map(({ options }) => options.seed), ...withLibrary.failedSeeds];
+  console.log(seeds.length === 0 ? 'no violation' : `VIOLATIONS with seeds ${seeds.join(', ')}`);
+  return seeds.length === 0;
+}
+
+async function runMembers(seed: number, flags: Flags, tally: Tally, failed: Run[]): Promise<void> {
+  const { trace, shrink: shrinks, minority } = flags;
+  const run = minority ? await simulateMinority(seed) : await simulate(drawOptions(seed));
+  tally.add(run);
+  if (trace && tally.runs === 1) print(run.trace.text());
+  if (run.violations.length === 0) return;
+  print(explain(run));
+  if (failed.length === 0 && !minority) await show(run, shrinks);
+  failed.push(run);
 }
 
 async function printSmaller(run: Run): Promise<Run> {
@@ -73,16 +96,28 @@ function print(lines: Iterable<string>): void {
   for (const line of lines) console.log(line);
 }
 
-async function runControls(seed: number): Promise<boolean> {
-  let isEachCaught = true;
-  for (const control of CONTROLS) {
-    const { runs, properties } = await catchControl(control, CONTROL_RUNS_MAX, seed);
-    isEachCaught &&= runs !== undefined;
-    console.log(
-      `${runs === undefined ? 'SURVIVED' : `caught in run ${runs}`}: ${control.name} [${properties.join('; ')}]`,
-    );
-  }
+/** Counts how many seeds catch each planted mistake. Returns whether each was caught at all. */
+async function runControls(flags: Flags): Promise<boolean> {
+  const { controls, service, seed, runs = CONTROL_RUNS } = flags;
+  if (service) return await runServiceMistakes(controls === true ? '' : `${controls}`, seed, runs);
+  const selected = CONTROLS.filter(({ name }) => controls === true || name.includes(`${controls}`));
+  if (selected.length === 0) console.log(`No planted mistake has "${controls}" in its name.`);
+  let isEachCaught = selected.length > 0;
+  for (const control of selected) if (!(await runControl(control, flags))) isEachCaught = false;
   return isEachCaught;
+}
+
+async function runControl(control: Control, { seed, runs = CONTROL_RUNS, trace }: Flags): Promise<boolean> {
+  const properties: string[] = [];
+  for (let index = 0; index < runs; index += 1) {
+    const { run, honest, isCaught } = await attempt(control, seed + index);
+    if (trace && index === 0) print(run.trace.text());
+    if (honest !== undefined) print(explain(honest));
+    if (isCaught) properties.push(run.violations[0]?.property ?? '');
+  }
+  const verdict = properties.length === 0 ? 'SURVIVED' : `caught in ${properties.length} of ${runs}`;
+  console.log(`${verdict}: ${control.name} [${[...new Set(properties)].join('; ')}]`);
+  return properties.length > 0;
 }
 
 function wholeNumber(text: string): number {

@@ -2,7 +2,9 @@ import type { PeerMessage, Received, Respond, Transport } from '../../src/ports.
 import type { MemberId } from '../../src/protocol/ballot.ts';
 import type { Dice } from './dice.ts';
 import type { Host } from './host.ts';
+import { Interceptor } from './interceptor.ts';
 import type { Life } from './life.ts';
+import { Links } from './links.ts';
 import { WAY_CHANGES_MS } from './options.ts';
 import type { World } from './world.ts';
 
@@ -13,6 +15,8 @@ type Handler = (message: Received, respond: Respond) => void;
 
 /** What members are connected by: it loses, delays, doubles and reorders, and keeps apart whom a partition keeps apart. */
 export class Network {
+  readonly interceptor = new Interceptor();
+  readonly links: Links;
   readonly #world: World;
   readonly #dice: Dice;
   /** By the address of the host. */
@@ -29,6 +33,7 @@ export class Network {
   constructor(world: World, dice: Dice) {
     this.#world = world;
     this.#dice = dice;
+    this.links = new Links(world.timeline);
   }
 
   /** From now on nothing gets from these to those, nor back unless `isOneWay`; what is under way included. */
@@ -67,10 +72,17 @@ export class Network {
     this.#isChargeSilent = isSilent;
   }
 
+  /** The addresses that know that NATS denies them the messages of other members. */
+  readonly denied = new Set<string>();
+
   /** @param isOpen whether it may still send: another transport may have taken its place. */
   transportOf(life: Life, isOpen: () => boolean): Transport {
+    const { denied } = this;
     return {
       payloadBytesMax: this.#world.options.payloadBytesMax,
+      get isDenied() {
+        return denied.has(life.address);
+      },
       serve: (handler) => this.#serving.set(life.address, { life, handler }),
       tell: (message) => isOpen() && this.#publish(life, message, () => false),
       ask: (message, onAnswer) => {
@@ -107,7 +119,7 @@ export class Network {
   #tampered<Message extends Received>(message: Message): Message {
     const { dropsLiveCounts, boastsWhenSealed } = this.#world.tampering;
     if (boastsWhenSealed && message.type === 'sealed') {
-      const follows = message.follows.map((one) => ({ ...one, commit: Number.MAX_SAFE_INTEGER, open: [] }));
+      const follows = message.follows.map((one) => ({ ...one, commit: Number.MAX_SAFE_INTEGER, undecided: [] }));
       return { ...message, follows };
     }
     if (dropsLiveCounts === undefined || !('hello' in message)) return message;
@@ -120,6 +132,12 @@ export class Network {
     const { timeline, count, faults } = this.#world;
     if (this.#dice.chance(faults.lossShare)) count('lost message');
     else timeline.plan(this.#delayMs(), deliver);
+  }
+
+  /** Sends a message past the orders of a scenario, through both links, and then into the random faults. */
+  #send(from: string, to: string, message: Received, deliver: () => void, drop: (why: string) => void): void {
+    const carry = () => this.#carry(from, to, deliver, drop, this.#isPromiseLate(message) ? this.#lateMs() : 0);
+    this.interceptor.route(from, to, message, () => this.links.carry(from, to, message, carry, drop), drop);
   }
 
   #carry(from: string, to: string, deliver: () => void, drop: (why: string) => void, moreMs = 0): void {
@@ -209,7 +227,7 @@ export class Network {
             if (onAnswer(this.#tampered(answer))) world.onHeard(life, target.life, answer, true);
           });
         };
-        this.#carry(address, life.address, arrive, dropAnswer, this.#isPromiseLate(answer) ? this.#lateMs() : 0);
+        this.#send(address, life.address, answer, arrive, dropAnswer);
       };
       target.life.enter(() => {
         // What waits for a member that goes on in another epoch is lost with its subscription.
@@ -221,7 +239,7 @@ export class Network {
     };
     const isLost = message.type === 'open' ? this.#isOpeningLost() : this.#isChargeLost(message);
     if (isLost) drop('lost');
-    else this.#carry(life.address, address, deliver, drop);
+    else this.#send(life.address, address, message, deliver, drop);
   }
 
   #isOpeningLost(): boolean {
@@ -235,7 +253,7 @@ export class Network {
     return this.#isChargeSilent && (type === 'probe' || type === 'charge');
   }
 
-  #isPromiseLate(answer: PeerMessage): boolean {
+  #isPromiseLate(answer: Received): boolean {
     const { faults, count } = this.#world;
     if (faults.latePromiseShare === 0 || answer.type !== 'replies') return false;
     if (!answer.replies.some(({ type }) => type === 'promised')) return false;

@@ -1,5 +1,8 @@
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { CALM, type Control, CROWDED } from './control.ts';
+import { listAfterAMissedOpening, missedOpening } from './scenarios/openings.ts';
+import { restartBesideASlowDisk } from './scenarios/peers.ts';
+import { catchUpAfterAnOverruledVote, readDuringARead, readDuringARound } from './scenarios/rounds.ts';
 
 /** Mistakes of a member with whom it listens to, what it remembers of others, and what it says where it does not know. */
 export const NODE_CONTROLS: readonly Control[] = [
@@ -18,20 +21,14 @@ export const NODE_CONTROLS: readonly Control[] = [
     // Rounds that find nothing although somebody holds something, and last while readers come: the home alone has accepted, its
     // clients have given up, and promises are slow to come back.
     name: 'a reader that came after a round began told that the round found nothing',
-    seed: 41,
     rules: { mayAnswerEmpty: (joinedAt, rounds) => joinedAt <= rounds },
-    faults: { ...CALM, lostOpeningShare: 0.95, latePromiseShare: 1 },
-    world: {
-      ...{ members: 3, clients: 20, operations: 800, registers: 40, hotRegisters: 2, readShare: 0.85 },
-      ...{ pauseMaxMs: 5, jitterMs: 10, lateMaxMs: 300 },
-      settings: { ...DEFAULT_SETTINGS, operationTimeoutMs: 400, readGraceMs: 0.2, phaseTimeoutMs: 900 },
-    },
+    scenario: readDuringARound,
   },
   {
     // What the members have accepted may be another proposal than the one that was chosen without them.
     name: 'a vote taken for a decision while catching up',
-    seed: 106,
     rules: { mustTake: (own) => own === undefined || own.accepted === null },
+    scenario: catchUpAfterAnOverruledVote,
   },
   {
     name: 'what a peer has accepted taken for a decision while catching up',
@@ -40,23 +37,23 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a part of a journal passed over without all of its openings',
-    seed: 122,
     rules: { mayPassOver: () => true },
+    scenario: missedOpening,
   },
   {
     name: 'a list from a member that has not heard a majority',
     rules: { journalsToList: () => 1 },
-    world: { listers: 3 },
+    scenario: listAfterAMissedOpening,
   },
   {
     name: 'a member that does not catch up',
     rules: { mustTake: () => false },
+    scenario: missedOpening,
   },
   {
     name: 'a read that joins a question which has left',
-    seed: 2,
     rules: { mayJoin: () => true },
-    world: CROWDED,
+    scenario: readDuringARead,
   },
   {
     name: 'commit counts of peers forgotten at restart',
@@ -65,8 +62,7 @@ export const NODE_CONTROLS: readonly Control[] = [
   },
   {
     name: 'a peer listened to before its record is on the disk',
-    seed: 3,
     tampering: { savesPeersEarly: true },
-    faults: { crashMeanMs: 300, slowCommitShare: 0.2 },
+    scenario: restartBesideASlowDisk,
   },
 ];

@@ -52,6 +52,10 @@ export interface Faults {
   readonly replaceMeanMs: number;
   /** Other members are wanted: more, fewer, or several others at once. */
   readonly resizeMeanMs: number;
+  /** An operator retires names. */
+  readonly retireMeanMs: number;
+  /** The wall clock of one member, or of all, is set to a wrong time. */
+  readonly wallJumpMeanMs: number;
 }
 
 /** The second cluster. */
@@ -120,7 +124,14 @@ export const NO_FAULTS: Faults = Object.freeze({
   changeMeanMs: 0,
   replaceMeanMs: 0,
   resizeMeanMs: 0,
+  retireMeanMs: 0,
+  wallJumpMeanMs: 0,
 });
+
+/** Returns the options of a run in which nobody retires names. All else that its seed draws stays the same. */
+export function withoutRetirement(options: Options): Options {
+  return { ...options, faults: { ...options.faults, retireMeanMs: 0, wallJumpMeanMs: 0 } };
+}
 
 /** The options of a seed: every kind of fault is in about half of the seeds, at a rate of its own. */
 export function drawOptions(seed: number): Options {
@@ -177,6 +188,7 @@ export function drawOptions(seed: number): Options {
       changeMeanMs: epochs.chance(0.4) ? logBetween(epochs, 500, 8_000) : 0,
       replaceMeanMs: epochs.chance(0.3) ? logBetween(epochs, 1_000, 8_000) : 0,
       resizeMeanMs: sizes.chance(0.4) ? logBetween(sizes, 500, 8_000) : 0,
+      ...drawRetirement(new Dice(seed ^ 0x4e714e)),
     },
     strangers: drawStrangers(later),
     settings: {
@@ -189,6 +201,13 @@ export function drawOptions(seed: number): Options {
   // With a phase that is over before an answer can come, nothing is ever carried out.
   const phaseTimeoutMs = Math.max(drawn.settings.phaseTimeoutMs, Math.ceil(4 * drawn.jitterMs));
   return { ...drawn, settings: { ...drawn.settings, phaseTimeoutMs } };
+}
+
+/** Half of the clusters retire names, and most of those have wrong wall clocks. */
+function drawRetirement(dice: Dice): Pick<Faults, 'retireMeanMs' | 'wallJumpMeanMs'> {
+  if (!dice.chance(0.5)) return { retireMeanMs: 0, wallJumpMeanMs: 0 };
+  const retireMeanMs = logBetween(dice, 100, 2_000);
+  return { retireMeanMs, wallJumpMeanMs: dice.chance(0.7) ? logBetween(dice, 300, 5_000) : 0 };
 }
 
 const STRANGERS: readonly (readonly string[])[] = [
@@ -237,9 +256,9 @@ function drawChargeSettings(dice: Dice): Pick<Settings, 'chargeSilentMs' | 'prob
   return { chargeSilentMs, probeDelayMs: chargeSilentMs * dice.between(0.2, 0.8) };
 }
 
-/** Half of the clusters replace a home soon; the others hardly ever, or not at all. */
+/** Half of the clusters draw when a stand-in raises the floor; the others keep the default, or never raise it. */
 function drawHomeAwayMs(dice: Dice): number {
-  if (dice.chance(0.5)) return Math.round(logBetween(dice, 300, 8_000));
+  if (dice.chance(0.5)) return Math.round(logBetween(dice, 100, 8_000));
   return dice.chance(0.2) ? 0 : DEFAULT_SETTINGS.homeAwayMs;
 }
 

@@ -1,12 +1,16 @@
-import type { Followed, Identity, JournalPage, Store } from '../../src/ports.ts';
+import { matcherOf } from '../../src/contract/patterns.ts';
+import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../../src/ports.ts';
 import type { MemberId } from '../../src/protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../../src/protocol/epochs.ts';
 import type { PeerRecord } from '../../src/protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../../src/protocol/register.ts';
-import { isOfEpochs } from '../../src/protocol/register.ts';
+import { isOfSystem } from '../../src/protocol/register.ts';
+import { Retirements } from '../../src/protocol/retirement.ts';
+import { applyAmong } from '../../src/protocol/retirement-log.ts';
 import type { Dice } from './dice.ts';
 import type { Disk } from './disk.ts';
 import type { Life } from './life.ts';
+import { Eraser } from './retirement/eraser.ts';
 import type { World } from './world.ts';
 
 /** What an injected failure of a save is called, so that it is told from failures that are nobody's intention. */
@@ -23,6 +27,8 @@ const ANSWER_MAX_MS = 0.3;
 export class SimulatedStore implements Store {
   identity: Identity;
   readonly followed: ReadonlyMap<MemberId, Followed>;
+  readonly retired = new Retirements();
+  readonly #eraser: Eraser;
   readonly #world: World;
   readonly #life: Life;
   readonly #disk: Disk;
@@ -44,6 +50,12 @@ export class SimulatedStore implements Store {
     this.identity = identityOf(disk);
     this.followed = new Map(disk.followed);
     this.#book = new Map(disk.peers);
+    this.#eraser = new Eraser(life, disk, this.retired, dice);
+    this.#applyRules();
+  }
+
+  get erasure(): Store['erasure'] {
+    return this.#eraser.erasure;
   }
 
   get commits(): number {
@@ -95,7 +107,7 @@ export class SimulatedStore implements Store {
   }
 
   get registers(): number {
-    return [...this.#disk.registers.keys()].filter((name) => !isOfEpochs(name)).length;
+    return [...this.#disk.registers.keys()].filter((name) => !isOfSystem(name)).length;
   }
 
   /** Now and then it knows at once that it holds nothing of them. */
@@ -147,6 +159,19 @@ export class SimulatedStore implements Store {
     return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
   }
 
+  /** Returns short pages, and now and then an empty one, like a store that builds its index. */
+  namesAfter({ pattern, after, count }: NameRange): Promise<NamePage> {
+    if (this.#isClosed) return Promise.reject(new Error(CLOSED));
+    const { registers } = this.#disk;
+    const matches = matcherOf(pattern);
+    const all = [...registers.keys()].filter((name) => name > after && matches(name) && !isOfSystem(name)).sort();
+    const names = all
+      .slice(0, Math.round(this.#dice.between(0, count)))
+      .map((name) => ({ name, isDecided: registers.get(name)?.decided === true || this.#marked.has(name) }));
+    const page = { names, next: names.length < all.length ? (names.at(-1)?.name ?? after) : undefined };
+    return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
+  }
+
   /** Some of the notes never get onto the disk. */
   noteFollowed(member: MemberId, followed: Followed): void {
     if (this.#life.isAlive && this.#dice.chance(0.5)) this.#disk.followed.set(member, followed);
@@ -154,12 +179,15 @@ export class SimulatedStore implements Store {
 
   save(changes: readonly Change[]): Promise<void> {
     const noted = this.#takeNoted();
+    this.#world.tampering.beforeSave?.(this.#disk, changes);
     return this.#commit(changes, () => {
+      this.#life.votes.onCommit(this.#disk, changes);
       this.#disk.journal.push(changes.map(({ name }) => name));
       for (const change of changes) {
         this.#life.votes.onSaved(this.#disk, change);
         this.#disk.registers.set(change.name, change.after);
       }
+      this.#applyRules();
       this.#keepPeers(noted);
       this.#world.conduct.onSaved(this.#life);
       this.#world.witness?.onSaved(this.#life.address, changes);
@@ -167,8 +195,9 @@ export class SimulatedStore implements Store {
   }
 
   /** Some of the marks are kept in memory, some get onto the disk in time, and some are lost at once. */
-  markDecided(names: readonly string[]): void {
+  markDecided(all: readonly string[]): void {
     if (!this.#life.isAlive) return;
+    const names = all.filter((name) => !this.retired.covers(name));
     const { trace } = this.#world;
     for (const name of names) {
       this.#life.votes.onNoted(this.#disk, name);
@@ -213,6 +242,11 @@ export class SimulatedStore implements Store {
     await new Promise<void>((resolve) => this.#life.plan(endMs - this.#world.timeline.nowMs, resolve));
   }
 
+  #applyRules(): void {
+    applyAmong(this.retired, this.#disk.registers);
+    this.#eraser.wake();
+  }
+
   #takeNoted(): (readonly [member: MemberId, commits: number])[] {
     const noted = [...this.#notedPeers].map((member) => [member, this.#book.get(member)?.commits ?? 0] as const);
     this.#notedPeers.clear();
@@ -244,7 +278,7 @@ export class SimulatedStore implements Store {
     const fails = this.#dice.chance(faults.failedCommitShare);
     const isKept = !fails || this.#dice.chance(0.5);
     const what = fails ? `failed commit, ${isKept ? 'kept' : 'gone'}` : 'commit';
-    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs());
+    this.#lastCommitMs = Math.max(this.#lastCommitMs, timeline.nowMs + this.#commitMs() + this.#disk.commitDelayMs);
     return new Promise((resolve, reject) => {
       if (tampering.resolvesEarly) resolve();
       timeline.plan(this.#lastCommitMs - timeline.nowMs, () => {

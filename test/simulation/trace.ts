@@ -80,10 +80,14 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
       return [{ text: `moved to epoch ${subject.epoch.number}` }];
     case 'sealed':
       return [{ text: 'sealed' }];
+    case 'raise':
+      return [{ text: `raise to ${formatBallot(subject.ballot)}` }];
+    case 'floor':
+      return [{ text: `floor ${formatBallot(subject.report.floor)} at commit ${subject.report.commit}` }];
     case 'probe':
       return [{ text: 'probe' }];
     case 'charge':
-      return [{ text: `writes are ${subject.lookedAfter ? '' : 'not '}looked after` }];
+      return [{ text: `writes are ${subject.hasWriter ? '' : 'not '}looked after` }];
     case 'hello':
     case 'welcome': {
       const { incarnation, session, commits } = subject.hello.credentials;
@@ -129,6 +133,8 @@ function formatReply(reply: Reply): string {
       return `${what} ${formatBallot(reply.ballot)} for ${formatBallot(reply.promised)}`;
     case 'decided':
       return `${what} ${formatAccepted(reply.decision)}`;
+    case 'retired':
+      return what;
     case 'held':
       return `${what} ${formatAccepted(reply.accepted)}`;
   }

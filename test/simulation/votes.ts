@@ -2,9 +2,10 @@ import type { Ballot } from '../../src/protocol/ballot.ts';
 import type { Choice } from '../../src/protocol/epochs.ts';
 import type { Opening, Reply, Request } from '../../src/protocol/messages.ts';
 import type { Change, Proposal, RegisterState } from '../../src/protocol/register.ts';
-import type { Disk } from './disk.ts';
-import { isSame, type Seen, type Violation } from './history/history.ts';
+import { type Disk, lastStateOn } from './disk.ts';
+import { isSame, type Rule, type Seen, type Violation } from './history/history.ts';
 import type { Life } from './life.ts';
+import { ChosenRules } from './retirement/chosen-rules.ts';
 
 interface Vote {
   readonly epoch: number;
@@ -35,6 +36,10 @@ export function seenOf({ opId, value }: Proposal): Seen {
  * with the code under test; its own are the invariants of Paxos Made Simple §2.2 (P2b and what ballots are).
  */
 export class Votes {
+  readonly rules = new ChosenRules();
+  readonly #onRules: (rules: readonly Rule[]) => void;
+  /** The registers that were chosen when each epoch was. */
+  readonly #inherited = new Map<number, readonly string[]>();
   /** The members of each epoch, by their number. */
   readonly #sizes = new Map<number, number>();
   readonly #diskOf: (storeId: string) => Disk | undefined;
@@ -44,12 +49,18 @@ export class Votes {
   readonly #openings = new Map<string, Opening>();
   /** Who was the first to open anything, in each epoch. */
   readonly #homes = new Map<number, string>();
+  /** The members on whose disk a ballot has been the floor, by epoch and ballot. */
+  readonly #floors = new Map<string, Set<string>>();
+  /** By store: the registers that it had retired when it entered its epoch. Their states are of an earlier one. */
+  readonly #retiredAtEntry = new Map<string, ReadonlySet<string>>();
 
   constructor(
     members: number,
     flag: (violation: Violation) => void,
     diskOf: (storeId: string) => Disk | undefined = () => undefined,
+    onRules: (rules: readonly Rule[]) => void = () => undefined,
   ) {
+    this.#onRules = onRules;
     this.#sizes.set(0, members);
     this.#diskOf = diskOf;
     this.#flag = flag;
@@ -58,6 +69,13 @@ export class Votes {
   /** What a quorum has had on disk at one ballot; undefined where nothing is chosen. */
   chosen(name: string): Seen | undefined {
     return this.#registers.get(name)?.chosen?.proposal;
+  }
+
+  /** A commit is about to reach a disk. */
+  onCommit(disk: Disk, changes: readonly Change[]): void {
+    for (const { name } of changes) {
+      if (this.rules.isRetiredOn(disk, name)) this.#violated('a retired register never changes', name, disk.member);
+    }
   }
 
   /** A register's new state is on a disk. */
@@ -71,6 +89,10 @@ export class Votes {
         `${disk.member}: ${key(before.promised)}, ${key(after.promised)}`,
       );
     }
+    if (name === floorRegister(disk.epoch)) {
+      const id = `${disk.epoch}: ${key(after.promised)}`;
+      this.#floors.set(id, (this.#floors.get(id) ?? new Set()).add(disk.member));
+    }
     // What a sealed store takes over is no vote until it enters the next epoch.
     const isVote = !disk.isSealed || isOfEpochs(name);
     if (after.decided) this.#onKnownDecided(disk, name, after);
@@ -81,11 +103,17 @@ export class Votes {
   onEntered(disk: Disk): void {
     this.#sizes.set(disk.epoch, disk.members.length);
     if (!disk.isGenuine) return;
+    const names = [...disk.registers.keys(), ...disk.erased.keys()];
+    this.#retiredAtEntry.set(disk.storeId, new Set(names.filter((name) => this.rules.isRetiredOn(disk, name))));
     for (const [name, { accepted }] of disk.registers) {
-      if (accepted === null || isOfEpochs(name)) continue;
+      if (accepted === null || isOfEpochs(name) || this.rules.isRetiredOn(disk, name)) continue;
       const { ballot } = accepted;
       const register = this.#of(name);
       this.#count(name, register, this.#voteAt(register, disk.epoch, ballot, seenOf(accepted.proposal)), disk.member);
+    }
+    for (const name of this.#inherited.get(disk.epoch) ?? []) {
+      if (disk.registers.get(name)?.accepted || this.rules.isRetiredOn(disk, name)) continue;
+      this.#violated('a voter holds the decisions of earlier epochs, or has retired them', name, disk.member);
     }
   }
 
@@ -96,7 +124,10 @@ export class Votes {
   /** An acceptor answered: what it says must be on its disk already. */
   onAnswered(disk: Disk, epoch: number, replies: readonly Reply[]): void {
     for (const reply of replies) {
-      const state = disk.registers.get(reply.name);
+      const state = lastStateOn(disk, reply.name);
+      if (reply.type === 'retired' && !this.rules.isRetiredOn(disk, reply.name)) {
+        this.#violated('saved before it is answered', reply.name, `${disk.member}: retired`);
+      }
       const isHeld =
         (reply.type !== 'promised' && reply.type !== 'accepted') ||
         (state !== undefined && compare(state.promised, reply.ballot) >= 0);
@@ -123,16 +154,18 @@ export class Votes {
     }
   }
 
-  /** The home opened registers: each of them once in a life, at a ballot of that life, and nobody else ever opens any. */
+  /** A member opened registers: each of them once, at a ballot of its life. Only the home does so in round 0. */
   onOpening(life: Life, epoch: number, opening: Opening): void {
     const { ballot, number, writes } = opening;
     const { member, incarnation } = life;
-    if (key(ballot) !== `0/${member}/${incarnation}`) {
+    if (key(ballot) !== `${ballot.round}/${member}/${incarnation}`) {
       this.#violated('an opening is at the ballot of its life', null, `${life} opened at ${key(ballot)}`);
     }
-    const home = this.#homes.get(epoch) ?? member;
-    this.#homes.set(epoch, home);
-    if (home !== member) this.#violated('all registers have one home', null, `${home}, ${member}, in epoch ${epoch}`);
+    if (ballot.round === 0) {
+      const home = this.#homes.get(epoch) ?? member;
+      this.#homes.set(epoch, home);
+      if (home !== member) this.#violated('all registers have one home', null, `${home}, ${member}, in epoch ${epoch}`);
+    } else for (const { name } of writes) this.#judgeOpeningAtFloor(epoch, ballot, name);
     const id = `${key(ballot)} ${number}`;
     if (this.#openings.has(id)) this.#violated('openings have numbers of their own', null, id);
     this.#openings.set(id, opening);
@@ -141,6 +174,20 @@ export class Votes {
       if (register.asked.has(key(ballot))) this.#violated('a life opens a register once', name, id);
       this.#bind(`${life}`, name, ballot, seenOf(proposal));
     }
+  }
+
+  /** P2c: a proposer may choose the value only if a majority has promised its ballot, and accepted nothing below it. */
+  #judgeOpeningAtFloor(epoch: number, ballot: Ballot, name: string): void {
+    // Nothing is chosen in an epoch that has ended, and its stores drop their votes.
+    if (this.chosen(`_epoch.${epoch + 1}`) !== undefined) return;
+    const lower = [...this.#of(name).votes.values()].filter(
+      (vote) => vote.epoch === epoch && compare(vote.ballot, ballot) < 0,
+    );
+    const promised = [...(this.#floors.get(`${epoch}: ${key(ballot)}`) ?? [])];
+    const clean = promised.filter((member) => !lower.some(({ voters }) => voters.has(member)));
+    if (clean.length > (this.#sizes.get(epoch) ?? 0) / 2) return;
+    const detail = `${key(ballot)} is promised by [${promised}], of which [${clean}] had accepted nothing`;
+    this.#violated('an opening at a floor has a finished phase 1', name, detail);
   }
 
   /** A home told which of its openings were chosen: every write of them must be. */
@@ -184,7 +231,7 @@ export class Votes {
    * the same, once it is answered.
    */
   #onAnsweredVote(disk: Disk, epoch: number, name: string, ballot: Ballot): void {
-    const state = disk.registers.get(name);
+    const state = lastStateOn(disk, name);
     const register = this.#of(name);
     const proposal = register.asked.get(key(ballot));
     if (state?.accepted === undefined || state.accepted === null || proposal === undefined) return;
@@ -195,30 +242,39 @@ export class Votes {
   #count(name: string, register: Register, vote: Vote, member: string): void {
     vote.voters.add(member);
     if (register.chosen === undefined && this.#isChosen(vote)) {
-      register.chosen = vote;
+      this.#choose(name, register, vote);
       if (/^_epoch\.\d+$/.test(name)) this.#onEpochChosen(JSON.parse(vote.proposal.value));
     }
     this.#checkAgreement(name, register);
   }
 
+  #choose(name: string, register: Register, vote: Vote): void {
+    register.chosen = vote;
+    const rules = this.rules.onChosen(name, vote.proposal.value);
+    if (rules !== undefined) this.#onRules(rules);
+  }
+
   /**
    * The next epoch is chosen, and with it what it begins with: for each register the decision that one of the sealed stores knows,
-   * or else what was accepted there at the highest ballot.
+   * or else what was accepted there at the highest ballot. An erased state counts, if it was that store's last word in this epoch.
    */
   #onEpochChosen({ number, seals }: Choice): void {
     const disks = seals.flatMap((storeId) => this.#diskOf(storeId) ?? []);
-    for (const name of new Set(disks.flatMap(({ registers }) => [...registers.keys()]))) {
+    for (const name of new Set(disks.flatMap(({ registers, erased }) => [...registers.keys(), ...erased.keys()]))) {
       if (isOfEpochs(name)) continue;
-      const held = disks.flatMap(({ registers }) => registers.get(name) ?? []);
+      const voters = disks.filter(({ storeId }) => !this.#retiredAtEntry.get(storeId)?.has(name));
+      const held = voters.flatMap((disk) => lastStateOn(disk, name) ?? []);
       const decided = held.find((state) => state.decided)?.accepted;
       const accepted = held.flatMap((state) => state.accepted ?? []).sort((a, b) => compare(b.ballot, a.ballot));
       const carryover = decided ?? accepted[0];
       if (carryover === undefined) continue;
       const register = this.#of(name);
       const vote = this.#voteAt(register, number, carryover.ballot, seenOf(carryover.proposal));
-      register.chosen ??= vote;
+      if (register.chosen === undefined) this.#choose(name, register, vote);
       this.#checkAgreement(name, register);
     }
+    const chosen = [...this.#registers.keys()].filter((name) => !isOfEpochs(name) && this.chosen(name) !== undefined);
+    this.#inherited.set(number, chosen);
   }
 
   #voteAt(register: Register, epoch: number, ballot: Ballot, proposal: Seen): Vote {
@@ -236,6 +292,12 @@ export class Votes {
     const register = this.#of(name);
     if (before !== undefined && compare(ballot, before.promised) < 0) {
       this.#violated('nothing is accepted below a promise', name, `${disk.member}: ${key(ballot)}`);
+    }
+    // A floor in the same commit may have come after the vote.
+    const isEarlier = !isOfEpochs(name) && !disk.journal.at(-1)?.includes(floorRegister(disk.epoch));
+    const floor = isEarlier ? disk.registers.get(floorRegister(disk.epoch))?.promised : undefined;
+    if (floor !== undefined && compare(ballot, floor) < 0) {
+      this.#violated('nothing is accepted below the floor', name, `${disk.member}: ${key(ballot)}`);
     }
     if (compare(ballot, after.promised) > 0) {
       this.#violated('to accept is to promise', name, `${disk.member}: ${key(ballot)} above ${key(after.promised)}`);
@@ -284,9 +346,13 @@ export class Votes {
   }
 }
 
-/** Registers of the system's own have their votes after a store is sealed, too. */
+/** Registers of epochs have their votes after a store is sealed, too. */
 function isOfEpochs(name: string): boolean {
-  return name.startsWith('_');
+  return name.startsWith('_epoch.');
+}
+
+function floorRegister(epoch: number): string {
+  return `_epoch.${epoch}.floor`;
 }
 
 function key({ round, member, incarnation }: Ballot): string {

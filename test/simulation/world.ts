@@ -1,6 +1,7 @@
 import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
 import type { PeerMessage, Received } from '../../src/ports.ts';
 import type { PeerRecord } from '../../src/protocol/membership.ts';
+import type { Change } from '../../src/protocol/register.ts';
 import type { Rules } from '../../src/protocol/rules.ts';
 import type { Beside } from './beside.ts';
 import type { Conduct } from './conduct.ts';
@@ -11,6 +12,7 @@ import type { Knowledge } from './knowledge.ts';
 import type { Life } from './life.ts';
 import type { Network } from './network.ts';
 import type { Faults, Options } from './options.ts';
+import type { RulesJudge } from './retirement/rules-judge.ts';
 import type { Roster } from './roster.ts';
 import type { Timeline } from './timeline.ts';
 import type { Trace } from './trace.ts';
@@ -21,6 +23,8 @@ import type { Witness } from './witness.ts';
 export interface Tampering {
   /** Called with a member's disk before each of its starts. */
   readonly beforeStart?: (disk: Disk) => void;
+  /** Called when a save is asked for, long before its commit. */
+  readonly beforeSave?: (disk: Disk, changes: readonly Change[]) => void;
   /** Puts another disk than an honestly empty one in the place of a wiped one. */
   readonly forge?: (genuine: Disk) => Disk;
   /** Resolves a save at once, long before its commit. */
@@ -35,6 +39,8 @@ export interface Tampering {
   readonly savesPeersEarly?: boolean;
   /** Has a sealed member say that it has followed its peers to the end, and left nothing open. */
   readonly boastsWhenSealed?: boolean;
+  /** Loses the request to drain if it arrives while the members change. */
+  readonly losesDrain?: boolean;
   /** Drops the live commit count of what members tell of themselves: of hellos, or of all of it. */
   readonly dropsLiveCounts?: 'of hellos' | 'of all';
   /** Whether a member's answer to a call gets lost on its way to the client. */
@@ -64,6 +70,7 @@ export interface World {
   readonly hosts: readonly Host[];
   readonly roster: Roster;
   readonly votes: Votes;
+  readonly rulesJudge: RulesJudge;
   readonly conduct: Conduct;
   readonly beside: Beside;
   readonly knowledge: Knowledge;
@@ -91,6 +98,8 @@ export interface World {
   /** A life carried out a request although it knew of another cluster on its prefix. */
   flagBeside(life: Life, register: string): void;
   publish(member: string, register: string, decision: Seen): void;
+  /** Returns the next place in the history. */
+  instant(): number;
   /** What every call has, and its place in the history. */
   invocation(
     client: string,

@@ -4,12 +4,12 @@ import { connect, type NatsConnection } from 'nats';
 import { initStore } from '../../src/store/init.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
+import { Recorder } from '../simulation/service/clients/recorder.ts';
 import type { Undo } from '../support/undo.ts';
 import { type Capabilities, mountTmpfs, unmount } from './capabilities.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import { MEMBER_USER, NatsServers, RIGHT_PASSWORD } from './nats.ts';
-import { Recorder } from './recorder.ts';
 import { Wire } from './wire.ts';
 import { type Wires, World } from './world.ts';
 

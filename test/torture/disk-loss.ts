@@ -2,13 +2,13 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { initStore } from '../../src/store/init.ts';
 import type { Dice } from '../simulation/dice.ts';
-import { Client } from './client.ts';
+import { PlainClient } from '../simulation/service/clients/plain-client.ts';
+import { propose } from '../simulation/service/clients/proposals.ts';
+import { Registers } from '../simulation/service/clients/registers.ts';
 import { DAMAGES, type Damage } from './damage.ts';
 import type { Host } from './host.ts';
 import type { Running } from './member.ts';
-import { propose } from './proposals.ts';
 import { expectRefusal } from './refusal.ts';
-import { Registers } from './registers.ts';
 import type { World } from './world.ts';
 
 /** How long clients work undisturbed, for everybody to hear from everybody. */
@@ -45,7 +45,13 @@ export async function loseADisk(world: World, dice: Dice): Promise<void> {
 /** The others go on, whatever became of that one. */
 async function expectService(world: World, dice: Dice): Promise<void> {
   const { recorder, observer } = world.options;
-  const client = new Client({ name: 'probe', nats: observer, dice, registers: new Registers('probe', dice), recorder });
+  const client = new PlainClient({
+    name: 'probe',
+    nats: observer,
+    dice,
+    registers: new Registers('probe', dice),
+    recorder,
+  });
   for (let tries = 0; tries < PROBES_MAX; tries += 1) {
     const { outcome } = await client.write('probe', propose('probe-1', 1, 0), PROBE_PATIENCE_MS);
     if (outcome === 'won') return world.say('the others go on');

@@ -2,20 +2,21 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Dice } from '../simulation/dice.ts';
-import { checkHistory } from '../simulation/history/check.ts';
 import type { Violation } from '../simulation/history/history.ts';
+import { judge } from '../simulation/service/clients/judge.ts';
+import { recordDecisions, startLoad } from '../simulation/service/clients/load.ts';
+import { PlainClient } from '../simulation/service/clients/plain-client.ts';
+import type { Recorder } from '../simulation/service/clients/recorder.ts';
+import { Registers } from '../simulation/service/clients/registers.ts';
+import { settleAll } from '../simulation/service/clients/settle.ts';
 import { Undo } from '../support/undo.ts';
 import { build } from './build.ts';
 import type { Capabilities } from './capabilities.ts';
 import { loseADisk } from './disk-loss.ts';
-import { recordDecisions, startLoad } from './load.ts';
 import { Counts, Log } from './log.ts';
 import { RIGHT_PASSWORD } from './nats.ts';
 import { torment } from './nemesis.ts';
-import type { Recorder } from './recorder.ts';
-import { Registers } from './registers.ts';
 import { explain } from './report.ts';
-import { settleAll } from './settle.ts';
 import { createStream, judgeStream } from './stream.ts';
 import type { World } from './world.ts';
 
@@ -29,7 +30,7 @@ export interface EpisodeOptions {
   readonly capabilities: Capabilities;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
-  /** In place of the random faults: what happens in this episode. */
+  /** In place of the random faults and retirements: what happens in this episode. */
   readonly script?: (world: World) => Promise<void>;
 }
 
@@ -67,16 +68,21 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
     await createStream(world);
     await world.untilServing();
     const registers = new Registers(`t${seed}`, dice.fork());
-    const endLoad = startLoad({ connections, clientsEach: CLIENTS_EACH, dice: dice.fork(), registers, recorder });
+    const retires = options.script === undefined;
+    const load = startLoad({ connections, clientsEach: CLIENTS_EACH, dice: dice.fork(), registers, recorder, retires });
     try {
       await (options.script ?? bringFaults(options.lastsMs, dice.fork()))(world);
       await heal(world);
     } finally {
-      await endLoad();
+      await load.stop();
     }
-    await settleAll(world, registers, dice.fork());
+    await Promise.all(load.applications.map((application) => application.settle()));
+    const client = new PlainClient({ name: 'settle', nats: observer, dice: dice.fork(), registers, recorder });
+    await settleAll(client, recorder, registers.names);
+    world.say(`settled the unknown writes, and read ${registers.names.length} registers back`);
+    await Promise.all(load.applications.map((application) => application.endWaits()));
     await judgeStream(world, registers.names);
-    const violations = [...world.options.violations, ...checkHistory(recorder)];
+    const violations = [...world.options.violations, ...judge(recorder)];
     isFine = violations.length === 0;
     if (!isFine) await keep(directory, log, violations, recorder);
     const kept = isFine ? undefined : directory;
@@ -120,16 +126,20 @@ async function heal(world: World): Promise<void> {
   world.say('fair weather: all members that may run serve');
 }
 
-function countOperations({ calls }: Recorder): Counts {
+function countOperations({ calls, retirements }: Recorder): Counts {
   const counts = new Counts();
-  for (const { kind, outcome } of calls) counts.add(`${kind} ${outcome ?? 'not answered'}`);
+  for (const { kind, outcome, isRetired } of calls)
+    counts.add(`${kind} ${outcome ?? 'not answered'}${isRetired ? ', retired' : ''}`);
+  for (const { outcome } of retirements) counts.add(`retire: ${outcome}`);
   return counts;
 }
 
 async function keep(directory: string, log: Log, violations: readonly Violation[], recorder: Recorder) {
   const text = [...explain(violations, recorder), '', ...log.lines].join('\n');
   await writeFile(join(directory, 'report.txt'), `${text}\n`);
-  const lines = [...recorder.calls, ...recorder.publications].map((entry) => JSON.stringify(entry));
+  const lines = [...recorder.calls, ...recorder.publications, ...recorder.retirements].map((entry) =>
+    JSON.stringify(entry),
+  );
   await writeFile(join(directory, 'history.jsonl'), `${lines.join('\n')}\n`);
   for (const line of explain(violations, recorder)) log.say(line);
 }

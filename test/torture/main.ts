@@ -16,10 +16,10 @@ interface Flags {
 const MORE = `
 A run is a row of episodes. Each has a fresh cluster of its own, on loopback and in a directory of its own: members and
 nats-servers as processes, and a wire (a small TCP proxy) between every process and every server. Clients that know
-nothing but NATS write and read all along, give up, and retry, while faults strike side by side; about half way, one
-member may lose its disk. Then the faults stop, what was left unknown is asked again, every register is read back, and
+nothing but NATS write and read all along, give up, and retry, while faults strike side by side and operators retire
+names; about half way, one member may lose its disk. Then the faults stop, what was left unknown is asked again, every register is read back, and
 the history of all that clients saw is checked by test/simulation/history, which knows nothing of stele's own code. A stream
-of decisions is there all along: it must come to hold each decided register, once.
+of decisions is there all along: it must come to hold each decided register that is not retired, once.
 
 What is violated is printed with what was seen of the register, and the directory of the episode is kept: report.txt,
 history.jsonl, the stores, and the members' logs. The same seed draws the same faults again: --seed N --minutes 0 runs that

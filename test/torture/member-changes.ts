@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ChangeKind } from '../../src/cli/members/change.ts';
+import type { ChangeKind } from '../../src/cli/members/checks.ts';
 import { lookAt, type Present } from '../../src/cli/members/present.ts';
 import { majority } from '../../src/protocol/quorum.ts';
 import type { Dice } from '../simulation/dice.ts';

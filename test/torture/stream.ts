@@ -1,13 +1,16 @@
-import type { StreamConfig } from 'nats';
+import { NatsError, type StreamConfig } from 'nats';
 import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import type { Seen } from '../simulation/history/history.ts';
-import { seenIn } from './proposals.ts';
+import { mayBeRetired } from '../simulation/history/retirement.ts';
+import { seenIn } from '../simulation/service/clients/proposals.ts';
 import type { World } from './world.ts';
 
 const NAME = 'register_decided';
 const PROPERTY = 'the stream holds every decision, once';
 const PREFIX = 'register.decided.';
+/** JetStream's error for a message that was removed. */
+const NO_MESSAGE = 10_037;
 /** JetStream elects its leaders first, and again after faults. */
 const READY_WITHIN_MS = 60_000;
 /** Once faults stopped, members complete the stream within this time. */
@@ -30,7 +33,7 @@ export async function createStream(world: World): Promise<void> {
   }
 }
 
-/** Faults have stopped: the stream comes to hold each decided register of the history once, with its value, and no other. */
+/** Faults have stopped: the stream comes to hold each decided register of the history once, with its value, and no other. It may or may not hold those that a request may have retired. */
 export async function judgeStream(world: World, names: readonly string[]): Promise<void> {
   const decided = decidedIn(world, names);
   const endMs = performance.now() + WHOLE_WITHIN_MS;
@@ -41,7 +44,7 @@ export async function judgeStream(world: World, names: readonly string[]): Promi
     if (wrong.length + missing.length === 0) {
       return world.say(`the stream holds ${decided.size} decisions, one message each`);
     }
-    // Nothing leaves the stream, so a message that is wrong stays wrong.
+    // Only retired registers leave the stream, so a message that is wrong stays wrong.
     if (wrong.length > 0 || performance.now() > endMs) {
       const detail = `${wrong.length} wrong messages, ${missing.length} missing: ${[...wrong, ...missing].slice(0, 5).join('; ')}`;
       return world.flag(PROPERTY, detail);
@@ -66,15 +69,28 @@ function decidedIn(world: World, names: readonly string[]): ReadonlyMap<string, 
 async function compare(world: World, decided: ReadonlyMap<string, Seen>) {
   const manager = await world.options.observer.jetstreamManager();
   const { state } = await manager.streams.info(NAME);
-  const missing = new Set(decided.keys());
+  const { retirements } = world.options.recorder;
+  const missing = new Set([...decided.keys()].filter((register) => !mayBeRetired(retirements, register)));
+  const found = new Set<string>();
   const wrong: string[] = [];
   for (let seq = state.first_seq; seq <= state.last_seq; seq += 1) {
-    const { subject, data } = await manager.streams.getMessage(NAME, { seq });
-    const register = subject.slice(PREFIX.length);
+    const message = await manager.streams.getMessage(NAME, { seq }).catch(ifRemoved);
+    if (message === undefined) continue;
+    const register = message.subject.slice(PREFIX.length);
     // Other parts of an episode write registers of their own.
     if (!register.startsWith('t')) continue;
-    if (decided.get(register)?.value !== seenIn(data).value) wrong.push(`${register} does not hold this`);
-    else if (!missing.delete(register)) wrong.push(`${register} is there twice`);
+    // A register may have been retired before anybody read it.
+    const isUnread = !decided.has(register) && mayBeRetired(retirements, register);
+    if (!isUnread && decided.get(register)?.value !== seenIn(message.data).value)
+      wrong.push(`${register} does not hold this`);
+    else if (found.has(register)) wrong.push(`${register} is there twice`);
+    found.add(register);
+    missing.delete(register);
   }
   return { wrong, missing: [...missing] };
+}
+
+function ifRemoved(error: unknown): undefined {
+  if (error instanceof NatsError && error.api_error?.err_code === NO_MESSAGE) return undefined;
+  throw error;
 }

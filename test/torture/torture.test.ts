@@ -66,6 +66,7 @@ describe('clusters of real processes', () => {
     expect(timesOf(episode, 'write won')).toBeGreaterThan(50);
     expect(timesOf(episode, 'read decided')).toBeGreaterThan(50);
     expect(episode.publications).toBeGreaterThan(50);
+    expect(episode.operations.entries().some(([key]) => key.startsWith('retire'))).toBe(true);
   });
 
   test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { checkHistory } from './check.ts';
-import type { Call, Publication, ReadCall, ReadOutcome, Seen, WriteCall, WriteOutcome } from './history.ts';
+import type { Call, Publication, ReadCall, ReadOutcome, RetireCall, Seen, WriteCall, WriteOutcome } from './history.ts';
 
 const a: Seen = { opId: 'a', value: 'A' };
 const b: Seen = { opId: 'b', value: 'B' };
@@ -65,7 +65,11 @@ describe('histories that are as promised pass', () => {
 it('a list is flagged that misses what was seen to be decided before, and no other', () => {
   const calls = [write(a, [1, 4], 'won')];
   const listed = (invokedAt: number, ...names: string[]) =>
-    checkHistory({ calls, publications: [], listings: [{ client: 'l', invokedAt, registers: new Set(names) }] });
+    checkHistory({
+      calls,
+      publications: [],
+      listings: [{ client: 'l', invokedAt, returnedAt: 9, registers: new Set(names) }],
+    });
   expect(listed(5, 'r')).toEqual([]);
   expect(listed(3)).toEqual([]);
   expect(listed(5, 'other')).toMatchObject([
@@ -169,5 +173,37 @@ describe('histories that break a promise are flagged', () => {
     ],
   ])('%s', (_, property, calls, publications) => {
     expect(violated(calls, publications)).toContain(property);
+  });
+});
+
+describe('after a retirement', () => {
+  const retirement = { rule: { kind: 'name', name: 'r' }, invokedAt: 10, returnedAt: 12, outcome: 'retired' } as const;
+  const gone = (at: Interval): Call => ({ ...read(at, 'refused'), isRetired: true });
+  const properties = (calls: Call[], retirements: RetireCall[] = [retirement]) =>
+    checkHistory({ calls, publications: [], retirements }).map(({ property }) => property);
+
+  it('refusals, and the value of an earlier write, are as promised', () => {
+    const calls = [read([11, 13], 'empty'), write(a, [9, 14], 'unknown'), write(a, [15, 16], 'won'), gone([9, 17])];
+    expect(properties(calls)).toEqual([]);
+  });
+
+  it('a new winner and an empty read are flagged', () => {
+    expect(properties([write(a, [13, 14], 'won')])).toEqual(['a retired name is never newly won']);
+    expect(properties([read([13, 14], 'empty')])).toEqual(['a retired name is never read as empty']);
+  });
+
+  it('a name counts as retired only for a request that was made and not refused', () => {
+    const flagged = ['only names that a requested rule covers are retired'];
+    expect(properties([gone([1, 2])])).toEqual(flagged);
+    expect(properties([gone([13, 14])], [{ ...retirement, outcome: 'refused' }])).toEqual(flagged);
+    expect(properties([gone([13, 14])], [{ ...retirement, rule: { kind: 'name', name: 'other' } }])).toEqual(flagged);
+  });
+
+  it('a list may leave the name out, unless it ended before', () => {
+    const listed = (returnedAt: number) => {
+      const listings = [{ client: 'l', invokedAt: 5, returnedAt, registers: new Set<string>() }];
+      return checkHistory({ calls: [write(a, [1, 4], 'won')], publications: [], listings, retirements: [retirement] });
+    };
+    expect([listed(9).length, listed(11).length]).toEqual([1, 0]);
   });
 });

@@ -23,6 +23,8 @@ interface CallBase {
   returnedAt?: number;
   /** The register's value, where the answer carried one. */
   seen?: Seen;
+  /** Set if the answer said that the name is retired. */
+  isRetired?: true;
 }
 
 /** One request for a write. A retry is a call of its own with the same proposal. */
@@ -52,13 +54,30 @@ export interface Listing {
   readonly client: string;
   /** When its first page was asked for. */
   readonly invokedAt: number;
+  readonly returnedAt: number;
   readonly registers: ReadonlySet<string>;
+}
+
+/** A rule of retirement. Times are in milliseconds since 1970. */
+export type Rule =
+  | { readonly kind: 'name'; readonly name: string }
+  | { readonly kind: 'number'; readonly name: string; readonly stem: string; readonly before: number }
+  | { readonly kind: 'time'; readonly name: string; readonly before: number }
+  | { readonly kind: 'keep'; readonly name: string; readonly keepMs: number | null };
+
+/** One request of an operator to retire names. */
+export interface RetireCall {
+  readonly rule: Rule;
+  readonly invokedAt: number;
+  returnedAt?: number;
+  outcome?: 'retired' | 'unknown' | 'refused';
 }
 
 export interface History {
   readonly calls: readonly Call[];
   readonly publications: readonly Publication[];
   readonly listings?: readonly Listing[];
+  readonly retirements?: readonly RetireCall[];
 }
 
 /** A property that does not hold, and where. */
@@ -73,11 +92,11 @@ export function isSame(a: Seen, b: Seen): boolean {
 }
 
 export function formatSeen({ opId, value }: Seen): string {
-  return `${opId}=${JSON.stringify(value)}`;
+  return `${opId}=${JSON.stringify(value.length > 200 ? `${value.slice(0, 20)}… (${value.length})` : value)}`;
 }
 
 export function formatCall(call: Call): string {
   const what = call.kind === 'write' ? `write ${formatSeen(call.proposal)}` : 'read';
   const saw = call.seen === undefined ? '' : ` ${formatSeen(call.seen)}`;
-  return `#${call.id} ${call.client} at ${call.member}: ${what} [${call.invokedAt}, ${call.returnedAt ?? '…'}] ${call.outcome ?? 'no answer'}${saw}`;
+  return `#${call.id} ${call.client} at ${call.member}: ${what} [${call.invokedAt}, ${call.returnedAt ?? '…'}] ${call.outcome ?? 'no answer'}${call.isRetired ? ' (retired)' : ''}${saw}`;
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Seen } from '../simulation/history/history.ts';
+import type { Seen } from '../../history/history.ts';
 
 /*
  * A reply carries a value, and not whose it is. So every value says so itself: `<operation id>/<serial>|xxxx…`, where the
@@ -7,6 +7,9 @@ import type { Seen } from '../simulation/history/history.ts';
  * subject and one in an envelope are the same bytes. Histories keep it short: `<operation id>/<serial>|4`.
  */
 const VALUE = /^"(([^"|]*)\/\d+)\|(x*)"$/;
+
+/** The start of the name that a value gives its operation if the library chooses the real id. */
+export const LIBRARY_ID = 'some-id-of-';
 
 /** A proposal, and the text whose JSON it is written as. */
 export interface Proposed {

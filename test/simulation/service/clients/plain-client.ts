@@ -1,11 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import type { Dice } from '../simulation/dice.ts';
-import type { WriteCall } from '../simulation/history/history.ts';
+import type { Dice } from '../../dice.ts';
+import type { WriteCall } from '../../history/history.ts';
+import { readBatch, readBySubject, readOutcome, writeBatch, writeBySubject, writeOutcome } from './plain-requests.ts';
 import { type Proposed, propose } from './proposals.ts';
 import type { Recorder } from './recorder.ts';
 import type { Registers } from './registers.ts';
-import { readBatch, readBySubject, readOutcome, writeBatch, writeBySubject, writeOutcome } from './requests.ts';
+import { sleep } from './sleep.ts';
 
 export interface ClientOptions {
   readonly name: string;
@@ -13,14 +13,16 @@ export interface ClientOptions {
   readonly dice: Dice;
   readonly registers: Registers;
   readonly recorder: Recorder;
+  /** The size of the rare large values. 20,000 by default. */
+  readonly largeBytesMax?: number;
 }
 
 /** A member settles within a second and a half, or says that it cannot. */
 const PATIENCE_MS = 2_500;
 const TRIES_MAX = 4;
 
-/** One caller of the service: it asks one thing at a time, waits only so long, and retries as callers do. */
-export class Client {
+/** A caller without the library: it asks one thing at a time, waits only so long, and retries as callers do. */
+export class PlainClient {
   readonly #options: ClientOptions;
   #operations = 0;
   #serial = 0;
@@ -30,10 +32,10 @@ export class Client {
   }
 
   /** Works until it is told to stop; returns when its last operation has its answer, or was given up. */
-  async work(isOver: () => boolean): Promise<void> {
+  async work(isOver: () => boolean, pauseMaxMs: number): Promise<void> {
     const { dice, registers } = this.#options;
     while (!isOver()) {
-      await sleep(dice.between(0, 40));
+      await sleep(dice.between(0, pauseMaxMs));
       const kind = dice.next();
       if (kind < 0.3) await this.read(registers.pick(), this.#patienceMs());
       else if (kind < 0.38) await this.#readMany(registers.pickMany(8));
@@ -46,14 +48,14 @@ export class Client {
     const { nats, recorder, name } = this.#options;
     const call = recorder.beginRead(name, register);
     const answer = await readBySubject(nats, register, patienceMs);
-    return recorder.end(call, readOutcome(answer), answer.seen);
+    return recorder.end(call, readOutcome(answer), answer.seen, answer.isRetired);
   }
 
   async write(register: string, proposed: Proposed, patienceMs: number): Promise<WriteCall> {
     const { nats, recorder, name } = this.#options;
     const call = recorder.beginWrite(name, register, proposed.proposal);
     const answer = await writeBySubject(nats, register, proposed, patienceMs);
-    return recorder.end(call, writeOutcome(answer), answer.seen);
+    return recorder.end(call, writeOutcome(answer), answer.seen, answer.isRetired);
   }
 
   /** Writes; what is left unknown is tried again with the same operation id, given up, or followed by another operation. */
@@ -77,7 +79,7 @@ export class Client {
     const answers = await readBatch(nats, names, this.#patienceMs());
     for (const [index, answer] of answers.entries()) {
       const call = calls[index];
-      if (call !== undefined) recorder.end(call, readOutcome(answer), answer.seen);
+      if (call !== undefined) recorder.end(call, readOutcome(answer), answer.seen, answer.isRetired);
     }
   }
 
@@ -88,16 +90,16 @@ export class Client {
     const answers = await writeBatch(nats, writes, this.#patienceMs());
     for (const [index, answer] of answers.entries()) {
       const call = calls[index];
-      if (call !== undefined) recorder.end(call, writeOutcome(answer), answer.seen);
+      if (call !== undefined) recorder.end(call, writeOutcome(answer), answer.seen, answer.isRetired);
     }
   }
 
   #propose(): Proposed {
-    const { dice, name } = this.#options;
+    const { dice, name, largeBytesMax = 20_000 } = this.#options;
     // Now and then an operation id comes back with other bytes, which makes it another proposal.
     if (!dice.chance(0.03)) this.#operations += 1;
     this.#serial += 1;
-    const fillerBytes = dice.chance(0.03) ? dice.below(20_000) : dice.below(40);
+    const fillerBytes = dice.chance(0.03) ? dice.below(largeBytesMax) : dice.below(40);
     return propose(`${name}-${this.#operations}`, this.#serial, fillerBytes);
   }
 

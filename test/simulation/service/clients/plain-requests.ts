@@ -1,16 +1,17 @@
 import { ErrorCode, headers, type Msg, type NatsConnection, NatsError } from 'nats';
-import type { ReadOutcome, Seen, WriteOutcome } from '../simulation/history/history.ts';
+import type { ReadOutcome, Seen, WriteOutcome } from '../../history/history.ts';
 import { type Proposed, seenIn } from './proposals.ts';
 
 export interface Answer {
   readonly outcome: string;
   readonly seen?: Seen;
+  readonly isRetired?: boolean;
 }
 
 /** Nobody can tell what became of it: no answer in time. */
 const SILENCE: Answer = { outcome: 'silence' };
 /** NATS' own word that nobody takes such requests: nothing was started. */
-const NOBODY: Answer = { outcome: 'refused' };
+export const NOBODY: Answer = { outcome: 'refused' };
 
 /** Whoever knows nothing but NATS and the contract asks this way. */
 export async function writeBySubject(nats: NatsConnection, name: string, write: Proposed, timeout: number) {
@@ -71,9 +72,10 @@ function answerIn(reply: Msg | Answer): Answer {
   if ('outcome' in reply) return reply;
   const outcome = reply.headers?.get('Register-Outcome');
   if (outcome === undefined || outcome === '') return SILENCE;
+  const code = reply.headers?.get('Nats-Service-Error-Code');
   // The outcome is said, and the value has no room in the reply: there is nothing to hold against the history.
-  if (reply.headers?.get('Nats-Service-Error-Code') === '413' && HOLDS_VALUE.has(outcome)) return SILENCE;
-  return HOLDS_VALUE.has(outcome) ? { outcome, seen: seenIn(reply.data) } : { outcome };
+  if (code === '413' && HOLDS_VALUE.has(outcome)) return SILENCE;
+  return HOLDS_VALUE.has(outcome) ? { outcome, seen: seenIn(reply.data) } : { outcome, isRetired: code === '410' };
 }
 
 function entriesIn(reply: Msg | Answer, count: number): Answer[] {
@@ -86,7 +88,7 @@ function entriesIn(reply: Msg | Answer, count: number): Answer[] {
 function entryIn(entry: unknown): Answer {
   if (typeof entry !== 'object' || entry === null || !('outcome' in entry)) return SILENCE;
   const outcome = String(entry.outcome);
-  if (!HOLDS_VALUE.has(outcome)) return { outcome };
+  if (!HOLDS_VALUE.has(outcome)) return { outcome, isRetired: 'code' in entry && entry.code === 410 };
   if ('valueOmitted' in entry) return SILENCE;
   if ('base64' in entry) return { outcome, seen: seenIn(Buffer.from(String(entry.base64), 'base64')) };
   return { outcome, seen: seenIn(Buffer.from('value' in entry ? JSON.stringify(entry.value) : '')) };

@@ -1,0 +1,47 @@
+import { describe, expect, it } from 'vitest';
+import { simulateMinority } from './minority.ts';
+import { explain } from './report.ts';
+import {
+  changeWithOneFarBehind,
+  clockSetBackDuringAChange,
+  deathOfTheSource,
+  drainAcrossAnEpoch,
+  largeCarryoverOnASlowLink,
+  returnOnASlowLink,
+  undecidedValuesOnASlowLink,
+} from './scenarios/majority.ts';
+import { play, type Scenario } from './scene.ts';
+
+describe('a majority that is up serves', () => {
+  it.each([
+    ['when the member that one of them copies from dies', deathOfTheSource, 3],
+    ['when the home is asked to leave during a change of members', drainAcrossAnEpoch, 3],
+    ['when one of them has to copy over a slow link', returnOnASlowLink, 3],
+    ['when the members change while one of five is far behind', changeWithOneFarBehind, 5],
+    ['when large undecided values have to cross a slow link', undecidedValuesOnASlowLink, 3],
+    ['when a large carryover has to cross a slow link', largeCarryoverOnASlowLink, 3],
+    ['when the clock of the member that ends an epoch is set back', clockSetBackDuringAChange, 3],
+  ])('%s', async (_, scenario, members) => {
+    expect([...explain(await play(scenario, { members }))]).toEqual([]);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('while the others keep failing, seed %i', async (seed) => {
+    const run = await simulateMinority(seed);
+    expect([...explain(run)]).toEqual([]);
+    expect(run.calls.filter(({ client, outcome }) => client === 'judge' && outcome === 'won').length).toBeGreaterThan(
+      1,
+    );
+  });
+});
+
+it('no epoch is chosen on too few seals, whichever the coordinator picks', async () => {
+  let epochs: number[] = [];
+  const change: Scenario = async (scene) => {
+    await scene.start();
+    scene.change('n1', {});
+    await scene.pass(1_000);
+    epochs = scene.world.hosts.map(({ disk }) => disk.epoch);
+  };
+  await play(change, {}, { rules: { bestSeals: (seals) => seals.slice(0, 1) } });
+  expect(epochs).toEqual([0, 0, 0]);
+});

@@ -1,0 +1,72 @@
+import type { Scenario, Scene } from '../scene.ts';
+
+/*
+ * Scenarios about floors. n1 is the home, and n2 stands in for it.
+ */
+
+function untilTakeover(scene: Scene): Promise<void> {
+  return scene.until(() => scene.host('n2').writesInOneRoundTrip, 5_000);
+}
+
+/** An opening of the home reaches n3 after n3 has raised its floor. */
+export const lateOpeningBelowTheFloor: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ from: 'n1', kind: ['open', 'prepare'] });
+  const late = scene.hold({ from: 'n1', to: 'n3', kind: 'open' });
+  await scene.write('n1', 'a', 'x');
+  scene.host('n1').vanish();
+  await untilTakeover(scene);
+  late.end();
+  await scene.pass(50);
+  await scene.write('n2', 'a', 'y');
+};
+
+/** The home and n3 choose a value, and the home dies before anybody knows. n2 takes over, and gets another value. */
+function chosenWithoutTheStandIn(lost: 'pull' | 'query'): Scenario {
+  return async (scene) => {
+    await scene.start();
+    scene.lose({ to: 'n2', kind: 'open' });
+    scene.lose({ to: 'n1', kind: 'opened' });
+    scene.lose({ from: 'n1', kind: 'prepare' });
+    scene.lose({ kind: lost });
+    await scene.write('n1', 'a', 'x');
+    scene.host('n1').vanish();
+    await untilTakeover(scene);
+    await scene.write('n2', 'a', 'y');
+  };
+}
+
+/** n2 cannot read the journal with the vote. */
+export const unreadJournal = chosenWithoutTheStandIn('pull');
+/** n2 reads the vote in the journal, and cannot settle it by a read. */
+export const undecidedVoteInAJournal = chosenWithoutTheStandIn('query');
+
+/** n3 alone has accepted a value, and n2 has read the register as empty, before n2 takes over with n3. */
+export const voteThatAReadFoundEmpty: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ to: 'n2', kind: 'open' });
+  scene.lose({ from: 'n3', kind: 'held' });
+  // The home crashes before it has saved its own vote.
+  scene.host('n1').disk.commitDelayMs = 100;
+  const write = scene.beginWrite('n1', 'a', 'x');
+  await scene.pass(20);
+  scene.host('n1').disk.commitDelayMs = 0;
+  await scene.restart('n1');
+  await scene.finish(write);
+  await scene.pass(4_000);
+  scene.host('n1').vanish();
+  await untilTakeover(scene);
+  await scene.write('n2', 'a', 'y');
+};
+
+/** The home has promised the floor of n2, and gets two writes of one register. No round comes to an end. */
+export const homeBelowItsOwnFloor: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ kind: ['probe', 'charge', 'prepare'] });
+  scene.lose({ from: 'n1', kind: 'raise' });
+  await untilTakeover(scene);
+  // The first round would give the register a state at the home, so its disk is slow.
+  scene.host('n1').disk.commitDelayMs = 5_000;
+  await scene.write('n1', 'a', 'x');
+  await scene.write('n1', 'a', 'y');
+};

@@ -1,0 +1,61 @@
+import type { Scenario } from '../scene.ts';
+
+/*
+ * Scenarios about round 0. n1 is the home.
+ */
+
+/** The others accept an opening long before the home has saved it. A reader and a second writer come meanwhile. */
+export const slowDiskAtTheHome: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ kind: ['prepare', 'pull'] });
+  scene.host('n1').disk.commitDelayMs = 3_000;
+  const first = scene.beginWrite('n1', 'a', 'x');
+  await scene.pass(50);
+  await scene.finish(first, scene.beginRead('n2', 'a'));
+  await scene.write('n1', 'a', 'y');
+};
+
+/** One opening has two registers, and the other members have promised a higher ballot for one of them. */
+export const partlyRefusedOpening: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ kind: ['accept', 'pull'] });
+  scene.lose({ to: 'n1', kind: 'prepare' });
+  await scene.write('n2', 'promised', 'x');
+  // The two writes gather while the home saves an earlier one.
+  scene.host('n1').disk.commitDelayMs = 100;
+  const earlier = scene.beginWrite('n1', 'earlier', 'w');
+  await scene.pass(20);
+  await scene.finish(earlier, scene.beginWrite('n1', 'free', 'y'), scene.beginWrite('n1', 'promised', 'z'));
+};
+
+/** The answers to an opening arrive during the next opening, which reaches nobody. */
+export const lateAnswersToAnOpening: Scenario = async (scene) => {
+  await scene.start();
+  scene.lose({ kind: ['prepare', 'pull'] });
+  const late = scene.hold({ kind: 'opened' });
+  await scene.write('n1', 'a', 'x');
+  const openings = scene.lose({ kind: 'open' });
+  const second = scene.beginWrite('n1', 'b', 'y');
+  await scene.untilMatched(openings);
+  late.end();
+  await scene.finish(second);
+};
+
+/** n3 misses one opening among others. */
+export const missedOpening: Scenario = async (scene) => {
+  await scene.start();
+  await scene.write('n1', 'a', 'x');
+  await scene.pass(3_000);
+  const missed = scene.lose({ to: 'n3', kind: 'open' });
+  await scene.write('n1', 'b', 'y');
+  missed.end();
+  await scene.write('n1', 'c', 'z');
+};
+
+/** n3 is asked for a list after it has missed an opening, and it cannot read any other journal. */
+export const listAfterAMissedOpening: Scenario = async (scene) => {
+  await scene.start();
+  scene.isolate('n3');
+  await scene.write('n1', 'a', 'x');
+  await scene.list('n3');
+};

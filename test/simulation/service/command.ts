@@ -1,0 +1,69 @@
+import { formatCall } from '../history/history.ts';
+import { SERVICE_MISTAKES } from './mistakes.ts';
+import { type ServiceRun, simulateService } from './run.ts';
+import { SCENES } from './scenes.ts';
+
+/* The part of `npm run simulate` that runs the library. */
+
+const VIOLATIONS_MAX = 5;
+
+/** Describes the violations of a run, and how to repeat it. Yields nothing for a run without any. */
+export function* explainService({ seed, world, violations }: ServiceRun): Generator<string> {
+  const [first] = violations;
+  if (first === undefined) return;
+  for (const { property, register, detail } of violations.slice(0, VIOLATIONS_MAX)) {
+    yield `seed ${seed}, with the library: ${property}${register === null ? '' : ` (${register})`}: ${detail}`;
+  }
+  for (const call of world.recorder.calls) if (call.register === first.register) yield `  ${formatCall(call)}`;
+  yield `To repeat it: npm run simulate -- --service --seed ${seed} --runs 1 --trace`;
+}
+
+/** Counts the seeds that catch each planted mistake with `part` in its name. Returns whether all seeds caught all. */
+export async function runServiceMistakes(part: string, firstSeed: number, runs: number): Promise<boolean> {
+  const selected = SERVICE_MISTAKES.filter(({ name }) => name.includes(part));
+  if (selected.length === 0) console.log(`No planted mistake has "${part}" in its name.`);
+  let isEachCaught = selected.length > 0;
+  for (const mistake of selected) {
+    let caught = 0;
+    for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
+      const { violations } = await simulateService(seed, SCENES[mistake.scene], mistake);
+      if (violations.some(({ property }) => property === mistake.property)) caught += 1;
+    }
+    console.log(`caught in ${caught} of ${runs}: ${mistake.name} [${mistake.property}]`);
+    isEachCaught &&= caught === runs;
+  }
+  return isEachCaught;
+}
+
+/** Runs seeds, prints their violations, and sums them up. */
+export class ServiceRuns {
+  #runs = 0;
+  readonly failedSeeds: number[] = [];
+  readonly #counts = new Map<string, number>();
+
+  async run(seed: number, isTraced: boolean): Promise<void> {
+    const run = await simulateService(seed);
+    const { world, violations } = run;
+    const { calls, refusals, listings, retirements } = world.recorder;
+    const trace = isTraced ? [...world.log, ...calls.map(formatCall)] : [];
+    for (const line of [...trace, ...explainService(run)]) console.log(line);
+    this.#runs += 1;
+    if (violations.length > 0) this.failedSeeds.push(seed);
+    for (const { kind, outcome, isRetired } of calls)
+      this.#count(`${kind}: ${outcome ?? 'not ended'}${isRetired ? ', retired' : ''}`, 1);
+    for (const { outcome } of retirements) this.#count(`retire: ${outcome}`, 1);
+    this.#count('write: refused by the library', refusals.length);
+    this.#count('complete list', listings.length);
+    for (const [fault, times] of world.faults) this.#count(`fault: ${fault}`, times);
+  }
+
+  *text(): Generator<string> {
+    if (this.#runs === 0) return;
+    yield `${this.#runs} runs with the library and the service`;
+    for (const [name, count] of [...this.#counts].sort()) yield `  ${name.padEnd(50)} ${String(count).padStart(9)}`;
+  }
+
+  #count(name: string, times: number): void {
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + times);
+  }
+}

@@ -1,0 +1,80 @@
+import { subjectsOf } from '../../../src/contract/subjects.ts';
+import { sleep } from './clients/sleep.ts';
+import type { MemberHost } from './member-host.ts';
+import type { ServiceWorld } from './service-world.ts';
+
+/** Strikes, and undoes what it did after `durationMs`. `member` is mostly the one that takes the writes. */
+type Fault = (world: ServiceWorld, member: MemberHost, durationMs: number) => Promise<void> | void;
+
+/** Takes members away in one of three ways, and starts them again. */
+async function takeAway(members: readonly MemberHost[], how: 'kill' | 'freeze' | 'drain', durationMs: number) {
+  for (const member of members) member[how]();
+  await sleep(durationMs);
+  for (const member of members) member.start();
+}
+
+async function lose({ nats }: ServiceWorld, durationMs: number, isLost: (from: string, to: string) => boolean) {
+  nats.losses.add(isLost);
+  await sleep(durationMs);
+  nats.losses.delete(isLost);
+}
+
+function majorityOf({ dice, members }: ServiceWorld): MemberHost[] {
+  return dice.shuffle(members).slice(Math.floor(members.length / 2));
+}
+
+const FAULTS: Readonly<Record<string, Fault>> = {
+  'crash of a member': (_, member, durationMs) => takeAway([member], 'kill', durationMs),
+  'drain of a member': (_, member, durationMs) => takeAway([member], 'drain', durationMs),
+  'frozen member': (_, member, durationMs) => takeAway([member], 'freeze', durationMs),
+  'crash of a majority': (world, _, durationMs) => takeAway(majorityOf(world), 'kill', 2 * durationMs),
+  'frozen majority': (world, _, durationMs) => takeAway(majorityOf(world), 'freeze', 2 * durationMs),
+  'crash of all members': ({ members }, _, durationMs) => takeAway(members, 'kill', durationMs),
+  'frozen client': async ({ dice, clients }, _, durationMs) => {
+    const { process } = dice.pick(clients);
+    process.freeze();
+    await sleep(durationMs);
+    process.thaw();
+  },
+  'member that another one does not hear': (world, member, durationMs) => {
+    const deaf = world.dice.pick(world.members.filter((other) => other !== member));
+    return lose(world, durationMs, (from, to) => from === member.name && to === deaf.name);
+  },
+  'member that hears no other': (world, member, durationMs) =>
+    lose(world, durationMs, (from, to) => to === member.name && world.members.some(({ name }) => name === from)),
+  'lost answers': (world, _, durationMs) => {
+    const { name } = world.dice.pick(world.clients).process;
+    return lose(world, durationMs, (_, to) => to === name);
+  },
+  reconnect: ({ nats, dice }) => {
+    for (const socket of dice.shuffle(nats.sockets).slice(0, 2)) nats.drop(socket);
+  },
+  'stalled connection': ({ nats, dice }, _, durationMs) => dice.shuffle(nats.sockets)[0]?.stall(durationMs),
+  'restart of NATS': ({ nats }, _, durationMs) => nats.restart(durationMs / 4),
+  'change of the home': async ({ dice, members, clients }, member) => {
+    const change = { epoch: member.status?.epoch ?? 0, remove: [], add: [], home: dice.pick(members).name };
+    const { process, nats } = dice.pick(clients);
+    const ask = () => nats.request(subjectsOf().changeOf(member.name), JSON.stringify(change));
+    await process.call(ask).catch(() => undefined);
+  },
+};
+
+/** Brings faults that overlap, for a time. Resolves once the last one is undone. */
+export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise<void> {
+  const { dice, members, timeline } = world;
+  const endMs = timeline.nowMs + lastsMs;
+  const meanMs = dice.pick([800, 2_000, 4_000]);
+  // A run with a few kinds of faults gets deeper into each than one with all of them.
+  const kinds = dice.shuffle(Object.entries(FAULTS)).slice(0, 2 + dice.below(6));
+  const struck: unknown[] = [];
+  world.nats.lateShare = dice.pick([0, 0.05, 0.3]);
+  for (await sleep(dice.wait(meanMs)); timeline.nowMs < endMs; await sleep(dice.wait(meanMs))) {
+    const [name, fault] = dice.pick(kinds);
+    const member = (dice.chance(0.5) ? world.inCharge : undefined) ?? dice.pick(members);
+    const durationMs = 100 * 70 ** dice.next();
+    world.count(name);
+    world.note(`FAULT ${name} (${member.name}, ${Math.round(durationMs)} ms)`);
+    struck.push(fault(world, member, durationMs));
+  }
+  await Promise.all(struck);
+}

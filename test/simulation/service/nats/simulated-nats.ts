@@ -1,0 +1,153 @@
+import { type NatsConnection, nuid } from 'nats';
+import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/nats-base-client/internal_mod.js';
+import type { Dice } from '../../dice.ts';
+import type { Timeline } from '../../timeline.ts';
+import { VirtualProcess } from '../virtual-process.ts';
+import { Socket } from './socket.ts';
+import { deliveryOf, greeting, matcherOf, noResponders, type Operation, PONG, type Published } from './wire.ts';
+
+export interface Subscriber {
+  readonly socket: Socket;
+  readonly id: string;
+  readonly queue: string | undefined;
+}
+
+interface Subscription extends Subscriber {
+  readonly matcher: RegExp;
+  /** The time from which other clients reach it, as if they used another server of a cluster. */
+  readonly knownFromMs: number;
+  readonly messages: { delivered: number; max: number };
+}
+
+export interface NatsOptions {
+  readonly timeline: Timeline;
+  readonly dice: Dice;
+  readonly payloadBytesMax: number;
+  /** The longest time that data takes in one direction, without faults. */
+  readonly delayMaxMs: number;
+  readonly count: (fault: string) => void;
+  /** Changes the subscribers of a message before queue groups are applied. For planted mistakes. */
+  readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
+}
+
+/** Core NATS, spoken on the wire to the real package `nats`. It has no JetStream and no permissions. */
+export class SimulatedNats {
+  /** The share of SUB and UNSUB operations that are late. */
+  lateShare = 0;
+  /** Each returns whether a message between two processes is lost, as on a broken route between their servers. */
+  readonly losses = new Set<(from: string, to: string, subject: string) => boolean>();
+  readonly #options: NatsOptions;
+  /** The subscriptions of each open connection, by their ids. */
+  readonly #clients = new Map<Socket, Map<string, Subscription>>();
+  readonly #accepted = new WeakSet<Socket>();
+  #downUntilMs = 0;
+
+  constructor(options: NatsOptions) {
+    this.#options = options;
+    // Its first call draws random numbers, which must not come from the seed of a run.
+    nuid.next();
+    setTransportFactory({ factory: () => new Socket(this, VirtualProcess.current()) });
+  }
+
+  /** Connects the current process. The connection never gives up. */
+  async connect(): Promise<NatsConnection> {
+    const lasting = { maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, waitOnFirstConnect: true };
+    return await NatsConnectionImpl.connect({ ...lasting, reconnectTimeWait: 200 });
+  }
+
+  get sockets(): Socket[] {
+    return [...this.#clients.keys()];
+  }
+
+  /** Closes all connections, and accepts none for a while. */
+  restart(downMs: number): void {
+    this.#downUntilMs = this.#options.timeline.nowMs + downMs;
+    for (const socket of this.sockets) this.drop(socket);
+  }
+
+  accept(socket: Socket): void {
+    if (this.#options.timeline.nowMs < this.#downUntilMs) throw new Error('The simulated NATS is down.');
+    this.#accepted.add(socket);
+    this.#clients.set(socket, new Map());
+    socket.deliver(greeting(this.#options.payloadBytesMax));
+  }
+
+  hasAccepted(socket: Socket): boolean {
+    return this.#accepted.has(socket);
+  }
+
+  /** Closes a connection. What its client has sent and the server has not read is lost. */
+  drop(socket: Socket): void {
+    if (this.#clients.delete(socket)) socket.reset();
+  }
+
+  delayMs(): number {
+    return this.#options.dice.between(0.05, this.#options.delayMaxMs);
+  }
+
+  /** Draws by how much a change of a subscription is late; mostly 0. */
+  lateMs(fault: string): number {
+    const { dice, count } = this.#options;
+    if (!dice.chance(this.lateShare)) return 0;
+    count(fault);
+    return dice.between(0, 400);
+  }
+
+  handle(socket: Socket, operation: Operation): void {
+    const own = this.#clients.get(socket);
+    if (own === undefined) return;
+    if (operation.type === 'PING') socket.deliver(PONG);
+    else if (operation.type === 'PUB') this.#publish(socket, operation);
+    else if (operation.type === 'SUB') {
+      const { id, queue, subject } = operation;
+      const knownFromMs = this.#options.timeline.nowMs + this.lateMs('subscription unknown to others');
+      const messages = { delivered: 0, max: Number.POSITIVE_INFINITY };
+      own.set(id, { socket, id, queue, matcher: matcherOf(subject), knownFromMs, messages });
+    } else {
+      const messages = own.get(operation.id)?.messages;
+      if (messages !== undefined && messages.delivered < operation.afterMessages)
+        messages.max = operation.afterMessages;
+      else own.delete(operation.id);
+    }
+  }
+
+  #publish(sender: Socket, message: Published): void {
+    const { dice, route = (_, subscribers) => subscribers } = this.#options;
+    const { subject, reply } = message;
+    const subscribers = route(subject, this.#subscribersOf(subject, sender));
+    const queues = new Set(subscribers.map(({ queue }) => queue));
+    const recipients = [...queues].flatMap((queue) => {
+      const group = subscribers.filter((subscriber) => subscriber.queue === queue);
+      return queue === undefined ? group : [dice.pick(group)];
+    });
+    for (const recipient of recipients) {
+      const isLost = [...this.losses].some((loses) =>
+        loses(sender.process.name, recipient.socket.process.name, subject),
+      );
+      if (!isLost) this.#deliver(message, recipient);
+    }
+    if (recipients.length > 0 || reply === undefined) return;
+    const inbox = this.#subscribersOf(reply, sender).find(({ socket }) => socket === sender);
+    if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
+  }
+
+  #subscribersOf(subject: string, sender: Socket): Subscriber[] {
+    const { nowMs } = this.#options.timeline;
+    const found: Subscriber[] = [];
+    for (const [socket, subscriptions] of this.#clients) {
+      for (const one of subscriptions.values()) {
+        if (one.matcher.test(subject) && (socket === sender || one.knownFromMs <= nowMs)) found.push(one);
+      }
+    }
+    return found;
+  }
+
+  #deliver(message: Published, { socket, id }: Subscriber): void {
+    socket.deliver(deliveryOf(message, id));
+    const own = this.#clients.get(socket);
+    const messages = own?.get(id)?.messages;
+    if (messages === undefined) return;
+    messages.delivered += 1;
+    if (messages.delivered >= messages.max) own?.delete(id);
+  }
+}

@@ -1,0 +1,76 @@
+import { createRegisters } from '../../../src/client/index.ts';
+import { Dice } from '../dice.ts';
+import type { Violation } from '../history/history.ts';
+import { judge } from './clients/judge.ts';
+import { recordDecisions } from './clients/load.ts';
+import { retireAllAlong } from './clients/operator.ts';
+import { settleAll } from './clients/settle.ts';
+import { bringFaults } from './faults.ts';
+import { SCENES, type Scene } from './scenes.ts';
+import { type ClientHost, ServiceWorld, type Tampering } from './service-world.ts';
+import { withVirtualGlobals } from './virtual-process.ts';
+
+export interface ServiceRun {
+  readonly seed: number;
+  readonly world: ServiceWorld;
+  readonly violations: readonly Violation[];
+}
+
+const FAULTY_MS = 12_000;
+/** The virtual time after which a run counts as stuck. */
+const RUN_MAX_MS = 600_000;
+/** The longest pause of a client between two operations. */
+const PAUSE_MAX_MS = 150;
+
+/** Applications and plain clients work through random faults, and with an even seed an operator retires names. One of the scenes follows. */
+const underFaults: Scene = async (world, client) => {
+  await world.addClient();
+  let isOver = false;
+  const working = world.clients.flatMap(({ process, application, plain }) =>
+    [application, application, plain].map((one) => process.call(() => one.work(() => isOver, PAUSE_MAX_MS))),
+  );
+  const { seed, registers, recorder } = world;
+  const operate = () =>
+    retireAllAlong({ library: createRegisters(client.nats), dice: new Dice(seed), registers, recorder }, () => isOver);
+  if (seed % 2 === 0) working.push(client.process.call(operate));
+  await bringFaults(world, FAULTY_MS);
+  await world.heal();
+  isOver = true;
+  await Promise.all(working);
+  const [name, scene] = world.dice.pick(Object.entries(SCENES));
+  world.note(`SCENE ${name}`);
+  await scene(world, client);
+};
+
+/**
+ * Runs the shipped library against the shipped service and members, over a simulated NATS, and judges what the clients
+ * were told. Equal arguments give equal runs.
+ */
+export function simulateService(seed: number, scene = underFaults, tampering: Tampering = {}): Promise<ServiceRun> {
+  const world = new ServiceWorld(seed, tampering);
+  const { timeline, recorder } = world;
+  return withVirtualGlobals(async () => {
+    let isOver = false;
+    void world
+      .spawn('director')
+      .call(() => direct(world, scene))
+      .catch((error: unknown) => recorder.flag('nothing is thrown', String(Object(error).stack ?? error)))
+      .finally(() => {
+        isOver = true;
+      });
+    if (!(await timeline.pass(RUN_MAX_MS, () => isOver))) recorder.flag('every call ends', 'the run got stuck');
+    return { seed, world, violations: judge(recorder) };
+  });
+}
+
+async function direct(world: ServiceWorld, scene: Scene): Promise<void> {
+  const client: ClientHost = await world.addClient();
+  const { recorder, registers } = world;
+  client.process.enter(() => recordDecisions(client.nats, recorder));
+  await world.heal();
+  await scene(world, client);
+  await world.heal();
+  await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.settle())));
+  await client.process.call(() => settleAll(client.plain, recorder, registers.names));
+  await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.endWaits())));
+}
