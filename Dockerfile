@@ -3,8 +3,9 @@
 FROM node:24-bookworm AS build
 WORKDIR /app
 COPY package.json package-lock.json ./
-# sqlite3 is the one dependency that has an install script to run: it fetches, or else builds, the driver's binary.
-RUN npm ci --ignore-scripts && npm rebuild sqlite3
+# sqlite3 is the one dependency that has an install script to run. It is compiled, because the binary that it would download
+# needs a newer glibc than that of Debian 12.
+RUN npm ci --ignore-scripts && npm_config_build_from_source=true npm rebuild sqlite3
 COPY . .
 RUN npm run build && chmod +x dist/cli/main.js && npm prune --omit=dev --ignore-scripts
 
@@ -15,7 +16,7 @@ COPY --from=build /app/node_modules ./node_modules
 COPY --from=build /app/dist ./dist
 RUN ln -s /app/dist/cli/main.js /usr/local/bin/stele
 # Makes a store and removes it again: an image whose SQLite driver does not load is never made.
-RUN stele init --id n1 --members n1 --data /tmp/n1 && rm -r /tmp/n1
+RUN node --eval "require('sqlite3')" && stele init --id n1 --members n1 --data /tmp/n1 && rm -r /tmp/n1
 # A new volume takes the owner and the mode of this directory. A user of any other id is in the group 0, unless told
 # otherwise, and may write there too.
 RUN install --directory --owner 1000 --group 0 --mode 770 /data

@@ -21,17 +21,17 @@ x-service: &service
 x-nats: &nats
   <<: *service
   image: nats:2.15
-  user: "1000"
+  # It runs as root, without any capability, because the image has no other user to own a new volume.
   working_dir: /etc/nats
   command: [--config, server.conf]
-  volumes:
-    - ./deploy/nats/server.conf:/etc/nats/server.conf:ro
-    - ./deploy/nats/roles.conf:/etc/nats/roles.conf:ro
   secrets:
     - { source: server.pem, target: /etc/nats/certificates/server.pem }
     - { source: server.key, target: /etc/nats/certificates/server.key }
     - { source: servers.pem, target: /etc/nats/certificates/servers.pem }
     - { source: clients.pem, target: /etc/nats/certificates/clients.pem }
+
+x-server-conf: &server-conf ./deploy/nats/server.conf:/etc/nats/server.conf:ro
+x-roles-conf: &roles-conf ./deploy/nats/roles.conf:/etc/nats/roles.conf:ro
 
 x-stele: &stele
   <<: *service
@@ -73,14 +73,17 @@ services:
   nats-1:
     <<: *nats
     environment: { NATS_NAME: nats-1 }
+    volumes: [*server-conf, *roles-conf, "nats-1:/etc/nats/data"]
     ports: ["127.0.0.1:4222:4222"]
   nats-2:
     <<: *nats
     environment: { NATS_NAME: nats-2 }
+    volumes: [*server-conf, *roles-conf, "nats-2:/etc/nats/data"]
     ports: ["127.0.0.1:4223:4222"]
   nats-3:
     <<: *nats
     environment: { NATS_NAME: nats-3 }
+    volumes: [*server-conf, *roles-conf, "nats-3:/etc/nats/data"]
     ports: ["127.0.0.1:4224:4222"]
 
   n1:
@@ -111,6 +114,13 @@ services:
     <<: *client
     environment: { <<: *access, STELE_INBOX_PREFIX: _INBOX.writer }
     secrets: [servers.pem, { source: writer.pem, target: user.pem }, { source: writer.key, target: user.key }]
+  admin:
+    <<: *client
+    environment: { <<: *access, STELE_INBOX_PREFIX: _INBOX.admin }
+    # For `stele import` of what the operator has exported.
+    working_dir: /data
+    volumes: ["backups:/data:ro"]
+    secrets: [servers.pem, { source: admin.pem, target: user.pem }, { source: admin.key, target: user.key }]
 
   prometheus:
     image: prom/prometheus:v3.5.3
@@ -134,6 +144,9 @@ services:
     ports: ["127.0.0.1:3000:3000"]
 
 volumes:
+  nats-1:
+  nats-2:
+  nats-3:
   n1:
   n2:
   n3:
@@ -156,3 +169,5 @@ secrets:
   operator.key: { file: deploy/nats/certificates/operator.key }
   writer.pem: { file: deploy/nats/certificates/writer.pem }
   writer.key: { file: deploy/nats/certificates/writer.key }
+  admin.pem: { file: deploy/nats/certificates/admin.pem }
+  admin.key: { file: deploy/nats/certificates/admin.key }

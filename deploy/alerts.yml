@@ -192,7 +192,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The disk of {{ $labels.member }} of {{ $labels.cluster }} is full within four hours
-          description: The journal only grows, so this is a straight line. A member whose disk is full stops.
+          description: It has been filling at that rate for an hour. A member whose disk is full stops.
           runbook_url: docs/RUNBOOK.md#the-disk-is-full
 
       - alert: SteleNatsLost
@@ -212,3 +212,23 @@ groups:
           summary: The stream of decisions of {{ $labels.cluster }} does not take what {{ $labels.member }} hears of
           description: Its readers miss decisions. The registers keep them, and members publish them again until it takes them.
           runbook_url: docs/RUNBOOK.md#the-stream-is-behind-lost-or-short
+
+      # The median, because the lag of each member is by its own clock.
+      - alert: SteleMarkStuck
+        expr: quantile by (cluster) (0.5, stele_mark_lag_seconds) > 900
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: A mark of {{ $labels.cluster }} is overdue by {{ $value | humanizeDuration }}
+          description: Registers stay longer than --keep says, or the clocks of the members have jumped ahead.
+          runbook_url: docs/RUNBOOK.md#a-mark-is-stuck
+
+      # While marks move there is always something to erase, so this compares with the rules of an hour ago.
+      - alert: SteleErasureBehind
+        expr: stele_retirement_erased_entries < stele_retirement_entries offset 1h
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.member }} of {{ $labels.cluster }} does not finish erasing
+          description: Its store may still hold values that were retired more than an hour ago.
+          runbook_url: docs/RUNBOOK.md#erasure-does-not-finish

@@ -9,14 +9,17 @@ spec:
   serviceName: stele
   replicas: 3
   ordinals: { start: 1 }
-  # A new cluster serves once all of its members have met, so none of them may wait for another one to be ready. Updates
-  # still replace one at a time.
+  # A new cluster serves once all of its members have met, so none of them may wait for another one to be ready.
   podManagementPolicy: Parallel
+  # A rolling update of parallel pods takes one down even while another is not ready, and ignores the disruption budget.
+  # So a change of this file restarts nothing: restart.sh does, within that budget.
+  updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: stele }
   template:
     metadata:
       labels: { app.kubernetes.io/name: stele }
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8223" }
     spec:
       securityContext:
         runAsNonRoot: true
@@ -27,12 +30,14 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       automountServiceAccountToken: false
       enableServiceLinks: false
+      # With too few nodes, a pod stays pending: two members on one node would fail together.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: &members
+                matchLabels: { app.kubernetes.io/name: stele }
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector: &members
-            matchLabels: { app.kubernetes.io/name: stele }
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -96,7 +101,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 20Gi } }
 ---
-# Keeps a majority while nodes are drained.
+# Keeps a majority while nodes are drained, and while restart.sh runs.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -48,7 +48,7 @@ authority clients
 issue servers server 'subjectAltName=DNS:nats-1,DNS:nats-2,DNS:nats-3,DNS:localhost,IP:127.0.0.1
 extendedKeyUsage=serverAuth,clientAuth'
 
-[ $# -gt 0 ] || set -- n1 n2 n3 observer writer reader watcher operator
+[ $# -gt 0 ] || set -- n1 n2 n3 observer writer reader watcher consumer operator admin
 for user; do
   case $user in
     *[!A-Za-z0-9_-]* | '' | server | servers | clients)

@@ -16,6 +16,9 @@ const slowBuckets = (name: string, labels: string) => ({
   [`${name}_bucket{${OF_N1}${labels},le="+Inf"}`]: '0+100x60',
 });
 
+const markLags = (...lags: readonly string[]) =>
+  Object.fromEntries(lags.map((lag, at) => [`stele_mark_lag_seconds{cluster="stele",member="n${at + 1}"}`, lag]));
+
 type Series = Readonly<Record<string, string>>;
 
 /** The series that make each alert fire, one value a minute in the notation of promtool, and the minute at which it does. */
@@ -48,6 +51,11 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
   SteleDiskFullSoon: [30, { [`stele_disk_free_bytes{${OF_N1}}`]: '1000-5x60' }],
   SteleStreamRefuses: [4, { [`stele_stream_refused_total{${OF_N1}}`]: '0+1x60' }],
   SteleNatsLost: [3, { [`stele_nats_connected{${OF_N1}}`]: '0x60' }],
+  SteleMarkStuck: [31, markLags('0+60x60', '0+60x60', '0x60')],
+  SteleErasureBehind: [
+    76,
+    { [`stele_retirement_entries{${OF_N1}}`]: '5+1x90', [`stele_retirement_erased_entries{${OF_N1}}`]: '4x90' },
+  ],
 };
 
 /** A busy cluster in which all is well, and whose writes changed hands once. */
@@ -115,6 +123,15 @@ function check(series: Series, query: string, minutes: readonly number[], value?
 describe('on written series', () => {
   test.each(Object.entries(FIRING))('%s fires', (name, [minute, series]) => {
     check(series, `count(ALERTS{alertname="${name}",alertstate="firing"})`, [minute], 1);
+  });
+
+  test('none fires while erasure follows a moving mark, and one clock is a day ahead', () => {
+    const series = {
+      ...markLags('0x90', '0x90', '86400x90'),
+      [`stele_retirement_entries{${OF_N1}}`]: '10+1x90',
+      [`stele_retirement_erased_entries{${OF_N1}}`]: '0+1x90',
+    };
+    check(series, 'ALERTS', [30, 89]);
   });
 
   test('none fires in a cluster that is well', () => {

@@ -128,5 +128,5 @@ test('a member in the name of another one is held to its own, and says which sub
   const { events } = await startMember('n3', 'n2');
   await expect
     .poll(() => troublesIn(events).join('\n'), { timeout: 30_000 })
-    .toMatch(/publish to _register\.@\.\w+\.\w+\.n3\. .*Permit its user to publish to _register\.\*\.\*\.\*\.n3/);
+    .toMatch(/publish to _register\.@\.\w+\.[\w-]+\.n3\. .*Permit its user to publish to _register\.\*\.\*\.\*\.n3/);
 });

@@ -1,9 +1,11 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
+import { freePort } from '../cli/support.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import type { SecuredNats } from '../support/secured-nats.ts';
+import type { Entrances } from './features.ts';
 import { type Container, Host } from './host.ts';
 
 /** The addresses in the files of deployments. */
@@ -13,7 +15,7 @@ const IDS = ['n1', 'n2', 'n3'];
 const HOPELESS = /^RestartPreventExitStatus=(.*)$/m.exec(readPage('deploy/systemd/stele.service'))?.[1]?.split(' ');
 
 /** A cluster as a deployment runs it. */
-export interface Deployed {
+export interface Deployed extends Pick<Entrances, 'admin' | 'metrics'> {
   readonly host: Host;
   /** The container of a member, or its machine. */
   readonly nameOf: (id: string) => string;
@@ -52,10 +54,16 @@ export async function deploy(deployment: Deployment, nats: SecuredNats): Promise
   const servers = nats.servers.map(({ port }) => `tls://localhost:${port}`).join();
   const here = (text: string) => text.replaceAll(ADDRESSES, servers);
   const containers = { systemd: machines, Compose: services, Kubernetes: pods }[deployment](host, nats);
+  const metrics: string[] = [];
   for (const { environment, ...container } of containers) {
-    // Only the host's own network reaches the pages of members there.
     const { STELE_HTTP, ...others } = environment;
     const translated = Object.entries(others).map(([name, value]) => [name, here(value)]);
+    if (STELE_HTTP !== undefined) {
+      // The members share this machine.
+      const address = `127.0.0.1:${await freePort()}`;
+      translated.push(['STELE_HTTP', address]);
+      metrics.push(`http://${address}/metrics`);
+    }
     await host.add({ ...container, environment: Object.fromEntries(translated) });
   }
   if (isSystemd) await prepareMachines(host, nats, here);
@@ -72,7 +80,13 @@ export async function deploy(deployment: Deployment, nats: SecuredNats): Promise
     }
     return said;
   };
-  return { host, nameOf, dataOf, follow, operate, runOn };
+  // Only Compose has a container for this user. Elsewhere it has the variables of docs/SECURITY.md.
+  const files = `STELE_TLS_CA=${nats.path('servers.pem')} STELE_TLS_CERT=${nats.path('admin.pem')} STELE_TLS_KEY=${nats.path('admin.key')}`;
+  const admin =
+    deployment === 'Compose'
+      ? 'docker compose run --rm -T admin'
+      : `env STELE_NATS=${servers} ${files} STELE_INBOX_PREFIX=_INBOX.admin stele`;
+  return { host, nameOf, dataOf, follow, operate, runOn, admin, metrics };
 }
 
 /** Puts the directories of one machine in place of those that all have. */
@@ -116,7 +130,7 @@ async function prepareMachines(host: Host, nats: SecuredNats, here: (text: strin
 
 function services(host: Host, nats: SecuredNats): Container[] {
   const compose = parse(readPage('docker-compose.yml'), { merge: true }) as { services: Record<string, Service> };
-  return [...IDS, 'operator'].map((name) => {
+  return [...IDS, 'operator', 'admin'].map((name) => {
     const { environment, secrets, volumes, working_dir: directory = '/' } = compose.services[name] as Service;
     const paths = secrets.map((secret): [string, string] =>
       typeof secret === 'string' ? [secret, secret] : [secret.target, secret.source],

@@ -6,9 +6,17 @@ import { readPage } from '../docs/page.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 import { Undo } from '../support/undo.ts';
 import { type Deployed, deploy } from './deployments.ts';
+import { useFeatures } from './features.ts';
 
 const RUNBOOK = 'docs/RUNBOOK.md';
 const MEMBERS = ['n1', 'n2', 'n3'];
+
+/** Returns the command that the runbook gives in place of `stele restore`. */
+function copyCommand(): string {
+  const [, command] = /`(cp [^`]+)`\s+instead\s+of\s+`stele restore`/.exec(readPage(RUNBOOK)) ?? [];
+  if (command === undefined) throw new Error(`${RUNBOOK} names no command to run instead of "stele restore"`);
+  return command;
+}
 
 /** Follows the entries of the runbook word by word on a deployment, with the users, variables and permissions that it has. */
 export function followRunbook(deployment: Deployment): void {
@@ -16,7 +24,7 @@ export function followRunbook(deployment: Deployment): void {
   let nats: SecuredNats;
   let deployed: Deployed;
   beforeAll(async () => {
-    nats = await SecuredNats.start(3, { withJetStream: true });
+    nats = await SecuredNats.start(3);
     undo.add(() => nats.stop());
     deployed = await deploy(deployment, nats);
     undo.add(() => deployed.host.stop());
@@ -73,7 +81,7 @@ export function followRunbook(deployment: Deployment): void {
       const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
       const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
       expect(said).toMatch(/with 2 registers.*n1, n2 are lost/s);
-      const [, copy = ''] = /step 3, with `(.*?)`.* for `stele restore`/.exec(readPage(RUNBOOK)) ?? [];
+      const copy = copyCommand();
       for (const { text } of commandsBelow(RUNBOOK, 'Most members are lost').filter(({ of }) => of === deployment)) {
         for (const id of MEMBERS) await deployed.runOn(id, text.replace(/^stele restore .*/, copy.replace('n1', id)));
       }
@@ -88,5 +96,11 @@ export function followRunbook(deployment: Deployment): void {
     await until(() => deployed.operate('stele stream create')).toMatch(/the stream register_decided/);
     await until(() => deployed.follow(RUNBOOK, 'The stream is behind, lost or short')).toMatch(/is complete/);
     await until(() => deployed.operate('stele stream verify')).toMatch(/^whole: 2 decisions/m);
+  });
+
+  test('it offers what the pages offer, to its own users', async () => {
+    await untilAllServe();
+    await useFeatures({ ...deployed, connect: (user) => nats.connect(user) });
+    expect(deployed.host.log()).not.toContain('does not permit');
   });
 }

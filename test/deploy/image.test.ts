@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** It compiles everything, beside other tests. */
 const BUILD_TIMEOUT_MS = 300_000;
 /** The packages are those of this checkout. All else is done as the Dockerfile says. */
-const STANDS_FOR_PACKAGES = /^npm (ci|rebuild|prune)\b/;
+const STANDS_FOR_PACKAGES = /^(\w+=\w+ )?npm (ci|rebuild|prune)\b/;
 /** Only root can give a directory away. */
 const NEEDS_ROOT = /^install --directory --owner/;
 

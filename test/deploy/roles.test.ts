@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { deniedIn } from '../../src/contract/nats-errors.ts';
+import { deniedIn } from '../../src/nats-libraries/nats-errors.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 
 let nats: SecuredNats;
@@ -10,24 +10,24 @@ beforeAll(async () => {
 afterAll(() => nats?.stop());
 
 const MEMBERS = ['n1', 'n2', 'n3'];
-const USERS = [...MEMBERS, 'observer', 'writer', 'reader', 'watcher', 'operator'];
+const USERS = [...MEMBERS, 'observer', 'writer', 'reader', 'watcher', 'consumer', 'operator', 'admin'];
 /** Who hears what members say to all, and answers reads. */
 const ANSWERING = [...MEMBERS, 'observer'];
 
 /** Each subject, with the users that may publish there. */
 const PUBLISH: readonly (readonly [subject: string, users: readonly string[]])[] = [
-  ['register.write.orders.17', ['writer']],
-  ['register.batch.write.orders', ['writer']],
-  ['register.read.orders.17', ['writer', 'reader', 'operator']],
-  ['register.batch.read.orders', ['writer', 'reader', 'operator']],
+  ['register.write.orders.17', ['writer', 'admin']],
+  ['register.batch.write.orders', ['writer', 'admin']],
+  ['register.read.orders.17', ['writer', 'reader', 'consumer', 'operator', 'admin']],
+  ['register.batch.read.orders', ['writer', 'reader', 'consumer', 'operator', 'admin']],
   // Another's registers.
-  ['register.write.users.17', []],
-  ['register.read.users.17', ['operator']],
-  ['register.batch.write.users', []],
-  ['register.batch.read.users', ['operator']],
+  ['register.write.users.17', ['admin']],
+  ['register.read.users.17', ['operator', 'admin']],
+  ['register.batch.write.users', ['admin']],
+  ['register.batch.read.users', ['operator', 'admin']],
   // These name registers in the payload.
   ['register.write', []],
-  ['register.read', []],
+  ['register.read', ['operator']],
   ['register.decided.orders.17', MEMBERS],
   ['_register.@.cluster.open.n1', ['n1']],
   ['_register.@.prefix.presence.n2', ['n2']],
@@ -37,26 +37,32 @@ const PUBLISH: readonly (readonly [subject: string, users: readonly string[]])[]
   ['_register.n1.pull', ['operator']],
   ['_register.n1.stream.check', ['operator']],
   ['_register.@.trace.watch', ['operator']],
+  ['$RETIRE.register.@.orders.17', ['operator', 'admin']],
   ['$SRV.STATS.register', [...MEMBERS, 'operator']],
   ['_INBOX.writer.17', ANSWERING],
   ['_R_.17', ANSWERING],
   ['_register.@.prefix.read.observer', ['observer']],
-  ['$JS.API.STREAM.INFO.register_decided', [...MEMBERS, 'operator']],
+  ['$JS.API.STREAM.INFO.register_decided', [...MEMBERS, 'consumer', 'operator']],
   ['$JS.API.STREAM.CREATE.register_decided', ['operator']],
-  ['$JS.API.STREAM.DELETE.register_decided', []],
-  ['$JS.API.STREAM.PURGE.register_decided', []],
+  ['$JS.API.STREAM.DELETE.register_decided', ['admin']],
+  ['$JS.API.CONSUMER.CREATE.register_decided', ['consumer', 'operator']],
+  ['$JS.API.CONSUMER.CREATE.another', []],
+  ['$JS.API.STREAM.MSG.DELETE.register_decided', []],
+  ['$JS.API.STREAM.PURGE.register_decided', MEMBERS],
   ['elsewhere', []],
 ];
 
 const SUBSCRIBE: typeof PUBLISH = [
   ['_INBOX.writer.>', ['writer']],
   ['_INBOX.reader.>', ['reader']],
+  ['_INBOX.consumer.>', ['consumer']],
+  ['_INBOX.admin.>', ['admin']],
   ['_INBOX.operator.>', ['operator']],
   ['_INBOX.observer.>', ['observer']],
   ['_INBOX.n1.>', ['n1']],
   ['_INBOX.>', []],
-  ['register.decided.orders.>', ['watcher']],
-  ['register.decided.>', []],
+  ['register.decided.orders.>', ['writer', 'reader', 'watcher', 'consumer', 'operator']],
+  ['register.decided.>', ['operator']],
   ['register.write', MEMBERS],
   ['register.write.>', MEMBERS],
   ['register.batch.write.>', MEMBERS],
@@ -64,6 +70,7 @@ const SUBSCRIBE: typeof PUBLISH = [
   ['register.read.>', ANSWERING],
   ['register.batch.read.>', ANSWERING],
   ['register.write.orders.>', MEMBERS],
+  ['$RETIRE.register.@.>', MEMBERS],
   ['_register.@.>', ANSWERING],
   ['_register.n1.>', ['n1']],
   ['_register.n2.>', ['n2']],

@@ -18,6 +18,7 @@ interface Service {
   readonly command?: string | readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly volumes?: readonly string[];
+  readonly working_dir?: string;
   readonly stop_grace_period?: string;
 }
 
@@ -30,6 +31,7 @@ const [set, budget, service] = parseAllDocuments(read('deploy/kubernetes/stele.y
 );
 const { template } = set.spec;
 const [pod] = template.spec.containers;
+const [natsSet, natsBudget] = parseAllDocuments(read('deploy/nats/kubernetes.yaml')).map((document) => document.toJS());
 const unit = read('deploy/systemd/stele.service');
 
 /** Lists the variables that a command reads. */
@@ -94,6 +96,37 @@ test('Kubernetes keeps a majority, and makes no store by itself', () => {
   expect([set.spec.replicas, budget.spec.maxUnavailable]).toEqual([3, 1]);
   const [waiting] = template.spec.initContainers;
   expect(waiting.command.join(' ')).toContain(`until [ -e ${storeFileOf('/data')} ]`);
+});
+
+test.each([
+  ['members', set, budget],
+  ['NATS servers', natsSet, natsBudget],
+])('on Kubernetes the %s have a node each, and only evictions within the budget restart them', (_, { spec }, own) => {
+  const labelSelector = { matchLabels: spec.template.metadata.labels };
+  expect(spec.template.spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution).toEqual([
+    { topologyKey: 'kubernetes.io/hostname', labelSelector },
+  ]);
+  expect(spec.updateStrategy).toEqual({ type: 'OnDelete' });
+  expect(own.spec).toEqual({ maxUnavailable: 1, selector: labelSelector });
+});
+
+test('JetStream keeps the stream on a volume, one for each server', () => {
+  const [, directory = ''] = /^ +store_dir: "(.*)"$/m.exec(read('deploy/nats/server.conf')) ?? [];
+  for (const name of ['nats-1', 'nats-2', 'nats-3']) {
+    const { volumes, working_dir: workingDir = '' } = compose.services[name] ?? {};
+    expect(volumes).toContain(`${name}:${join(workingDir, directory)}`);
+  }
+  const [{ workingDir, volumeMounts }] = natsSet.spec.template.spec.containers;
+  expect(directory).toMatch(/^\w+$/);
+  expect(volumeMounts).toContainEqual({
+    name: natsSet.spec.volumeClaimTemplates[0].metadata.name,
+    mountPath: workingDir,
+  });
+});
+
+test('systemd lets V8 use protection keys, and kills no member for another system call', () => {
+  expect(unit).toMatch(/^SystemCallFilter=@system-service @pkey$/m);
+  expect(unit).toMatch(/^SystemCallErrorNumber=EPERM$/m);
 });
 
 test('systemd starts a member again, unless that cannot help', () => {
