@@ -4,7 +4,7 @@ import { get, type IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { connect, headers } from 'nats';
-import { WATCH_LEASE_MS } from '../src/contract/trace.ts';
+import { WATCH_LEASE_MS } from '../src/formats/trace.ts';
 import { startCluster } from '../test/support/cluster.ts';
 import { MAIN, nodeArguments } from '../test/support/command.ts';
 import { type Measured, measure } from './load.ts';

@@ -47,6 +47,7 @@ export interface Load {
   readonly sessions?: number;
   readonly retry?: true;
   readonly tryTimeout?: string;
+  readonly firstTry?: string;
   readonly timeline?: true;
   readonly library?: string;
   readonly isWarm?: true;
@@ -89,6 +90,9 @@ export async function drive(
   if (exit !== 0) throw new Error(`${load.system}, ${load.operation}, ${load.inFlight} in flight: ${complaint}`);
   return FIGURE.parse(JSON.parse(said));
 }
+
+/** The times for the tries of a request that the library has by default, while answers are quick. */
+export const LIBRARY_TRIES = { tryTimeout: '1s', firstTry: '800ms' } as const;
 
 function kebab(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);

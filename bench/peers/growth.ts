@@ -1,23 +1,41 @@
 import { existsSync } from 'node:fs';
 import { Command, Option } from 'commander';
+import { wholeNumber } from '../../src/cli/options.ts';
 import { buildClient } from './client-build.ts';
 import { aside, type Setting } from './growth/clusters.ts';
+import { measureLaggard, measureReturn } from './growth/epochs.ts';
 import { measureFailover } from './growth/failover.ts';
 import { measureObservers } from './growth/observers.ts';
 import { measureRegisters } from './growth/registers.ts';
 import { measureReplacement } from './growth/replacement.ts';
 import { measureResizing } from './growth/resizing.ts';
+import { measureErasing, measureRules } from './growth/retiring.ts';
 import { measureMembers, measureValues, measureWriters } from './growth/shapes.ts';
 import type { Burden } from './growth/steady-load.ts';
+import { measureWindow } from './growth/window.ts';
 import { machineWords, versionOf } from './machine.ts';
-import { type CommonOptions, commonOptions, extentOf, wholeNumbers, words } from './options.ts';
+import { type CommonOptions, commonOptions, extentOf, programPath, wholeNumbers, words } from './options.ts';
 import { growthMarkdown } from './report/growth-markdown.ts';
 import { growthPlots } from './report/growth-plots.ts';
 import type { GrowthReport } from './report/growth-report.ts';
 import { json, save } from './save.ts';
 import { onSite } from './site.ts';
 
-const PARTS = ['registers', 'members', 'observers', 'values', 'failover', 'replaced', 'resized', 'writers'] as const;
+const PARTS = [
+  'registers',
+  'members',
+  'observers',
+  'values',
+  'failover',
+  'replaced',
+  'resized',
+  'returning',
+  'laggard',
+  'writers',
+  'window',
+  'erasing',
+  'rules',
+] as const;
 const SIZES = [0, 1_000_000, 10_000_000];
 const QUICK_SIZES = [0, 20_000];
 /** The registers that there are when members change, and the writes that are offered each second. */
@@ -29,11 +47,19 @@ const QUICK_CHANGED: typeof CHANGED = {
   replaced: { registers: 5_000, offered: 100 },
   resized: { registers: 2_000, offered: 100 },
 };
+const LAGGARD_BYTES = 1_000_000_000;
+const QUICK_LAGGARD_BYTES = 20_000_000;
+/** The registers in the window, those that a rule erases, and the rules. */
+const RETIRING = { window: 1_000_000, erasing: 150_000, rules: 100_000 };
+const QUICK_RETIRING = { window: 10_000, erasing: 20_000, rules: 2_000 };
 
 interface Options extends CommonOptions {
   readonly only: readonly (typeof PARTS)[number][];
   readonly registers?: readonly number[];
-  readonly tryTimeout: number;
+  readonly tryTimeout?: number;
+  readonly before?: string;
+  readonly window?: number;
+  readonly stream: boolean;
 }
 
 const MORE = `
@@ -46,7 +72,12 @@ The parts (--only):
   failover   one of three members killed under load, and started again
   replaced   a member loses its disk, and a new store takes its place, with a million registers and 1,000 writes a second
   resized    three members become five, one by one, and three again, under the same load
+  returning  a member with a million registers restarts, and returns after a change of members
+  laggard    the members change while one of five is 1 GB behind; takes 5 GB of disk, and more with --before
   writers    1,000 writers at once on one register, and each on its own
+  window     ten million writes through a window of one million: what a member and the stream need at the end
+  erasing    writes while the stores erase 150,000 retired registers
+  rules      writes with 100,000 rules of retirement
 
 What is compared takes turns, a few seconds each, round after round. Ten million registers take some gigabytes of disk, and as
 long to write as it takes: --registers 0,1000000 is enough to see which way it goes.
@@ -84,10 +115,37 @@ const measure: Record<(typeof PARTS)[number], Measure> = {
     const { resized } = options.quick ? QUICK_CHANGED : CHANGED;
     report.resized = await aside(setting, (own) => measureResizing(own, resized));
   },
+  returning: async (setting, report) => {
+    const { registers } = (options.quick ? QUICK_CHANGED : CHANGED).replaced;
+    report.returning = await eachBuild(setting, (own, build) => measureReturn(own, build, registers));
+  },
+  laggard: async (setting, report) => {
+    const bytes = options.quick ? QUICK_LAGGARD_BYTES : LAGGARD_BYTES;
+    report.laggard = await eachBuild(setting, (own, build) => measureLaggard(own, build, bytes));
+  },
   writers: async (setting, report) => {
     report.writers = await aside(setting, measureWriters);
   },
+  window: async (setting, report) => {
+    report.window = await aside(setting, (own) =>
+      measureWindow(own, options.window ?? retiring.window, options.stream),
+    );
+  },
+  erasing: async (setting, report) => {
+    report.erasing = await aside(setting, (own) => measureErasing(own, retiring.erasing));
+  },
+  rules: async (setting, report) => {
+    report.rules = await aside(setting, (own) => measureRules(own, retiring.rules));
+  },
 };
+
+/** Measures this build, and then the one that `--before` names. */
+async function eachBuild<T>(setting: Setting, part: (setting: Setting, build: string) => Promise<T>): Promise<T[]> {
+  const results = [await aside(setting, (own) => part(own, 'this'))];
+  const { before } = options;
+  if (before !== undefined) results.push(await aside({ ...setting, stele: before }, (own) => part(own, 'before')));
+  return results;
+}
 
 const program = new Command('bench:growth')
   .description('Measures stele as it grows, and when a member is down; saves tables, plots and raw figures.')
@@ -98,15 +156,22 @@ const program = new Command('bench:growth')
     ),
   )
   .addOption(
-    new Option('--try-timeout <seconds>', "failover: after how long a request is repeated; the library's default")
-      .argParser(Number)
-      .default(1),
+    new Option(
+      '--try-timeout <seconds>',
+      'failover: after how long a request is repeated (default: as in the library)',
+    ).argParser(Number),
   )
+  .addOption(
+    new Option('--before <main.js>', 'returning, laggard: an earlier build to measure too').argParser(programPath),
+  )
+  .option('--window <n>', 'window: how many registers it holds (default: 1000000)', wholeNumber(10_000, 1e8))
+  .option('--no-stream', 'window: without a stream of decisions')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
 for (const option of commonOptions('growth')) program.addOption(option);
 
 const options = program.parse().opts<Options>();
+const retiring = options.quick ? QUICK_RETIRING : RETIRING;
 process.exitCode = await onSite(options.work, async (site) => {
   const { stele, natsServer, out, only } = options;
   const version = await versionOf(natsServer);
@@ -131,7 +196,7 @@ process.exitCode = await onSite(options.work, async (site) => {
     await save(out, { ...growthPlots(report), 'growth.md': growthMarkdown(report), 'growth.json': json(report) });
   }
   site.tell(`\n${growthMarkdown(report)}\nSaved in ${out}`);
-  const parts = [report.registers, report.members, report.observers, report.values, report.writers];
+  const parts = [report.registers, report.members, report.observers, report.values, report.writers, report.rules];
   const cells = parts.flatMap((part) => part?.cells ?? []);
   if (cells.some(({ failure }) => failure !== undefined)) failures.push('Some figures are missing: see above, Failed.');
   if (failures.length > 0) throw new Error(failures.join('\n'));

@@ -33,6 +33,7 @@ type config struct {
 	sessions   int
 	retry      bool
 	tryTimeout time.Duration
+	firstTry   time.Duration
 	timeline   bool
 	progress   bool
 }
@@ -104,6 +105,7 @@ func parse() (config, error) {
 	flag.StringVar(&c.bucket, "bucket", "bench", "jetstream: the KV bucket")
 	flag.IntVar(&c.sessions, "sessions", 1, "connections to each server")
 	flag.BoolVar(&c.retry, "retry", false, "stele: try again what was not settled, as its library does, and count that")
+	flag.DurationVar(&c.firstTry, "first-try", 0, "stele: how long the first try waits, if not as long as the others")
 	flag.DurationVar(&c.tryTimeout, "try-timeout", 2*time.Second, "stele: how long one of these tries waits for its answer")
 	flag.BoolVar(&c.timeline, "timeline", false, "also print what came back in each tenth of a second")
 	flag.BoolVar(&c.progress, "progress", false, "print a line on standard error every second: how many are done")

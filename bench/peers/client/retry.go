@@ -18,7 +18,7 @@ type retrier struct {
 type try struct {
 	operation int64
 	number    atomic.Int64 // of the request under way, 0 while there is none
-	sentAt    atomic.Int64
+	dueAt     atomic.Int64
 	count     int64
 }
 
@@ -36,7 +36,11 @@ func (r *retrier) begin(slot int, n int64) {
 
 func (r *retrier) send(slot int) {
 	try := &r.tries[slot]
-	try.sentAt.Store(r.engine.now())
+	timeout := r.tryTimeout
+	if try.count == 0 && r.firstTry > 0 {
+		timeout = r.firstTry
+	}
+	try.dueAt.Store(r.engine.now() + int64(timeout))
 	try.number.Store(r.requests.sent[slot].Load() + 1)
 	connection := try.operation + try.count
 	if r.operation == "batch" {
@@ -61,7 +65,7 @@ func (r *retrier) expire() {
 		for slot := range r.tries {
 			try := &r.tries[slot]
 			number := try.number.Load()
-			if number == 0 || r.engine.now()-try.sentAt.Load() < int64(r.tryTimeout) {
+			if number == 0 || r.engine.now() < try.dueAt.Load() {
 				continue
 			}
 			if r.requests.claim(slot, number) {

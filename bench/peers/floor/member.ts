@@ -8,9 +8,9 @@
 import { connect, type Msg, type MsgHdrs } from 'nats';
 import sqlite3 from 'sqlite3';
 import { readyHeaders } from '../../../src/contract/headers.ts';
-import { clockOf } from '../../../src/contract/way-in.ts';
-import { BatchQueue } from '../../../src/core/batches.ts';
+import { BatchQueue } from '../../../src/core/batch-queue.ts';
 import { Distance } from '../../../src/core/distance.ts';
+import { clockOf } from '../../../src/nats-libraries/guarded-callbacks.ts';
 import { isFar } from '../../../src/protocol/round-zero.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';

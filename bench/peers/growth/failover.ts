@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
-import { drive, type Figure } from '../client.ts';
+import { drive, type Figure, LIBRARY_TRIES } from '../client.ts';
 import { freshPrefix } from '../prepare.ts';
 import { type Setting, startCluster } from './clusters.ts';
 
@@ -9,16 +8,17 @@ const IN_FLIGHT = 256;
 const TURNS_A_PHASE = 3;
 const BINS_PER_SECOND = 10;
 const WARMUP_SECONDS = 1;
-/** The time after which another member has become the home. */
-const REPLACED_SECONDS = DEFAULT_SETTINGS.homeAwayMs / 1_000 + 5;
+/** The time after the kill by which the stand-in should write in one round trip. */
+const REPLACED_SECONDS = 10;
 
 export interface Failover {
   readonly inFlight: number;
   readonly phaseSeconds: number;
   /** How long the home is down. */
   readonly downSeconds: number;
-  readonly tryTimeoutSeconds: number;
-  /** Registers a second with all members up, with the home killed, once it is replaced, and after its restart. */
+  /** Undefined for the library's default. */
+  readonly tryTimeoutSeconds?: number | undefined;
+  /** Registers a second with all members up, with the home killed, ten seconds later, and after its restart. */
   readonly before: number;
   readonly during: number;
   readonly replaced: number;
@@ -30,7 +30,7 @@ export interface Failover {
 }
 
 /** Kills the home, which takes all writes, with SIGKILL under load, and starts it again later. */
-export async function measureFailover(setting: Setting, tryTimeoutSeconds: number): Promise<Failover> {
+export async function measureFailover(setting: Setting, tryTimeoutSeconds?: number): Promise<Failover> {
   const { site, client, extent } = setting;
   const cluster = await startCluster(setting, 'failover', 3);
   const phaseSeconds = Math.ceil(extent.seconds * TURNS_A_PHASE);
@@ -50,7 +50,7 @@ export async function measureFailover(setting: Setting, tryTimeoutSeconds: numbe
       warmup: `${WARMUP_SECONDS}s`,
       duration: `${2 * phaseSeconds + downSeconds}s`,
       retry: true,
-      tryTimeout: `${tryTimeoutSeconds}s`,
+      ...(tryTimeoutSeconds === undefined ? LIBRARY_TRIES : { tryTimeout: `${tryTimeoutSeconds}s` }),
       timeline: true,
     },
     site.signal,

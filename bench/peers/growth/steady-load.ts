@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { drive, type Figure, type Load } from '../client.ts';
+import { drive, type Figure, LIBRARY_TRIES, type Load } from '../client.ts';
 import { freshPrefix } from '../prepare.ts';
 import type { Stele } from '../systems/stele.ts';
 import type { Setting } from './clusters.ts';
@@ -45,7 +45,7 @@ export async function underSteadyLoad(
 ): Promise<SteadyLoad> {
   const prefix = freshPrefix();
   const writes: Load = { ...load, operation: 'create', prefix, rate: burden.offered, inFlight: IN_FLIGHT_MAX };
-  const lasting = { warmup: '0s', duration: LASTS_MAX, retry: true, tryTimeout: '1s', timeline: true } as const;
+  const lasting = { warmup: '0s', duration: LASTS_MAX, retry: true, ...LIBRARY_TRIES, timeline: true } as const;
   const enough = new AbortController();
   const startedMs = performance.now();
   const driven = drive(client, { ...writes, ...lasting }, site.signal, undefined, enough.signal);

@@ -7,7 +7,7 @@ const LARGE_STORE = 10_000_000;
 const LARGE_STORE_MIN = 0.8;
 const MEMORY_MAX_MIB = 300;
 const RESTART_MAX_MS = 3_000;
-const ONE_DOWN_MIN = 0.8;
+const ONE_DOWN_MIN = 0.9;
 const SLOWEST_MAX_MS = 2_000;
 const ONE_REGISTER_MAX = 3;
 const MIB_BYTES = 1_048_576;
@@ -57,7 +57,7 @@ function failoverGoals({ failover }: GrowthReport): string[][] {
   const { slowestMs } = failover;
   return [
     [
-      'creates with one of three members down for half a minute, ÷ before',
+      'creates ten seconds after the home was killed, ÷ before',
       `≥ ${ONE_DOWN_MIN} ×`,
       times(ratio),
       verdict(ratio, ratio >= ONE_DOWN_MIN),

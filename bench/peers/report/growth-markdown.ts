@@ -2,10 +2,12 @@ import type { Failover } from '../growth/failover.ts';
 import type { RegistersPart } from '../growth/registers.ts';
 import type { Part } from '../growth/shapes.ts';
 import { replacementSection, resizingSection } from './change-report.ts';
+import { laggardSection, returnSection } from './epoch-report.ts';
 import { cellOf, middleOf, ratioOf } from './figures.ts';
 import { growthGoals } from './growth-goals.ts';
 import type { GrowthReport } from './growth-report.ts';
 import { figure, table, times } from './markdown.ts';
+import { erasingSection, rulesSection, windowSection } from './retire-report.ts';
 import { batchTable, busiestTable, counts, failureLines, operationTable, ratios } from './tables.ts';
 
 const MIB_BYTES = 1_048_576;
@@ -13,8 +15,8 @@ const MIB_BYTES = 1_048_576;
 /** Writes the report in words and tables. */
 export function growthMarkdown(report: GrowthReport): string {
   const { startedAt, machine, extent, natsServer, registers, members, observers, values, writers } = report;
-  const { failover, replaced, resized } = report;
-  const cells = [registers, members, observers, values, writers].flatMap((part) => part?.cells ?? []);
+  const { failover, replaced, resized, returning, laggard, window, erasing, rules } = report;
+  const cells = [registers, members, observers, values, writers, rules].flatMap((part) => part?.cells ?? []);
   return [
     '# How stele grows',
     '',
@@ -27,7 +29,12 @@ export function growthMarkdown(report: GrowthReport): string {
     ...(failover ? failoverSection(failover) : []),
     ...(replaced ? replacementSection(replaced) : []),
     ...(resized ? resizingSection(resized) : []),
+    ...(returning ? returnSection(returning) : []),
+    ...(laggard ? laggardSection(laggard) : []),
     ...(writers ? writersSection(writers) : []),
+    ...(window ? windowSection(window) : []),
+    ...(erasing ? erasingSection(erasing) : []),
+    ...(rules ? rulesSection(rules) : []),
     ...failureLines(cells),
     ...growthGoals(report),
   ].join('\n');
@@ -90,14 +97,14 @@ function failoverSection(failover: Failover): string[] {
   return [
     '## One of three members down',
     '',
-    `${inFlight} creates in flight. After ${phaseSeconds} s the home is killed (-9), the member through which all writes go, and ${failover.downSeconds} s later it is started again. The client repeats a request with its operation id when there is no answer within ${tryTimeoutSeconds} s, as the library does. ${retries} tries were repeated; the slowest request took ${figure(slowestMs)} ms from its first try to its answer, and all were won.`,
+    `${inFlight} creates in flight. After ${phaseSeconds} s the home is killed (-9), the member through which all writes go, and ${failover.downSeconds} s later it is started again. The client repeats a request with its operation id when there is no answer within ${tryTimeoutSeconds === undefined ? '0.8 s, and then within 1 s, as the library does' : `${tryTimeoutSeconds} s`}. ${retries} tries were repeated; the slowest request took ${figure(slowestMs)} ms from its first try to its answer, and all were won.`,
     '',
     table(
       ['', 'creates a second', '÷ before'],
       [
         row('before', before),
         row('while it is down', during),
-        row('once another member is the home', failover.replaced),
+        row('ten seconds later', failover.replaced),
         row('after its start', after),
       ],
     ),

@@ -1,8 +1,11 @@
+import type { Laggard, Return } from '../growth/epochs.ts';
 import type { Failover } from '../growth/failover.ts';
 import type { RegistersPart } from '../growth/registers.ts';
 import type { Replacement } from '../growth/replacement.ts';
 import type { Resizing } from '../growth/resizing.ts';
+import type { ErasingRound, ManyRules } from '../growth/retiring.ts';
 import type { Part } from '../growth/shapes.ts';
+import type { MovingWindow } from '../growth/window.ts';
 import type { Extent } from '../options.ts';
 
 /** The figures of each part that was asked for. */
@@ -18,5 +21,10 @@ export interface GrowthReport {
   failover?: Failover;
   replaced?: Replacement;
   resized?: Resizing;
+  returning?: readonly Return[];
+  laggard?: readonly Laggard[];
   writers?: Part;
+  window?: MovingWindow;
+  erasing?: readonly ErasingRound[];
+  rules?: ManyRules;
 }

@@ -46,6 +46,8 @@ export interface Stele extends Contender {
   readonly learn: (id: string) => Promise<Member>;
   /** Changes the members: runs `stele members` with these arguments. */
   readonly change: (...args: readonly string[]) => Promise<void>;
+  /** Runs a command of stele against the cluster. */
+  readonly run: (...args: readonly string[]) => Promise<unknown>;
   /** Waits until these members serve, or all of them. */
   readonly serving: (ids?: readonly string[]) => Promise<void>;
 }
@@ -86,13 +88,19 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     members.push(startOn(id, index));
   }
   const serving = async (wanted: readonly string[] = ids) => {
+    const startMs = Date.now();
     await until(`members ${wanted} serve`, site.signal, async () => {
       const ended = endedOf(members.filter(({ id }) => wanted.includes(id)).map(({ server }) => server()));
       if (ended !== undefined) throw new Error(ended);
-      const statuses = await gatherStatus(nats.connection, STATUS_TIMEOUT_MS, { prefixes: [prefix] });
+      // All must answer the same request, so a slow machine gets more and more time for it.
+      const timeoutMs = Math.max(STATUS_TIMEOUT_MS, (Date.now() - startMs) / 8);
+      const statuses = await gatherStatus(nats.connection, timeoutMs, { prefixes: [prefix] });
       const own = statuses.filter((status) => status.prefix === prefix);
       const up = own.filter(({ member, state }) => wanted.includes(member) && state === 'serving');
-      return up.length === wanted.length || undefined;
+      if (up.length === wanted.length) return true;
+      throw new Error(
+        `The members that answered are: ${own.map(({ member, state }) => `${member} ${state}`).join(', ')}.`,
+      );
     });
   };
   await serving();
@@ -111,6 +119,7 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
       return startOn(id, Number(id.slice(1)) - 1);
     },
     change: async (...args) => void (await stele('members', ...args, ...onNats)),
+    run: (...args) => stele(...args, ...onNats),
     serving,
   };
 }
