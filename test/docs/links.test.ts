@@ -1,35 +1,29 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { anchorsOf, ROOT, readPage } from './page.ts';
+import { deadLinksIn, linksOf } from './links.ts';
+import { ROOT } from './page.ts';
 
-const pages = ['.', 'docs', 'bench/peers'].flatMap((folder) =>
-  readdirSync(join(ROOT, folder))
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => join(folder, name)),
-);
+/** The folders that pages lead to. `dist/` is not among them, because a forge has nothing that is built. */
+const FOLDERS = ['.ci', 'bench', 'deploy', 'docs', 'examples', 'page', 'scripts', 'src', 'test'];
 
-/** Finds the links of a page, without those to other sites and to what is built. Code has none. */
-function linksOf(path: string): string[] {
-  const text = readPage(path)
-    .replaceAll(/^```.*?^```/gms, '')
-    .replaceAll(/`[^`]*`/g, '``');
-  return [...text.matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, link = '']) =>
-    /^(\w+:|\.\.\/dist\/)/.test(link) ? [] : [link],
-  );
-}
+const files = [
+  ...readdirSync(ROOT, { withFileTypes: true }).flatMap((entry) => (entry.isFile() ? entry.name : [])),
+  ...FOLDERS.flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
+  ),
+];
 
-test.each(pages)('every link of %s leads somewhere', (path) => {
-  const broken = linksOf(path).filter((link) => {
-    const [file = '', anchor] = link.split('#');
-    const target = file === '' ? path : join(dirname(path), file);
-    if (!existsSync(join(ROOT, target))) return true;
-    return anchor !== undefined && target.endsWith('.md') && !anchorsOf(target).includes(anchor);
-  });
-  expect(broken).toEqual([]);
+test('every link of every page leads somewhere in a checkout that was not built', () => {
+  expect(deadLinksIn(ROOT, files)).toEqual([]);
+});
+
+test('a link to a file that the reader lacks is found', () => {
+  const lacking = files.filter((path) => path !== 'docs/GUIDE.md');
+  expect(deadLinksIn(ROOT, lacking)).toContain('README.md: docs/GUIDE.md');
 });
 
 test('README lists every page', () => {
-  const listed = linksOf('README.md');
-  expect(pages.filter((path) => path.startsWith('docs/') && !listed.includes(path))).toEqual([]);
+  const listed = linksOf(ROOT, 'README.md');
+  expect(files.filter((path) => /^docs\/[^/]+\.md$/.test(path) && !listed.includes(path))).toEqual([]);
 });

@@ -55,6 +55,8 @@ test('the first session of README prints what README and its picture show: run `
 
 test('every recipe that is exported has its place on its page', async () => {
   const page = readPage('docs/RECIPES.md');
-  for (const name of Object.keys(await import('../../src/recipes/index.ts')))
-    expect(page).toContain(`recipes.${name}(`.replace('SharedLog(', 'SharedLog<'));
+  for (const name of Object.keys(await import('../../src/recipes/index.ts'))) {
+    const shown = name.endsWith('Error') ? `\`${name}\`` : `recipes.${name}(`.replace('SharedLog(', 'SharedLog<');
+    expect(page).toContain(shown);
+  }
 });

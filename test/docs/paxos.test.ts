@@ -1,20 +1,16 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runOf } from '../../page/simulated/address.ts';
 import { MISTAKES } from '../../page/simulated/mistakes.ts';
 import { SCENARIOS } from '../../page/simulated/scenarios.ts';
 import { blocksOf, readPage } from './page.ts';
 
 const PAGE = 'docs/PAXOS.md';
 
-test('each link to the page names a scenario that exists, and a mistake that shows in it', () => {
-  const runs = [...readPage(PAGE).matchAll(/index\.html(\?[^)]*)\)/g)].map(([, query = '']) => runOf(query));
-  expect(runs.length).toBeGreaterThan(15);
-  for (const run of runs) {
-    expect(SCENARIOS.map(({ id }) => id)).toContain(run?.scenario);
-    if (run?.mistake === undefined) continue;
-    expect(MISTAKES).toContainEqual(expect.objectContaining({ id: run.mistake, scenario: run.scenario }));
-  }
+test('each ▶ names a story in the menu of the page', () => {
+  const named = [...readPage(PAGE).matchAll(/▶\s_([^_]+)_/g)].map(([, title = '']) => title.replaceAll(/\s+/g, ' '));
+  const menu = [...SCENARIOS, ...MISTAKES].map(({ title }) => title);
+  expect(named.length).toBeGreaterThan(15);
+  expect(named.filter((title) => !menu.includes(title))).toEqual([]);
 });
 
 test('each function that is named exists where the link leads', () => {

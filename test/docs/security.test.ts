@@ -41,6 +41,15 @@ test('each member and observer has the permissions that it needs, and no others'
 
 test('the table of SECURITY.md is what roles.conf says', () => {
   const { n2, n3, ...others } = configured();
-  expect(Object.keys(others)).toEqual(['n1', 'observer', 'writer', 'reader', 'watcher', 'operator']);
+  expect(Object.keys(others)).toEqual([
+    'n1',
+    'observer',
+    'writer',
+    'reader',
+    'watcher',
+    'consumer',
+    'operator',
+    'admin',
+  ]);
   expect(documented()).toEqual(others);
 });
