@@ -1,18 +1,29 @@
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/**
- * The longest tests begin first, so that none of them is left for the end, alone. Those that compute take turns with those that wait.
- */
+/** `npm run test:unit`: tests that need no build, no server and no SQLite. */
+const UNIT = [
+  'test/{codec,contract,core,follow,formats,members,node,observe,protocol,retire}/*.test.ts',
+  'test/*.test.ts',
+];
+
+/** `npm run test:system`: the proofs, clusters of processes, the command line, deployments, upgrades, and slow files. */
+const SYSTEM = [
+  'test/{simulation,explore,torture,power-cut}/**/*.test.ts',
+  'test/{system,cli,deploy,upgrade,releases,package,page,bench}/**/*.test.ts',
+  'test/**/*.slow.test.ts',
+];
+
+/** The longest files start first, so that none runs alone at the end. Files that compute alternate with files that wait. */
 const FIRST = [
   'torture/torture',
   'simulation/controls',
   'power-cut/',
-  'contract/pulse',
+  'nats-libraries/pulse',
   'explore/epochs',
-  'node/long-lives',
+  'embedded/long-lives',
   'client/long-lives',
-  'node/stopping',
+  'embedded/stopping',
   'simulation/',
   'upgrade/',
   'explore/',
@@ -25,25 +36,33 @@ const FIRST = [
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const placeOf = ({ moduleId }: TestSpecification) => {
-      const place = FIRST.findIndex((path) => moduleId.includes(`/test/${path}`));
+      const place = FIRST.findIndex((path) => moduleId.includes(path));
       return place === -1 ? FIRST.length : place;
     };
     return (await super.sort(files)).toSorted((a, b) => placeOf(a) - placeOf(b));
   }
 }
 
+const withRealParts = { globalSetup: 'test/support/global-setup.ts', setupFiles: 'test/support/setup.ts' };
+
 export default defineConfig({
   test: {
-    include: ['test/**/*.test.ts'],
-    globalSetup: 'test/support/global-setup.ts',
-    setupFiles: 'test/support/setup.ts',
+    projects: [
+      { extends: true, test: { name: 'unit', include: UNIT, exclude: SYSTEM } },
+      // `npm test` adds all the rest: one part at a time, with a real server and real files.
+      {
+        extends: true,
+        test: { name: 'integration', include: ['test/**/*.test.ts'], exclude: [...UNIT, ...SYSTEM], ...withRealParts },
+      },
+      { extends: true, test: { name: 'system', include: SYSTEM, ...withRealParts } },
+    ],
     reporters: ['default', './test/support/skipped.ts'],
     // Real servers and processes take a while to come up where the machine is small or busy.
-    testTimeout: 120_000,
-    hookTimeout: 60_000,
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     expect: { poll: { timeout: 30_000 } },
     pool: 'forks',
-    // Files share the modules that a worker has loaded: loading them anew took half of the time.
+    // Files share the modules that a worker has loaded: loading them for each file takes half of the time.
     isolate: false,
     // Most tests wait for processes rather than for the processor.
     maxWorkers: 4,

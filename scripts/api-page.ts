@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { describe, errorRow } from './api/declaration.ts';
+import { describe } from './api/declaration.ts';
+import { errorItem, typeItem } from './api/summary.ts';
 
 const ENTRIES = [
   ['stele', 'src/index.ts', 'The library for services. [GUIDE.md](GUIDE.md) has examples.'],
@@ -11,12 +12,25 @@ const ENTRIES = [
     'src/recipes/index.ts',
     'Common uses of registers. [RECIPES.md](RECIPES.md) has an example of each, and its limits.',
   ],
+  ['stele/testing', 'src/testing/index.ts', '[TESTING.md](TESTING.md) describes the faults, and has examples.'],
 ] as const;
 
 const HEAD = `# API
 
-Written from the docstrings by \`npm run api\`. All fields are read-only.
+Written from the docstrings by \`npm run api\`. All fields are read-only, and every function throws a
+\`BadInputError\` for an invalid argument. The links under "Other types" lead to the declarations,
+which explain each field.
 `;
+
+/** Types whose parts are not listed, because nobody writes them by hand. */
+const OPAQUE = ['Connection', 'GivenConnection', 'Provided', 'Settings', 'StandardSchema', 'UnnoticedGap'];
+
+/** Beside functions and classes: the types that have the methods, and those that callers fill in. */
+const SHOWN_WHOLE = /^(Registers|ClientMethods|SteleNode|Codec|\w+(Options|Settings))$/;
+
+function isShownWhole(name: string, node: ts.Declaration): boolean {
+  return ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node) || SHOWN_WHOLE.test(name);
+}
 
 /** The page of everything that the package exports, made from its declarations and their docstrings. */
 export function apiPage(): string {
@@ -36,15 +50,16 @@ export function apiPage(): string {
       return [{ name: symbol.name, declaration }];
     });
     found.sort((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1));
-    const rows = found.flatMap((each) => errorRow(each.name, each.declaration) ?? []);
-    const others = found.filter((each) => errorRow(each.name, each.declaration) === undefined);
-    const errors =
-      rows.length === 0
-        ? []
-        : [`### Errors without fields\n\n| error | code | means |\n| --- | --- | --- |\n${rows.join('\n')}`];
-    const isBrief = name === 'stele/recipes';
-    const described = others.map((each) => describe(each.name, each.declaration, isBrief));
-    return [`## ${name}`, what, ...described, ...errors].join('\n\n');
+    const [described, types, errors]: [string[], string[], string[]] = [[], [], []];
+    for (const { name: exported, declaration } of found) {
+      if (ts.isClassDeclaration(declaration) && /(?<!^Stele)Error$/.test(exported)) {
+        errors.push(errorItem(exported, declaration));
+      } else if (isShownWhole(exported, declaration)) {
+        described.push(describe(exported, declaration, name === 'stele/recipes'));
+      } else types.push(typeItem(exported, declaration, !OPAQUE.includes(exported)));
+    }
+    const list = (title: string, items: string[]) => (items.length === 0 ? [] : [`### ${title}`, items.join('\n')]);
+    return [`## ${name}`, what, ...described, ...list('Errors', errors), ...list('Other types', types)].join('\n\n');
   });
   return `${HEAD}\n${sections.join('\n\n')}\n`;
 }

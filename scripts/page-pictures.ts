@@ -60,7 +60,10 @@ async function play(browser: Browser, url: string): Promise<void> {
   await write(page, 'seats.14C', 'alice');
   await page.locator('[data-member=n1]').click();
   await page.getByRole('button', { name: 'Kill n1' }).click();
-  await page.getByText('n2 takes the writes.').waitFor();
+  await page
+    .getByText(/^n2 takes the writes, in/)
+    .first()
+    .waitFor();
   await write(page, 'seats.15A', 'bob');
   await page.close();
 }

@@ -27,11 +27,11 @@ export function acceptorChart(): string {
   ]);
   const seen = new Map([[keyOf(UNTOUCHED), UNTOUCHED]]);
   for (const state of seen.values()) {
-    const decides = state.accepted === null ? [] : [state.accepted];
-    const decided: Request[] = decides.map((decision) => ({ type: 'decide', name: NAME, decision }));
-    for (const request of [...requests, ...decided]) {
+    // An acceptor that has accepted nothing can be told of a decision too.
+    const decision = state.accepted ?? { ballot: BALLOTS.at(-1) as Ballot, proposal: proposal('of ballot 2') };
+    for (const request of [...requests, { type: 'decide', name: NAME, decision } as const]) {
       const verdict = onRequest(state, request);
-      const label = `${request.type}${verdict.reply === null ? '' : ` / ${verdict.reply.type}`}`;
+      const label = `${request.type}${verdict.reply === null ? '' : `/${verdict.reply.type}`}`;
       arrows.add(`${kindOf(state)} --> ${kindOf(verdict.state)}: ${label}`);
       seen.set(keyOf(verdict.state), verdict.state);
     }
@@ -80,6 +80,16 @@ function roundZeroArrows(held: Accepted): string[] {
   });
 }
 
+/** Draws the arrows between the same two states as one, with a line for each label. */
+export function merged(arrows: Iterable<string>): string[] {
+  const labels = new Map<string, string[]>();
+  for (const arrow of arrows) {
+    const [ends = '', label = ''] = arrow.split(': ');
+    labels.set(ends, [...(labels.get(ends) ?? []), label]);
+  }
+  return Array.from(labels, ([ends, all]) => (all.join('') === '' ? ends : `${ends}: ${all.join('<br>')}`));
+}
+
 function kindOf({ accepted, decided, promised }: RegisterState): string {
   if (decided) return 'decided';
   if (accepted !== null) return 'accepted';
@@ -91,6 +101,6 @@ function keyOf(state: RegisterState): string {
 }
 
 function diagram(initial: string, arrows: Arrows, ends: readonly string[], more: readonly string[] = []): string {
-  const lines = [`[*] --> ${initial}`, ...more, ...arrows, ...ends.map((end) => `${end} --> [*]`)];
+  const lines = [`[*] --> ${initial}`, ...more, ...merged(arrows), ...ends.map((end) => `${end} --> [*]`)];
   return ['stateDiagram-v2', ...lines.map((line) => `  ${line}`)].join('\n');
 }

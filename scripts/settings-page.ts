@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { RULES, type SettingName } from '../src/settings.ts';
+import { SETTING_SPECS, type SettingName } from '../src/settings.ts';
 import { docstringOf } from './api/docstring.ts';
 
 const SOURCE = fileURLToPath(new URL('../src/settings.ts', import.meta.url));
@@ -14,7 +14,7 @@ const CHANGE: Partial<Record<SettingName, string>> = {
   operationTimeoutMs: 'Raise it if disks or the network need longer. Clients should keep trying for longer.',
   phaseTimeoutMs: 'Raise it if disks need longer.',
   chargeSilentMs: 'Raise it if writes move between members while all of them run.',
-  homeAwayMs: 'Raise it if your machines take longer to restart.',
+  homeAwayMs: 'Set 0 during an upgrade that you may want to roll back.',
   heartbeatMs: 'Raise it with `peerSilentMs` if members pause for seconds.',
   peerSilentMs: 'Raise it if members are reported as down while they run.',
   catchUpPercent: 'Raise it while a member has much to catch up with, if its processor is idle.',
@@ -26,25 +26,24 @@ const HEAD = `# Settings of a member
 
 Written from \`src/settings.ts\` by \`npm run settings\`.
 
-Give all members the same settings, and restart them one
-after the other:
+Give all members the same settings, and restart them one after the other:
 
     stele node --data /var/lib/stele --setting operationTimeoutMs=3000 --setting phaseTimeoutMs=800
     STELE_SETTING=operationTimeoutMs=3000,phaseTimeoutMs=800 stele node --data /var/lib/stele
 
 A program that embeds a member passes them to \`createNode({ settings })\`. Every setting is a whole
-number from 1 on; \`homeAwayMs\` can also be 0. A member that is given anything else does not start,
-and says why. The page \`/status\` of a member shows the settings that differ from their defaults.
+number from 1 on, in the unit that its name says; \`homeAwayMs\` can also be 0. Anything else keeps a
+member from starting. Its page \`/status\` shows the settings that differ from their defaults.
 `;
 
 /** The page of all settings, made from their rules and docstrings. */
 export function settingsPage(): string {
-  const names = Object.keys(RULES) as SettingName[];
+  const names = Object.keys(SETTING_SPECS) as SettingName[];
   const does = docstrings();
   const row = (name: SettingName, ...more: string[]) => {
-    const { initial, max, unit } = RULES[name];
+    const { initial, max } = SETTING_SPECS[name];
     const numbers = [initial, max].map((number) => number.toLocaleString('en'));
-    const cells = [`\`${name}\``, ...numbers, unit === 'number' ? '' : unit, does.get(name) ?? '', ...more];
+    const cells = [`\`${name}\``, ...numbers, does.get(name) ?? '', ...more];
     return `| ${cells.join(' | ')} |`;
   };
   const ofOperators = names.flatMap((name) => (CHANGE[name] === undefined ? [] : [row(name, CHANGE[name])]));
@@ -52,16 +51,16 @@ export function settingsPage(): string {
   return `${HEAD}
 ## Settings for operators
 
-| setting | default | at most | unit | what it is | when to change it |
-| --- | ---: | ---: | --- | --- | --- |
+| setting | default | at most | what it is | when to change it |
+| --- | ---: | ---: | --- | --- |
 ${ofOperators.join('\n')}
 
 ## Internal settings
 
 Change one of these only to measure its effect.
 
-| setting | default | at most | unit | what it is |
-| --- | ---: | ---: | --- | --- |
+| setting | default | at most | what it is |
+| --- | ---: | ---: | --- |
 ${others.join('\n')}
 `;
 }

@@ -1,37 +1,34 @@
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { AnyStateMachine, StateNode } from 'xstate';
-import { acceptorMachine } from '../src/core/acceptor.ts';
-import { inChargeMachine } from '../src/core/in-charge.ts';
-import { memberMachine } from '../src/core/life.ts';
-import { proposerMachine } from '../src/core/proposer.ts';
-import { readerMachine } from '../src/core/reader.ts';
-import { reconfigurationMachine } from '../src/members/reconfiguration.ts';
-import { acceptorChart, roundChart } from './paper-charts.ts';
+import { acceptorMachine } from '../src/core/acceptor-machine.ts';
+import { inChargeMachine } from '../src/core/in-charge-machine.ts';
+import { memberMachine } from '../src/core/member-machine.ts';
+import { proposerMachine } from '../src/core/proposer-machine.ts';
+import { readerMachine } from '../src/core/reader-machine.ts';
+import { reconfigurationMachine } from '../src/members/reconfiguration-machine.ts';
+import { takeoverMachine } from '../src/members/takeover-machine.ts';
+import { processMachine } from '../src/node/process-machine.ts';
+import { wrapped } from './api/docstring.ts';
+import { acceptorChart, merged, roundChart } from './paper-charts.ts';
 
 const CHARTS: readonly (readonly [title: string, text: string, machine: AnyStateMachine])[] = [
-  ['A member', 'The life of one process.', memberMachine],
-  [
-    'Acceptor',
-    'One for each member. It handles waiting messages as a batch: one commit, then the replies.',
-    acceptorMachine,
-  ],
+  ['A process', 'The life of one process, through all of its epochs.', processMachine],
+  ['A member', 'The life of a process within one epoch.', memberMachine],
+  ['Acceptor', 'It handles waiting messages as a batch: one commit, then the replies.', acceptorMachine],
   [
     'In charge',
-    'One for each member. The member in charge subscribes to the subjects of writes, so NATS routes them to it.',
+    'The member in charge subscribes to the subjects of writes, so NATS routes them to it.',
     inChargeMachine,
   ],
+  ['Takeover', 'It regains one round trip while the home is away, and after its return.', takeoverMachine],
   [
     'Reconfiguration',
-    'One for each member. It takes the member from one epoch to the next, when the members change.',
+    'It takes the member from one epoch to the next, when the members change.',
     reconfigurationMachine,
   ],
-  [
-    'Proposer',
-    'A few workers for each member. Each drives one batch of proposals at a time through the phases.',
-    proposerMachine,
-  ],
-  ['Reader', 'A few workers for each member. Each drives one batch of inquiries at a time.', readerMachine],
+  ['Proposer', 'Each worker drives one batch of proposals at a time through the phases.', proposerMachine],
+  ['Reader', 'Each worker drives one batch of inquiries at a time.', readerMachine],
 ];
 
 type Node = StateNode;
@@ -41,14 +38,14 @@ type Transition = Node['transitions'] extends Map<string, (infer T)[]> ? T : nev
 export function stateCharts(): string {
   const sections = CHARTS.map(
     ([title, text, machine]) =>
-      `## ${title}\n${text}${inEveryState(machine)}\n\n\`\`\`mermaid\n${diagramOf(machine)}\n\`\`\`\n`,
+      `## ${title}\n${wrapped(text + inEveryState(machine))}\n\n\`\`\`mermaid\n${diagramOf(machine)}\n\`\`\`\n\n${notesOf(machine.root).join('\n')}\n`,
   );
   return `# State charts
 Drawn by \`npm run charts\`; a test fails when they differ from the code.
 
 ## An acceptor and one register
 Paxos Made Simple §2.2 and §2.3, drawn by sending every request to \`protocol/acceptor.ts\`. A label
-is a request, then its reply after a slash. Each change is on disk before the reply leaves.
+is a request, then its reply after a slash. Each change is on disk before the reply is sent.
 
 \`\`\`mermaid
 ${acceptorChart()}
@@ -64,35 +61,55 @@ ${roundChart()}
 \`\`\`
 
 # The machines
-Drawn from \`src/core/\`. The machines decide the order of steps for batches of registers. A label
-is the event or the timeout, then the guard in brackets, then the actions after a slash.
+The machines decide the order of steps for batches of registers. A member has one of each, and a
+few workers of the proposer and the reader. A label reads \`event[guard]/actions\`.
 
 ${sections.join('\n')}`;
 }
 
 function diagramOf({ root }: AnyStateMachine): string {
-  const nodes = Object.values(root.states) as Node[];
-  const lines = [...root.initial.target.map(({ key }) => `[*] --> ${key}`)];
-  for (const node of nodes) {
-    for (const action of node.entry.filter(isNamed)) lines.push(`${node.key}: on entry ${nameOf(action)}`);
-    for (const transition of transitionsOf(node)) lines.push(...arrowsOf(node.key, transition));
-    if (node.type === 'final') lines.push(`${node.key} --> [*]`);
-  }
-  for (const transition of transitionsOf(root).filter(({ target }) => target !== undefined)) {
-    for (const { key, type } of nodes) if (type !== 'final') lines.push(...arrowsOf(key, transition));
-  }
-  const notes = nodes
-    .filter(({ description }) => description !== undefined)
-    .map(({ key, description }) => `note right of ${key}: ${description}`);
-  return ['stateDiagram-v2', ...[...lines, ...notes].map((line) => `  ${line}`)].join('\n');
+  return ['stateDiagram-v2', ...indented(statesOf(root))].join('\n');
 }
 
-/** Transitions of the whole machine that lead nowhere: they would be a loop at every state. */
+/** Draws the states inside a state, with their transitions. */
+function statesOf(parent: Node): string[] {
+  const lines = parent.initial.target.map(({ key }) => `[*] --> ${key}`);
+  const nodes = Object.values(parent.states) as Node[];
+  // An action that most states run on entry only reports the state, and is not drawn.
+  const isCommon = (name: string) => nodes.filter((node) => entriesOf(node).includes(name)).length > nodes.length / 2;
+  for (const node of nodes) {
+    if (node.type === 'compound') lines.push(`state ${node.key} {`, ...indented(statesOf(node)), '}');
+    const entries = entriesOf(node).filter((name) => !isCommon(name));
+    if (entries.length > 0) lines.push(`${node.key}: ${node.key}<br>entry/${entries.join(',')}`);
+    lines.push(...merged(transitionsOf(node).flatMap((transition) => arrowsOf(node.key, transition))));
+    if (node.type === 'final') lines.push(`${node.key} --> [*]`);
+  }
+  return lines;
+}
+
+/** Lists the descriptions of the states inside a state. */
+function notesOf(parent: Node): string[] {
+  return (Object.values(parent.states) as Node[]).flatMap((node) => [
+    ...(node.description === undefined ? [] : [wrapped(`- \`${node.key}\`: ${node.description}`, '  ')]),
+    ...notesOf(node),
+  ]);
+}
+
+function entriesOf(node: Node): string[] {
+  return node.entry.filter(isNamed).map(nameOf);
+}
+
+function indented(lines: readonly string[]): string[] {
+  return lines.map((line) => `  ${line}`);
+}
+
+/** Describes the transitions of the whole machine, which would be an arrow at every state. */
 function inEveryState({ root }: AnyStateMachine): string {
-  const labels = transitionsOf(root)
-    .filter(({ target }) => target === undefined)
-    .map((transition) => `\`${labelOf(transition)}\``);
-  return labels.length === 0 ? '' : ` In every state: ${labels.join(', else ')}.`;
+  const labels = transitionsOf(root).map((transition) => {
+    const [target] = transition.target ?? [];
+    return `\`${labelOf(transition)}\` ${target === undefined ? 'is handled' : `leads to \`${target.key}\``}`;
+  });
+  return labels.length === 0 ? '' : ` In every state, ${labels.join(', and ')}.`;
 }
 
 function transitionsOf(node: Node): Transition[] {
@@ -106,8 +123,8 @@ function arrowsOf(from: string, transition: Transition): string[] {
 }
 
 function labelOf({ eventType, guard, actions }: Transition): string {
-  const does = actions.length > 0 && `/ ${actions.map(nameOf).join(', ')}`;
-  return [eventName(eventType), guard && `[${nameOf(guard)}]`, does].filter(Boolean).join(' ');
+  const does = actions.length > 0 && `/${actions.map(nameOf).join(',')}`;
+  return [eventName(eventType), guard && `[${nameOf(guard)}]`, does].filter(Boolean).join('');
 }
 
 function eventName(eventType: string): string {

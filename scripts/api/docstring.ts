@@ -1,6 +1,8 @@
 import ts from 'typescript';
 
 const LINE_MAX = 100;
+/** Every function throws this, as the head of the page says once. */
+const USUAL_THROW = /^BadInputError for (an )?invalid [a-z, ]+\.$/;
 
 /**
  * Writes the docstring of a declaration as Markdown, without its example: the guides have those.
@@ -14,7 +16,8 @@ export function docstringOf(node: ts.Node, isBrief = false): string {
     const said = text(tag.comment);
     if (ts.isJSDocParameterTag(tag)) return wrapped(`- \`${tag.name.getText()}\`: ${said}`, '  ');
     if (tag.tagName.text === 'returns') return wrapped(`- Returns ${said}`, '  ');
-    if (tag.tagName.text === 'throws') return wrapped(`- Throws ${said.replace(/^(\w+Error)\b/, '`$1`')}`, '  ');
+    if (tag.tagName.text === 'throws' && !USUAL_THROW.test(said))
+      return wrapped(`- Throws ${said.replace(/^(\w+Error)\b/, '`$1`')}`, '  ');
     return [];
   });
   const paragraphs = text(doc.comment)
@@ -25,7 +28,7 @@ export function docstringOf(node: ts.Node, isBrief = false): string {
 }
 
 /** Breaks a paragraph into lines. */
-function wrapped(paragraph: string, indent = ''): string {
+export function wrapped(paragraph: string, indent = ''): string {
   const lines = [''];
   for (const word of paragraph.split(/\s+/)) {
     const line = lines.at(-1) ?? '';

@@ -41,12 +41,13 @@ export async function recordSession(cluster: Cluster): Promise<Step[]> {
   return steps;
 }
 
-/** Waits until these members serve, and one of them takes the writes. */
+/** Waits until these members serve, and the first of them takes the writes, which a returning home does later. */
 async function settled({ connection }: Cluster, alive: readonly string[]): Promise<Pick<Step, 'up' | 'inCharge'>> {
   for (;;) {
     const serving = (await gatherStatus(connection, 500)).filter(({ state }) => state === 'serving');
     const [first, ...others] = serving.filter(({ takesWrites }) => takesWrites);
-    if (first === undefined || others.length > 0 || serving.length !== alive.length) continue;
+    if (first === undefined || others.length > 0 || first.member !== alive[0] || serving.length !== alive.length)
+      continue;
     return { up: serving.map(({ member }) => member), inCharge: first.member };
   }
 }

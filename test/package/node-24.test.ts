@@ -1,6 +1,9 @@
 import { execFile } from 'node:child_process';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { createRegisters } from '../../src/index.ts';
 import { natsServer, startScript, temporaryDirectory } from '../cli/support.ts';
 import { ROOT } from '../docs/page.ts';
 import { MAIN } from '../support/command.ts';
@@ -37,4 +40,37 @@ test('under Node 24, a member of the built package serves the library and the co
   member.process.kill('SIGTERM');
   expect(await member.ended).toMatchObject({ code: 0 });
   expect(member.printed() + read.stderr).not.toContain('Warning:');
+});
+
+test('without sqlite3 a member uses node:sqlite and says so, and each driver opens what the other left', async () => {
+  const node = needNode24();
+  const { url } = await natsServer();
+  const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
+  const builtin = { ...environment, NODE_OPTIONS: `--require "${join(ROOT, 'test/support/without-sqlite3.cjs')}"` };
+  const init = startScript(MAIN, ['init', '--id', 'n1', '--members', 'n1'], builtin, node);
+  expect(await init.ended).toMatchObject({ code: 0 });
+  const nats = await connect({ servers: url });
+  undo.add(() => nats.close());
+  const registers = createRegisters(nats, { timeoutMs: 60_000 });
+  // A kill leaves its commits in the log of SQLite, and a drain in the file.
+  const lives = [
+    [environment, 'SIGKILL'],
+    [builtin, 'SIGKILL'],
+    [environment, 'SIGTERM'],
+    [builtin, 'SIGTERM'],
+    [environment, 'SIGTERM'],
+  ] as const;
+  for (const [life, [variables, signal]] of lives.entries()) {
+    const member = startScript(MAIN, ['node', '--log-format', 'json'], variables, node);
+    undo.add(() => member.process.kill('SIGKILL'));
+    await member.untilPrinted(/"state":"serving"/);
+    for (let earlier = 0; earlier < life; earlier += 1) expect(await registers.read(`life.${earlier}`)).toBe(earlier);
+    expect(await registers.write(`life.${life}`, life)).toMatchObject({ outcome: 'won' });
+    member.process.kill(signal);
+    expect((await member.ended).code).toBe(signal === 'SIGTERM' ? 0 : null);
+    expect(member.printed().includes("sqlite3 is not installed, so the store uses Node's own")).toBe(
+      variables === builtin,
+    );
+    expect(member.printed()).not.toContain('Warning:');
+  }
 });

@@ -26,8 +26,8 @@ export async function createProject(): Promise<Project> {
   const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', directory];
   const { stdout: archive } = await execute('npm', pack, { cwd: ROOT });
   await execute('tar', ['-xzf', join(directory, archive.trim()), '-C', join(modules, 'stele'), '--strip-components=1']);
-  const { dependencies, optionalDependencies, peerDependencies } = await readPackage(join(modules, 'stele'));
-  for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })) {
+  const { dependencies, optionalDependencies } = await readPackage(join(modules, 'stele'));
+  for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
     await link(name, join(modules, 'stele/node_modules'));
   }
   // A bundle looks for the native ones beside itself.
@@ -72,10 +72,7 @@ function problems(directory: string, files: readonly string[], options: ts.Compi
 
 async function readPackage(directory: string) {
   const text = await readFile(join(directory, 'package.json'), 'utf8');
-  return JSON.parse(text) as Record<
-    'dependencies' | 'optionalDependencies' | 'peerDependencies',
-    Record<string, string>
-  >;
+  return JSON.parse(text) as Record<'dependencies' | 'optionalDependencies', Record<string, string>>;
 }
 
 async function link(name: string, modules: string): Promise<void> {

@@ -1,8 +1,9 @@
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort, startScript } from '../cli/support.ts';
+import { deadLinksIn } from '../docs/links.ts';
 import { blocksOf } from '../docs/page.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { createProject, type Project } from './project.ts';
@@ -20,6 +21,21 @@ beforeAll(async () => {
   await project.write('everything.ts', EVERYTHING);
 });
 afterAll(() => project.remove());
+
+test('every link of every packed page leads to a packed file', async () => {
+  const root = join(project.directory, 'node_modules/stele');
+  const files = await filesIn(root);
+  expect(files).toContain('docs/PAXOS.md');
+  expect(deadLinksIn(root, files)).toEqual([]);
+});
+
+async function filesIn(root: string, folder = '.'): Promise<string[]> {
+  const entries = await readdir(join(root, folder), { withFileTypes: true });
+  const paths = entries
+    .filter(({ name }) => name !== 'node_modules')
+    .map((entry) => (entry.isDirectory() ? filesIn(root, join(folder, entry.name)) : [join(folder, entry.name)]));
+  return (await Promise.all(paths)).flat();
+}
 
 /** What a program does with the rest of the library, and what API.md shows. */
 const EVERYTHING = `

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { connect, type NatsConnection } from 'nats';
 import { gatherStatus } from '../../src/cli/status/gather.ts';
@@ -11,7 +12,7 @@ import { initStore } from '../../src/store/init.ts';
 import { MAIN } from './command.ts';
 import { startNatsServer } from './nats-server.ts';
 
-const READY_TIMEOUT_MS = 30_000;
+const READY_TIMEOUT_MS = 60_000;
 /** A member waits a minute for a store that another process has open. */
 const EXIT_TIMEOUT_MS = 90_000;
 
@@ -153,11 +154,16 @@ async function untilServing(
   ids: readonly string[],
   logs: () => string,
 ): Promise<MemberStatus[]> {
-  const deadline = Date.now() + READY_TIMEOUT_MS;
-  while (Date.now() < deadline) {
-    const statuses = await gatherStatus(connection, 300);
+  const startMs = Date.now();
+  let statuses: MemberStatus[] = [];
+  for (let waitedMs = 0; waitedMs < READY_TIMEOUT_MS; waitedMs = Date.now() - startMs) {
+    // All must answer the same request, so a slow machine gets more and more time for it.
+    statuses = await gatherStatus(connection, Math.max(300, waitedMs / 8));
     const serving = statuses.filter(({ member, state }) => ids.includes(member) && state === 'serving');
     if (serving.length === ids.length) return serving;
+    // While no member listens, NATS answers at once. Without a pause, this would take the processor from them.
+    await sleep(20);
   }
-  throw new Error(`${ids.join(', ')} did not serve in time; the members said:\n${logs()}`);
+  const last = JSON.stringify(statuses);
+  throw new Error(`${ids.join(', ')} did not serve in time. The last answers: ${last}. The members said:\n${logs()}`);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
-import { createDecisionPublisher } from '../../src/nats/decisions-stream.ts';
+import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 
 /** A directory for the streams of a NATS server, and the configuration that says so. */
 export async function jetStreamConfig(): Promise<{ config: string; remove(): Promise<void> }> {

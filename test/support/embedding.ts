@@ -2,7 +2,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect, type NatsConnection } from 'nats';
-import { createNode, initStore, type MemberEvent, type NodeOptions, type SteleNode } from '../../src/node/index.ts';
+import {
+  createNode,
+  type GivenConnection,
+  initStore,
+  type MemberEvent,
+  type NodeOptions,
+  type SteleNode,
+} from '../../src/node/index.ts';
 import { type NatsServer, startNatsServer } from './nats-server.ts';
 import { Undo } from './undo.ts';
 
@@ -44,7 +51,7 @@ export class Embedding {
 
   /** A node over a connection, and all that is heard of it. */
   async node(
-    nats: NatsConnection,
+    nats: GivenConnection,
     options: Partial<NodeOptions> = {},
   ): Promise<{ node: SteleNode; events: MemberEvent[] }> {
     const node = await createNode({ nats, dataDir: this.dataDir, ...options });

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { matcherOf } from '../../src/contract/names.ts';
 import type { ListRequest, ListResult, MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import { matcherOf } from '../../src/contract/patterns.ts';
 import type { MemberStatus } from '../../src/contract/status.ts';
 import { type Decision, type Proposal, sameProposal } from '../../src/protocol/register.ts';
 
@@ -26,7 +26,7 @@ export class FakeMember implements MemberApi {
   writeMs = 0;
   /** How many registers a page of a list has, and what the next pages are instead. */
   listedMax = 2;
-  readonly nextPages: ListResult[] = [];
+  readonly nextPages: (ListResult | Promise<ListResult>)[] = [];
   /** How many peers it speaks of in its status, each as wordy as one can be. */
   peers = 0;
 
@@ -45,15 +45,13 @@ export class FakeMember implements MemberApi {
     this.#answer(this.nextReads.shift()?.() ?? result, done);
   }
 
-  /** Its `after` is the number of registers that were looked at. */
-  async list({ pattern, withValues, after = '0' }: ListRequest): Promise<ListResult> {
-    const instead = this.nextPages.shift();
+  async list({ pattern, withValues, after = '', limit = this.listedMax }: ListRequest): Promise<ListResult> {
+    const instead = await this.nextPages.shift();
     if (instead !== undefined) return instead;
-    const from = Number(after);
-    const some = [...this.decisions].slice(from, from + this.listedMax).filter(([name]) => matcherOf(pattern)(name));
-    const registers = some.map(([name, decision]) => ({ name, decision: withValues ? decision : undefined }));
-    const next = from + this.listedMax;
-    return { outcome: 'listed', registers, after: next < this.decisions.size ? `${next}` : undefined };
+    const all = [...this.decisions.keys()].filter((name) => name > after && matcherOf(pattern)(name)).sort();
+    const names = all.slice(0, Math.min(limit, this.listedMax));
+    const registers = names.map((name) => ({ name, decision: withValues ? this.decisions.get(name) : undefined }));
+    return { outcome: 'listed', registers, after: names.length < all.length ? names.at(-1) : undefined };
   }
 
   /** Makes a register hold a value. */

@@ -1,8 +1,21 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { pullJournal } from '../../src/cli/journal/pull.ts';
-import type { Pulled } from '../../src/contract/journal.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { memberSource } from '../../src/cli/journal/pull.ts';
+import { type Subjects, subjectsOf } from '../../src/contract/subjects.ts';
+import { Follower } from '../../src/follow/follower.ts';
+import { JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
+
+/** Pulls the journal of a member, page by page, up to its last commit at the time of the first page. */
+export function pullJournal(
+  connection: NatsConnection,
+  subjects: Subjects,
+  member: string,
+  after = JOURNAL_START,
+  timeoutMs?: number,
+): AsyncGenerator<Pulled> {
+  const source = memberSource(connection, subjects, { member, epoch: 0 }, timeoutMs);
+  return new Follower(source, { after, withProposals: true }).pages();
+}
 
 /**
  * Pulls the journal of a member until it has accepted so many registers. A write has won as soon as a majority holds it; every other

@@ -33,20 +33,20 @@ export class SecuredNats {
     this.#undo = undo;
   }
 
-  /** @param withJetStream whether to add the line that docs/DECISIONS.md asks for. */
-  static async start(size = 1, { withJetStream = false } = {}): Promise<SecuredNats> {
+  static async start(size = 1): Promise<SecuredNats> {
     const undo = new Undo();
     const cwd = await mkdtemp(join(tmpdir(), 'stele-secured-'));
     undo.add(() => rm(cwd, { recursive: true, force: true }));
-    await cp(DEPLOYED, cwd, { recursive: true, filter: (path) => !path.endsWith('certificates') });
+    await cp(DEPLOYED, cwd, { recursive: true, filter: (path) => !/(certificates|data)$/.test(path) });
     makeCertificates(cwd);
     const routePorts = await Promise.all(Array.from({ length: size }, freePort));
     const config = await readFile(join(cwd, 'server.conf'), 'utf8');
     const servers: NatsServer[] = [];
     for (const [index, port] of routePorts.entries()) {
       const name = `nats-${index + 1}`;
-      const jetStream = withJetStream ? `jetstream { store_dir: ${JSON.stringify(join(cwd, name))} }\n` : '';
-      await writeFile(join(cwd, `${name}.conf`), addressesHere(config, port, routePorts) + jetStream);
+      // In production each has a directory of its own.
+      const own = addressesHere(config, port, routePorts).replace('store_dir: "data"', `store_dir: "${name}"`);
+      await writeFile(join(cwd, `${name}.conf`), own);
       const server = await startNatsServer({ cwd, args: ['--config', `${name}.conf`], env: { NATS_NAME: name } });
       undo.add(() => server.stop());
       servers.push(server);

@@ -35,7 +35,6 @@ export interface ServiceWorldOptions {
   readonly config?: string;
   readonly valueBytesMax?: number;
   readonly prefix?: string;
-  readonly coversSilent?: true;
 }
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -56,7 +55,6 @@ export async function startServiceWorld(options: ServiceWorldOptions = {}): Prom
       opIds += 1;
       return `made-up-${opIds}`;
     },
-    coversSilent: () => options.coversSilent === true,
     version: '1.2.3',
     onFailure: (error) => failures.push(error),
   });

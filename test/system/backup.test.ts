@@ -85,6 +85,6 @@ test('a backup that is cut short or changed is refused, and nothing is made of i
   expect((await run(['verify', join(directory, 'nowhere')])).code).toBe(2);
   await writeFile(file, 'something else');
   expect(await outcomeOf()).toEqual([2, 'is not a backup']);
-  await writeFile(file, whole.toString('latin1').replace('stele backup 1', 'stele backup 2'), 'latin1');
+  await writeFile(file, whole.toString('latin1').replace('stele backup 1', 'stele backup 3'), 'latin1');
   expect(await outcomeOf()).toEqual([2, 'this release of stele does not support']);
 });

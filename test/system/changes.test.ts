@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type ChangeKind, changeMembers } from '../../src/cli/members/change.ts';
-import { decodePull } from '../../src/contract/journal.ts';
+import { changeMembers } from '../../src/cli/members/change.ts';
+import type { ChangeKind } from '../../src/cli/members/checks.ts';
+import { decodePull } from '../../src/formats/journal.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';

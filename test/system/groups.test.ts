@@ -119,3 +119,17 @@ test.each(['register', 'stele.0', 'stele.1', 'stele.2'])('an envelope to %s find
   expect(await request(`register.read.${name}`)).toMatchObject({ outcome: 'empty' });
   expect(groups.decidersOf(name)).toEqual([]);
 });
+
+test('a rule of retirement reaches the group of its name, under any prefix', async () => {
+  const registers = createRegisters(connection, { timeoutMs: 30_000 });
+  const throughGroup = createRegisters(connection, { timeoutMs: 30_000, prefix: 'stele.1' });
+  const scopes = Array.from({ length: 12 }, (_, index) => `retired-${index}`);
+  for (const [index, scope] of scopes.entries()) {
+    const [retirer, name] = [index % 2 === 0 ? registers : throughGroup, `${scope}.a`];
+    await registers.write(name, 1);
+    expect(await registers.retire(scope, { dryRun: true })).toEqual({ covered: 1, examples: [name] });
+    await retirer.retire(index % 4 < 2 ? scope : name);
+    await expect(registers.read(name)).rejects.toMatchObject({ code: 'STELE_RETIRED' });
+  }
+  expect(new Set(scopes.flatMap((scope) => groups.decidersOf(`${scope}.a`))).size).toBe(3);
+});

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type NatsConnection } from 'nats';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { settleRead } from '../support/raw.ts';
@@ -9,12 +9,15 @@ let cluster: Cluster;
 let client: NatsConnection;
 
 beforeAll(async () => {
+  // Without floors, the ballot of a write shows who decided it. takeover.test.ts has floors.
+  vi.stubEnv('STELE_SETTING', 'homeAwayMs=0');
   cluster = await startCluster();
   client = await connect({ servers: cluster.url, maxReconnectAttempts: -1 });
   await cluster.ready();
 }, 60_000);
 
 afterAll(async () => {
+  vi.unstubAllEnvs();
   await client?.close();
   await cluster?.stop();
 });
@@ -47,7 +50,7 @@ async function untilWon(prefix: string): Promise<{ ballot: string; ends: Set<str
 async function untilInCharge(id: string): Promise<void> {
   const inCharge = async () =>
     (await cluster.ready()).filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
-  await expect.poll(inCharge, { timeout: 30_000 }).toEqual([id]);
+  await expect.poll(inCharge, { timeout: 90_000 }).toEqual([id]);
 }
 
 /** Writes one register after the other, as several clients at once, until it is told to end. */
@@ -62,6 +65,10 @@ function keepWriting(prefix: string) {
       ends.set(name, (await write(name)).outcome);
     }
   };
+  // After a failure the loops would spin on a closed connection, and the run would never end.
+  onTestFinished(() => {
+    isOver = true;
+  });
   const all = Promise.all(Array.from({ length: 4 }, one));
   return {
     ends,

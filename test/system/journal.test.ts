@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pullJournal } from '../../src/cli/journal/pull.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
-import { pullUntil } from '../support/journal.ts';
+import { pullJournal, pullUntil } from '../support/journal.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {

@@ -1,15 +1,15 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { RequestStrategy } from 'nats';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pullJournal } from '../../src/cli/journal/pull.ts';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { gatherStatus } from '../../src/cli/status/gather.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { encodePulled, JOURNAL_START, type Pulled } from '../../src/contract/journal.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
+import { encodePulled, JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { run, temporaryDirectory } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
-import { pullUntil } from '../support/journal.ts';
+import { pullJournal, pullUntil } from '../support/journal.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {
@@ -67,4 +67,33 @@ test('beside a learner that answers for the member, as those of earlier releases
     [0, 'r1'],
     [0, 'r2'],
   ]);
+});
+
+/** Answers for the status of n2 as a process on a new store does, before the members refuse it. */
+async function secondProcessOfN2(prefix = 'register') {
+  const { connection } = cluster;
+  const member = (await gatherStatus(connection, 5_000)).find((answer) => answer.member === 'n2');
+  const data = { ...member, prefix, state: 'joining', storeId: 'f'.repeat(32), registers: 0 };
+  const subscription = connection.subscribe('$SRV.STATS.register', {
+    callback: (_, message) => void message.respond(JSON.stringify({ version: member?.version, endpoints: [{ data }] })),
+  });
+  onTestFinished(() => subscription.unsubscribe());
+  await connection.flush();
+  return { realStoreId: member?.storeId };
+}
+
+test('of two processes under one id, the list of members shows the one that serves', async () => {
+  const { realStoreId } = await secondProcessOfN2();
+  const { stdout } = await run(['members', 'list'], { env: { STELE_NATS: cluster.url } });
+  expect(stdout).toMatch(new RegExp(`^n2 +serving +${realStoreId}$`, 'm'));
+});
+
+test('no learner is created while only a new store answers under the id of a member', async () => {
+  await secondProcessOfN2('deserted');
+  const dataDir = join(await temporaryDirectory(), 'n4');
+  const result = await run(['init', '--learner', '--id', 'n4', '--data', dataDir, '--prefix', 'deserted'], {
+    env: { STELE_NATS: cluster.url },
+  });
+  expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining('No member serves yet') });
+  expect(existsSync(dataDir)).toBe(false);
 });

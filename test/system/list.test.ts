@@ -6,7 +6,7 @@ import { type Cluster, startCluster } from '../support/cluster.ts';
 const COUNT = 5_000;
 
 let cluster: Cluster;
-const expected = Array.from({ length: COUNT }, (_, at) => `orders.number-${at}`);
+const expected = Array.from({ length: COUNT }, (_, at) => `orders.number-${at}`).sort();
 
 beforeAll(async () => {
   cluster = await startCluster();
@@ -27,10 +27,18 @@ async function names(pattern = 'orders.>'): Promise<string[]> {
 
 const stele = (...args: readonly string[]) => run(args, { env: { STELE_NATS: cluster.url } });
 
-test('a list has every register once, whichever members NATS asks for its pages', async () => {
-  const found = await names();
-  expect(found).toHaveLength(COUNT);
-  expect(new Set(found)).toEqual(new Set(expected));
+test('a list has every register once and in order, whichever members NATS asks for its pages', async () => {
+  expect(await names()).toEqual(expected);
+  const found: string[] = [];
+  for (let after: string | undefined = ''; after !== undefined; ) {
+    const request: string = JSON.stringify({ list: 'orders.>', after, limit: 300 });
+    const reply = await cluster.connection.request('register.read', request, { timeout: 20_000 });
+    const page: { registers: { register: string }[]; after?: string } = reply.json();
+    expect(page.registers.length).toBeLessThanOrEqual(300);
+    found.push(...page.registers.map(({ register }) => register));
+    after = page.after;
+  }
+  expect(found).toEqual(expected);
 });
 
 test('what was written just before is in the list, whichever member is asked', async () => {
@@ -55,17 +63,19 @@ test('stele list prints names, values and JSON', async () => {
   const list = async (...args: string[]) => {
     const { code, stdout, stderr } = await stele('list', ...args);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    return stdout.trimEnd().split('\n').sort();
+    return stdout.trimEnd().split('\n');
   };
-  expect(await list('orders.>')).toEqual([...expected].sort());
+  expect(await list('orders.>')).toEqual(expected);
+  expect(await list('orders.>', '--after', expected[9] ?? '', '--limit', '3')).toEqual(expected.slice(10, 13));
   expect((await list('fresh.*', '--values'))[0]).toMatch(/^fresh\.0 {2}0 {2}0\/n1\/1$/);
   expect(JSON.parse((await list('fresh.7', '--values', '--json'))[0] ?? '')).toMatchObject({
     register: 'fresh.7',
     value: 7,
   });
   expect(await list('fresh.7', '--json')).toEqual(['{"register":"fresh.7"}']);
-  expect(await stele('list', 'a..b')).toMatchObject({ code: 2 });
-});
+  for (const bad of [['a..b'], ['--limit', '0'], ['--after', 'a.*']])
+    expect(await stele('list', ...bad)).toMatchObject({ code: 2 });
+}, 60_000);
 
 test('a majority lists everything, and fewer say that they cannot', async () => {
   await cluster.kill('o1');

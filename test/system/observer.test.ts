@@ -73,6 +73,16 @@ test('with all members gone the observer reads what is decided, and says of noth
   await cluster.ready();
 });
 
+test('the observer says that a name is retired, whether or not it had its value', async () => {
+  await write('gone', 20);
+  await registers().retire('gone');
+  const codes = async () => {
+    const reads = numbers(60).map((at) => registers().read(`gone.${at % 40}`));
+    return new Set(await Promise.all(reads.map((read) => read.catch(({ code }) => code))));
+  };
+  await expect.poll(codes, { timeout: 20_000 }).toEqual(new Set(['STELE_RETIRED']));
+});
+
 test('it follows the members that a change leaves, and nobody misses it when it is gone', async () => {
   expect(await stele('members', 'remove', 'n3')).toMatchObject({ code: 0 });
   await expect.poll(async () => (await observer()).members, { timeout: 10_000 }).toEqual(['n1', 'n2']);

@@ -10,17 +10,17 @@ import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const FILE = 'nats/peer-codec.ts';
-/** A next release. In version 6 an opening ends with one more number, which its own readers do not know yet. */
+/** A next release. In version 7 an opening ends with one more number, which its own readers do not know yet. */
 const NEXT = [
   {
     file: FILE,
-    from: 'new Map([[WIRE_VERSION, { message, request, reply }]]);',
-    to: 'new Map([[WIRE_VERSION, { message, request, reply }], [6, { message: message6, request, reply }]]);',
+    from: '[FLOOR_VERSION, { message, request, reply }],',
+    to: '[FLOOR_VERSION, { message, request, reply }], [7, { message: message7, request, reply }],',
   },
   {
     file: FILE,
     from: 'interface Encoding {',
-    to: `const message6 = { read: message.read, put: (out, value) => {
+    to: `const message7 = { read: message.read, put: (out, value) => {
       message.put(out, value);
       if (value.type === 'open') out.number(17);
     } };
@@ -38,7 +38,7 @@ async function openingsOf({ connection }: Cluster, name: string): Promise<Set<nu
 }
 
 test('members speak the next version of their messages once all of them know it, and serve all the while', async () => {
-  const folder = editedSource('version 6', NEXT);
+  const folder = editedSource('version 7', NEXT);
   try {
     await copyFile(join(ROOT, 'package.json'), join(folder, 'package.json'));
     await compile(folder);
@@ -48,7 +48,7 @@ test('members speak the next version of their messages once all of them know it,
       perSecond: 50,
       isWithReturn: false,
       report: () => undefined,
-      atMixture: async (cluster) => expect(await openingsOf(cluster, 'mixed')).toEqual(new Set([0xd5])),
+      atMixture: async (cluster) => expect([[0xd5], [0xd6]]).toContainEqual([...(await openingsOf(cluster, 'mixed'))]),
       // Each learns it from the next hello of the last one.
       atEnd: async (cluster) => {
         let tries = 0;
@@ -56,7 +56,7 @@ test('members speak the next version of their messages once all of them know it,
           tries += 1;
           return openingsOf(cluster, `next.${tries}`);
         };
-        await expect.poll(openings, { timeout: 10_000 }).toEqual(new Set([0xd6]));
+        await expect.poll(openings, { timeout: 10_000 }).toEqual(new Set([0xd7]));
       },
     });
     expect(problems).toEqual([]);

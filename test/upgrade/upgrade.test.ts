@@ -5,13 +5,16 @@ import { buildRelease, commitIn } from './release.ts';
 import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** The first release whose members take part in a rolling upgrade. */
-const EARLIER = await commitIn('60744a5');
+/** The first release whose members take part in a rolling upgrade, and the last one. */
+const [FIRST, LAST] = await Promise.all(['60744a5', 'fa7fa9c'].map(commitIn));
 
-test.skipIf(EARLIER === undefined)(
-  'members of an earlier release are replaced one at a time, and every write and read is right (needs the history)',
-  async () => {
-    const folder = await buildRelease(EARLIER ?? '');
+test.skipIf(FIRST === undefined).each([
+  ['0.1.3', FIRST],
+  ['0.1.4', LAST],
+])(
+  'members of %s are replaced one at a time, and every write and read is right (needs the history)',
+  async (_, commit) => {
+    const folder = await buildRelease(commit ?? '');
     const lines: string[] = [];
     try {
       const problems = await rollUpgrade({
