@@ -57,10 +57,10 @@ export default defineConfig({
       { extends: true, test: { name: 'system', include: SYSTEM, ...withRealParts } },
     ],
     reporters: ['default', './test/support/skipped.ts'],
-    // Real servers and processes take a while to come up where the machine is small or busy.
+    // These limits only end a test that hangs. No test sets a shorter one: a busy machine is five times slower than a quiet one.
     testTimeout: 180_000,
     hookTimeout: 180_000,
-    expect: { poll: { timeout: 30_000 } },
+    expect: { poll: { timeout: 60_000 } },
     pool: 'forks',
     // Files share the modules that a worker has loaded: loading them for each file takes half of the time.
     isolate: false,

@@ -27,5 +27,5 @@ test('a look at servers of which one is not up leaves no connection that would k
     addresses.push(`127.0.0.1:${(listener.address() as AddressInfo).port}`);
   }
   await expect(routed(addresses)).rejects.toThrow();
-  await expect.poll(() => closed, { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => closed).toBe(1);
 });

@@ -13,8 +13,8 @@ test('a member is added although the clock of the operator steps past the timeou
   await cluster.ready();
   const nats = ['--nats', cluster.url];
   const init = () => run(['init', '--learner', '--id', 'n2', '--data', cluster.dataDir('n2'), ...nats]);
-  await expect.poll(init, { timeout: 60_000 }).toMatchObject({ code: 0 });
-  await expect.poll(cluster.start('n2').log, { timeout: 60_000 }).toContain('"state":"joining"');
+  await expect.poll(init).toMatchObject({ code: 0 });
+  await expect.poll(cluster.start('n2').log).toContain('"state":"joining"');
   const env = { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(STEPPING)}` };
   const { code, stdout, stderr } = await run(['members', 'add', 'n2', ...nats], { env });
   expect(code, stderr).toBe(0);

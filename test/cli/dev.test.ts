@@ -140,7 +140,7 @@ describe('a cluster', () => {
     expect(await stele(['members', 'replace', 'n2'])).toMatchObject({ code: 0 });
     const lags = async () =>
       JSON.parse((await stele(['status', '--json'])).stdout).members.map(({ lag }: { lag: number }) => lag);
-    await expect.poll(lags, { timeout: 20_000 }).toEqual([0, 0, 0]);
+    await expect.poll(lags).toEqual([0, 0, 0]);
   });
 
   test('a store that another process has open is refused (4)', async () => {

@@ -51,7 +51,7 @@ test('a rule with a misspelt mark does not retire the whole name', () => {
   expect(parseLine(Buffer.from('{"retire":"log","befor":"5"}'))).toContain('no option "befor"');
 });
 
-test('an import closes the names of an export, and erases nothing without consent', { timeout: 180_000 }, async () => {
+test('an import closes the names of an export, and erases nothing without consent', async () => {
   const config = `authorization { users: [{ user: admin, password: admin },
     { user: writer, password: writer, permissions: { publish: "register.>" } }] }`;
   const from = await startCluster({ members: ['n1'] });

@@ -25,7 +25,7 @@ beforeAll(async () => {
   await cluster.ready();
   const registers = createRegisters(cluster.connection);
   for (const [name, value] of Object.entries(VALUES)) await registers.write(name, value, { opId: `op of ${name}` });
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 const namesIn = (lines: string) =>

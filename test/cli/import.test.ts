@@ -84,7 +84,7 @@ test('a pipe that is given as a file is read as it comes', async () => {
 test('an import that a signal ends says how far it got', async () => {
   const running = start(['import', '-', '--nats', world.server.url]);
   running.process.stdin?.write(lineOf('a', '1') + lineOf('b', '2'));
-  await expect.poll(() => world.member.decisions.size, { timeout: 20_000 }).toBe(2);
+  await expect.poll(() => world.member.decisions.size).toBe(2);
   running.process.kill('SIGINT');
   const { code, stderr } = await running.ended;
   expect({ code, stderr }).toEqual({ code: 130, stderr: expect.stringMatching(/SIGINT. \d written.*Run it again/) });

@@ -40,7 +40,7 @@ describe('stele watch', () => {
 
   test('of a name waits for its decision, and prints it once', async () => {
     const running = watch(['leader.epoch-9'], world.server.url);
-    await expect.poll(() => world.member.reads.length, { timeout: 20_000 }).toBeGreaterThan(0);
+    await expect.poll(() => world.member.reads.length).toBeGreaterThan(0);
     decide('leader.epoch-9', 2);
     expect(await running.ended).toMatchObject({ code: 0, stdout: 'leader.epoch-9  alice  3/n1/7\n' });
   });
@@ -60,7 +60,7 @@ describe('stele watch', () => {
     await world.server.kill();
     await natsServer('', world.server.port);
     await running.untilPrinted(/may be missing/);
-    await expect.poll(() => world.client.flush().then(() => 'up', String), { timeout: 10_000 }).toBe('up');
+    await expect.poll(() => world.client.flush().then(() => 'up', String)).toBe('up');
     decide('orders.18');
     const { code, stdout } = await running.ended;
     expect(code).toBe(0);

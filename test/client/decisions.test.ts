@@ -166,7 +166,7 @@ describe('decisions', () => {
           await world.server.kill();
           const server = await startNatsServer({ port: world.server.port, config });
           undo.add(() => server.stop());
-          await expect.poll(() => world.client.flush().then(() => 'up', String), { timeout: 10_000 }).toBe('up');
+          await expect.poll(() => world.client.flush().then(() => 'up', String)).toBe('up');
           await decide(...numbered(10, 11));
         }
         if (names.size === 20) break;
@@ -186,7 +186,7 @@ describe('decisions', () => {
         await whileDown();
         const next = await startNatsServer({ port: server.port, config });
         undo.add(() => next.stop());
-        await expect.poll(isUp, { timeout: 10_000 }).toBe('up');
+        await expect.poll(isUp).toBe('up');
         return next;
       };
       await decide(...numbered(5));

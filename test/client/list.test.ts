@@ -80,7 +80,7 @@ test('a page is asked for as often as a read is, and a late answer counts', asyn
   const never = Array.from({ length: 200 }, () => new Promise<never>(() => undefined));
   world.member.nextPages.push(new Promise((resolve) => (answer = resolve)), ...never);
   const listed = all(patient.list('>'));
-  await expect.poll(() => world.member.nextPages.length, { timeout: 20_000 }).toBeLessThan(197);
+  await expect.poll(() => world.member.nextPages.length).toBeLessThan(197);
   answer(page(undefined, 'late'));
   expect(await listed).toMatchObject([{ name: 'late' }]);
 });

@@ -104,7 +104,7 @@ test.each([
   );
   // A busy machine may let an attempt time out, and the call is unknown then.
   const refusal = () => client.retire('a', { timeoutMs }).catch((error: unknown) => error);
-  await expect.poll(refusal, { timeout: 25_000 }).toMatchObject({ code: 'STELE_REFUSED', status, message });
+  await expect.poll(refusal).toMatchObject({ code: 'STELE_REFUSED', status, message });
 });
 
 test('a request is repeated while the members are busy or unsure, and a lasting refusal ends it', async () => {

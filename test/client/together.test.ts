@@ -203,7 +203,7 @@ test('where NATS does not permit batches the client does without them, and remem
   expect(sent.filter(([subject]) => subject.includes('.batch.'))).toEqual([['register.batch.write.users', 5]]);
 });
 
-test('100,000 calls at once are all answered', { timeout: 120_000 }, async () => {
+test('100,000 calls at once are all answered', async () => {
   const patient = createRegisters(world.client, { timeoutMs: 100_000, tryTimeoutMs: 20_000 });
   const results = await Promise.all(names(100_000).map((name) => patient.write(name, 1)));
   expect(results.every(({ outcome }) => outcome === 'won')).toBe(true);

@@ -30,7 +30,7 @@ beforeAll(async () => {
   nats = await SecuredNats.start(3);
   undo.add(() => nats.stop());
   members = await Promise.all(MEMBERS.map((id) => startMember(id)));
-}, 120_000);
+});
 afterAll(() => undo.all());
 
 /** Starts a member over a server of its own. */
@@ -49,7 +49,7 @@ async function startMember(id: string, user = id): Promise<Member> {
   return { id, connection, events, storeId: node.status().storeId };
 }
 
-test('members, a writer, a reader, a watcher and an operator do all that is theirs', { timeout: 60_000 }, async () => {
+test('members, a writer, a reader, a watcher and an operator do all that is theirs', async () => {
   const [writer, reader, watcher, operator] = await Promise.all(
     ['writer', 'reader', 'watcher', 'operator'].map((user, index) => nats.connect(user, index % 3)),
   );
@@ -127,6 +127,6 @@ test('a member in the name of another one is held to its own, and says which sub
 }, async () => {
   const { events } = await startMember('n3', 'n2');
   await expect
-    .poll(() => troublesIn(events).join('\n'), { timeout: 30_000 })
+    .poll(() => troublesIn(events).join('\n'))
     .toMatch(/publish to _register\.@\.\w+\.[\w-]+\.n3\. .*Permit its user to publish to _register\.\*\.\*\.\*\.n3/);
 });

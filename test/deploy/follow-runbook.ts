@@ -33,14 +33,14 @@ export function followRunbook(deployment: Deployment): void {
       await deployed.host.supervise(deployed.nameOf(id), deployed.dataOf(id));
     }
     await write('orders.1', 'alice');
-  }, 120_000);
+  });
   afterAll(() => undo.all());
 
   const registers = async () => createRegisters(await nats.connect('writer'), { timeoutMs: 60_000 });
   const write = async (name: string, value: string) => (await registers()).write(name, value);
   const read = async (name: string) => (await registers()).read(name);
   const status = () => deployed.follow(RUNBOOK, 'First').catch(String);
-  const untilAllServe = () => expect.poll(status, { timeout: 60_000 }).toMatch(/quorum: yes, 3 of 3 members up/);
+  const untilAllServe = () => expect.poll(status).toMatch(/quorum: yes, 3 of 3 members up/);
 
   test('the home is down for long: another member becomes it', async () => {
     await untilAllServe();

@@ -10,7 +10,7 @@ import { SecuredNats } from '../support/secured-nats.ts';
 let nats: SecuredNats;
 beforeAll(async () => {
   nats = await SecuredNats.start();
-}, 60_000);
+});
 afterAll(() => nats?.stop());
 
 /** Connects and closes again. Returns the error that a command would report, if there is one. */

@@ -6,7 +6,7 @@ import { SecuredNats } from '../support/secured-nats.ts';
 let nats: SecuredNats;
 beforeAll(async () => {
   nats = await SecuredNats.start();
-}, 60_000);
+});
 afterAll(() => nats?.stop());
 
 const MEMBERS = ['n1', 'n2', 'n3'];

@@ -9,7 +9,7 @@ let nats: SecuredNats;
 beforeAll(async () => {
   nats = await SecuredNats.start();
   nats.issue('mallory');
-}, 60_000);
+});
 afterAll(() => nats?.stop());
 
 /** The variables with which a command connects as a user. */

@@ -9,12 +9,11 @@ import { search } from './search.ts';
 import type { WorldSpec } from './world.ts';
 import { SMALL_WORLDS } from './worlds.ts';
 
-const TEST_TIMEOUT_MS = 120_000;
 /** More than any of these needs: a search that meets a limit is a failure here. */
 const LIMITS = { statesMax: 5_000_000, budgetMs: Number.POSITIVE_INFINITY, now: () => performance.now() };
 
 function keepsItsPromises(world: WorldSpec, rules: Rules): void {
-  it(`keeps its promises: ${world.title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+  it(`keeps its promises: ${world.title}`, () => {
     const report = search(world, LIMITS, rules);
     expect(traceLines(report)).toEqual([]);
     expect(report.complete).toBe(true);
@@ -23,7 +22,7 @@ function keepsItsPromises(world: WorldSpec, rules: Rules): void {
 }
 
 function isCaught(control: Control): void {
-  it(`catches ${control.title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+  it(`catches ${control.title}`, () => {
     const report = search(control.world, LIMITS, control.rules);
     expect(report.violation?.what).toBeDefined();
     expect(traceLines(report).length).toBeGreaterThan(1);
@@ -37,9 +36,7 @@ describe('every interleaving of the shipped protocol', () => {
 describe('a search that can fail', () => {
   for (const control of [...CONTROLS, ...HOME_CONTROLS]) isCaught(control);
 
-  it('finds nothing in the worlds of the controls when the rules are the shipped ones', {
-    timeout: TEST_TIMEOUT_MS,
-  }, () => {
+  it('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
     const worlds = [...CONTROLS, ...HOME_CONTROLS].map((control) => control.world);
     for (const world of new Set(worlds)) {
       const shipped: WorldSpec = { ...world, chosen: 'with the home', lateReplies: false };

@@ -105,7 +105,7 @@ const STEPS: Readonly<Record<string, (world: World, n: number, k: number) => unk
     Object.assign(world, { created: world.created + 1, lastSequence: 0, messages: [] }),
 };
 
-test('every retired decision goes, and no other', { timeout: 120_000 }, async () => {
+test('every retired decision goes, and no other', async () => {
   const number = fc.integer({ min: 1, max: 9 });
   const kinds = [...Object.keys(STEPS), 'publish', 'publish', 'publish', 'publish', 'wait', 'wait'];
   const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), number, number), { minLength: 20, maxLength: 60 });

@@ -57,7 +57,7 @@ test.each([
   await expect.poll(() => troublesIn(events)).toEqual([expect.stringContaining(`Permit its user to ${act}.`)]);
 });
 
-test('one that may not publish decisions says so, once, and serves', { timeout: 30_000 }, async () => {
+test('one that may not publish decisions says so, once, and serves', async () => {
   const { client, events } = await begin(needed('register.decided.>'));
   for (const name of ['a', 'b', 'c', 'd']) {
     expect(await settleWrite(client, `denied.${name}`, 'v', name)).toMatchObject({ outcome: 'won' });
@@ -68,7 +68,7 @@ test('one that may not publish decisions says so, once, and serves', { timeout: 
   );
 });
 
-test('one that may not hear the others says so, and not to start them', { timeout: 30_000 }, async () => {
+test('one that may not hear the others says so, and not to start them', async () => {
   const { events } = await begin(`subscribe: ["register.>", "$SRV.>", "_register.n1.status.get"], publish: [">"]`, [
     'n1',
     'n2',
@@ -81,7 +81,7 @@ test('one that may not hear the others says so, and not to start them', { timeou
   expect(troublesIn(events).join()).not.toContain('start them');
 });
 
-test('one that may not be asked by clients stops, and names what it needs', { timeout: 30_000 }, async () => {
+test('one that may not be asked by clients stops, and names what it needs', async () => {
   const { node, events } = await begin(`subscribe: ["_register.>", "$SRV.>"], publish: [">"]`);
   await expect(node.done).rejects.toMatchObject({
     code: 'STELE_SERVICE_STOPPED',

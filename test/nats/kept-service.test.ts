@@ -29,7 +29,7 @@ test('a service that has lasted is started again when NATS permits its subscript
   // What is ended sooner was never permitted.
   await sleep(5_500);
   await server.reload(configOf(WITHOUT_WRITES));
-  await expect.poll(() => troublesIn(events).join(' '), { timeout: 10_000 }).toMatch(/register\.write/);
+  await expect.poll(() => troublesIn(events).join(' ')).toMatch(/register\.write/);
   await server.reload(configOf(ALL));
   expect(await settleWrite(client, 'after', 'v', 'op-2')).toMatchObject({ outcome: 'won' });
   expect(await rawRead(client, 'before')).toMatchObject({ outcome: 'decided', value: 'v' });
@@ -53,7 +53,7 @@ test('a member that leaves while its service waits to be started again leaves al
   expect(await settleWrite(client, 'before', 'v', 'op-1')).toMatchObject({ outcome: 'won' });
   await sleep(5_500);
   await server.reload(configOf(WITHOUT_WRITES));
-  await expect.poll(() => troublesIn(events).join(' '), { timeout: 10_000 }).toMatch(/register\.write/);
+  await expect.poll(() => troublesIn(events).join(' ')).toMatch(/register\.write/);
   await node.drain();
   await server.reload(configOf(ALL));
   await sleep(2_500);

@@ -177,7 +177,7 @@ describe('the NATS service', () => {
           ({ outcome }) => outcome,
           () => 'none',
         );
-      await expect.poll(answer, { timeout: 20_000 }).toMatch(/won|lost/);
+      await expect.poll(answer).toMatch(/won|lost/);
     } finally {
       await server.stop();
     }

@@ -21,21 +21,19 @@ test('a stream that takes nothing is told of with the reason, counted, and waite
   const refused = async () => Number(/stele_stream_refused_total\{.*\} (\d+)/.exec(await node.metrics())?.[1]);
 
   for (const name of ['a', 'b']) await write(name);
-  await expect.poll(stored, { timeout: 20_000 }).toBe(2);
+  await expect.poll(stored).toBe(2);
   expect([await refused(), troublesIn(events)]).toEqual([0, []]);
 
   await streams.update(STREAM, { max_msgs: 2 });
   for (const name of ['c', 'd', 'e']) await write(name);
-  await expect.poll(refused, { timeout: 20_000 }).toBeGreaterThan(0);
+  await expect.poll(refused).toBeGreaterThan(0);
   expect(troublesIn(events)).toEqual([expect.stringMatching(/rejects decisions \(maximum messages exceeded\)/)]);
 
   const said: string[] = [];
   const spy = vi.spyOn(process.stderr, 'write').mockImplementation((text) => said.push(String(text)) > 0);
   onTestFinished(() => spy.mockRestore());
   const repaired = compareJournals({ connection: client, subjects: subjectsOf(), repairs: true });
-  await expect
-    .poll(() => said.join(''), { timeout: 20_000 })
-    .toMatch(/waiting for JetStream.*maximum messages exceeded/);
+  await expect.poll(() => said.join('')).toMatch(/waiting for JetStream.*maximum messages exceeded/);
   await streams.update(STREAM, { max_msgs: -1 });
   expect(await repaired).toMatchObject({ journals: [{ member: 'n1' }] });
   expect(await stored()).toBe(5);

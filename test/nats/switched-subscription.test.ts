@@ -165,9 +165,9 @@ test('a service that has lasted and may not take writes when they are switched o
       (error: { code?: string }) => error.code,
     );
   // It is started again after a pause, in vain for as long as that is denied.
-  await expect.poll(() => outcome('register.read.a'), { timeout: 10_000 }).toBe('503');
+  await expect.poll(() => outcome('register.read.a')).toBe('503');
   await server.reload(configOf('subscribe: ">"'));
-  await expect.poll(() => outcome('register.write.a'), { timeout: 10_000 }).toBe('won');
+  await expect.poll(() => outcome('register.write.a')).toBe('won');
   expect(await outcome('register.read.a')).toBe('decided');
   expect(refused).toEqual([]);
   await kept.stop();

@@ -52,7 +52,7 @@ describe.each(schemas)('the recorded stores of %s', (schema) => {
     }
   });
 
-  test('make a cluster that reads what was decided, and goes on writing', { timeout: 60_000 }, async () => {
+  test('make a cluster that reads what was decided, and goes on writing', async () => {
     const directory = await unpacked();
     const server = await startNatsServer();
     undo.add(() => server.stop());

@@ -37,7 +37,7 @@ async function untilWatched(name: string): Promise<void> {
     await connection.flush();
     await connection.request(`register.decided.${name}`, '', { timeout: 500 });
   };
-  await expect.poll(() => ask().catch(({ code }) => code), { timeout: 30_000 }).toBe('TIMEOUT');
+  await expect.poll(() => ask().catch(({ code }) => code)).toBe('TIMEOUT');
 }
 
 let cluster: Cluster;

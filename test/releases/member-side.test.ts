@@ -1,12 +1,10 @@
 import { connect } from 'nats';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { createNode, initStore } from '../../src/node/index.ts';
 import { natsServer, run, start, temporaryDirectory, until } from '../cli/support.ts';
 import { undo } from '../support/undo.ts';
 
 /* Programs and scripts as they were written for the first release, 38a8a40, after its README and its pages of help. */
-
-vi.setConfig({ testTimeout: 60_000 });
 
 test('its commands, flags, variables and exit codes do what they did', async () => {
   const data = await temporaryDirectory();

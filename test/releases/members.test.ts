@@ -34,7 +34,7 @@ test('they compile', async () => {
   expect(project.compile(files, { module: ts.ModuleKind.NodeNext, lib })).toEqual([]);
 });
 
-test.each(PROGRAMS)('%s prints what it did', { timeout: 60_000 }, async (program) => {
+test.each(PROGRAMS)('%s prints what it did', async (program) => {
   const environment = { STELE_NATS: (await natsServer()).url, STELE_DATA: join(await temporaryDirectory(), 'n1') };
   const { code, stdout, stderr } = await startScript(join(CHILDREN, `${program}.ts`), [], environment).ended;
   expect(stdout).toBe(await readFile(join(CHILDREN, `${program}.txt`), 'utf8'));

@@ -12,7 +12,6 @@ import { codeOf } from './code-of.ts';
 import {
   accepted,
   change,
-  DISK_TIMEOUT_MS,
   edit,
   fileOf,
   freshDirectory,
@@ -23,8 +22,6 @@ import {
   openWithParts,
   withStore,
 } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
 
 test('a start that SQLite refuses at the last moment has written nothing', async () => {
   const dataDir = await freshStore();

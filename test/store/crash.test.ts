@@ -1,8 +1,6 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { BATCH_REGISTERS, batchOf } from './children/batch.ts';
-import { DISK_TIMEOUT_MS, freshStore, outputOf, peek, plain, startChild, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { freshStore, outputOf, peek, plain, startChild, withStore } from './world.ts';
 
 /** How many batches the child says that it has saved before it is killed. */
 const BATCHES_BEFORE_KILL = [1, 40];

@@ -1,25 +1,13 @@
 import { spawnSync } from 'node:child_process';
 import { chmod, chown, cp, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { isThere } from '../support/path.ts';
 import { need } from '../support/programs.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
-import {
-  accepted,
-  change,
-  DISK_TIMEOUT_MS,
-  fileOf,
-  freshDirectory,
-  freshStore,
-  outputOf,
-  startChild,
-  withStore,
-} from './world.ts';
-
-vi.setConfig({ testTimeout: 2 * DISK_TIMEOUT_MS });
+import { accepted, change, fileOf, freshDirectory, freshStore, outputOf, startChild, withStore } from './world.ts';
 
 /** Stops a program at the calls that are asked for only, where the kernel can: at all of them it is several times as slow. */
 const STRACE = ['-f', '--seccomp-bpf', '-o', '/dev/null'];

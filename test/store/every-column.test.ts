@@ -1,10 +1,8 @@
 import { cp } from 'node:fs/promises';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
-import { DISK_TIMEOUT_MS, edit, freshDirectory, freshStore, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { edit, freshDirectory, freshStore, withStore } from './world.ts';
 
 const CHANGED = {
   identity: {

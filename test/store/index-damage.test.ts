@@ -1,24 +1,11 @@
 import { cp, mkdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { SEGMENTS } from '../../src/store/index/keydir.ts';
 import { readIndex } from '../../src/store/index/saved-index.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { codeOf } from './code-of.ts';
-import {
-  accepted,
-  change,
-  DISK_TIMEOUT_MS,
-  edit,
-  fileOf,
-  freshDirectory,
-  freshStore,
-  indexOf,
-  peek,
-  withStore,
-} from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, edit, fileOf, freshDirectory, freshStore, indexOf, peek, withStore } from './world.ts';
 
 const SAVES = 3;
 const BATCH = 700;

@@ -5,9 +5,7 @@ import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { codeOf } from './code-of.ts';
-import { DISK_TIMEOUT_MS, fileOf, freshDirectory, freshStore, MEMBERS, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { fileOf, freshDirectory, freshStore, MEMBERS, withStore } from './world.ts';
 
 describe('a new store', () => {
   test('says whose it is', async () => {

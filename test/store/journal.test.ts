@@ -1,8 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sqliteDriver } from '../../src/store/sqlite/driver.ts';
-import { accepted, change, DISK_TIMEOUT_MS, fileOf, freshStore, openWithParts, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, fileOf, freshStore, openWithParts, withStore } from './world.ts';
 
 /** So many registers, each in a commit of its own. */
 function namesOf(count: number): string[] {

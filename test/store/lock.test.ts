@@ -3,26 +3,13 @@ import { once } from 'node:events';
 import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { BATCH_REGISTERS, batchOf } from './children/batch.ts';
 import { codeOf } from './code-of.ts';
-import {
-  DISK_TIMEOUT_MS,
-  edit,
-  fileOf,
-  freshDirectory,
-  freshStore,
-  MEMBERS,
-  outputOf,
-  plain,
-  startChild,
-  withStore,
-} from './world.ts';
-
-vi.setConfig({ testTimeout: 2 * DISK_TIMEOUT_MS });
+import { edit, fileOf, freshDirectory, freshStore, MEMBERS, outputOf, plain, startChild, withStore } from './world.ts';
 
 /** A process that has the store open, and does what it is told. */
 async function startHost(dataDir: string) {

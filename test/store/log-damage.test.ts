@@ -2,7 +2,7 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
-import { accepted, change, DISK_TIMEOUT_MS, fileOf, freshDirectory, freshStore, withStore } from './world.ts';
+import { accepted, change, fileOf, freshDirectory, freshStore, withStore } from './world.ts';
 
 const COMMITS = 20;
 /** More than a page: each commit has several frames. */
@@ -38,7 +38,7 @@ async function registersIn(dataDir: string): Promise<number> {
   return await withStore(dataDir, async (store) => store.registers);
 }
 
-describe('a log whose bytes changed', { timeout: DISK_TIMEOUT_MS }, () => {
+describe('a log whose bytes changed', () => {
   test.each([
     ['in its magic number', 0],
     ['in its salts', 17],
@@ -61,7 +61,7 @@ describe('a log whose bytes changed', { timeout: DISK_TIMEOUT_MS }, () => {
   });
 });
 
-describe('what a power cut may leave of a log opens:', { timeout: DISK_TIMEOUT_MS }, () => {
+describe('what a power cut may leave of a log opens:', () => {
   test('all of it', async () => {
     const dataDir = await killedStore((log) => {
       expect(Number.isInteger(frames(log))).toBe(true);

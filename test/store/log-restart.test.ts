@@ -1,22 +1,10 @@
 import { statSync } from 'node:fs';
 import { cp, open, readFile, writeFile } from 'node:fs/promises';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { OpenProgress } from '../../src/contract/status.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
-import {
-  accepted,
-  change,
-  DISK_TIMEOUT_MS,
-  edit,
-  fileOf,
-  freshDirectory,
-  freshStore,
-  peek,
-  withStore,
-} from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, edit, fileOf, freshDirectory, freshStore, peek, withStore } from './world.ts';
 
 const HEADER_BYTES = 32;
 const FRAME_BYTES = 24 + 4_096;

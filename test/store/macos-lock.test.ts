@@ -4,9 +4,7 @@ import { openStore } from '../../src/store/open.ts';
 import { fileLocks } from '../../src/store/sqlite/driver.ts';
 import { verifyStore } from '../../src/store/verify.ts';
 import { codeOf } from './code-of.ts';
-import { DISK_TIMEOUT_MS, fileOf, freshStore, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { fileOf, freshStore, withStore } from './world.ts';
 
 /**
  * Locks files as `fs-native-extensions` does on macOS (its src/apple.c): with `flock`, which knows whole files only. Such a lock

@@ -2,15 +2,13 @@ import { execFile, spawnSync } from 'node:child_process';
 import { cp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { OpenProgress } from '../../src/contract/status.ts';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf, verifyStore } from '../../src/store/verify.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
-import { DISK_TIMEOUT_MS, edit, freshDirectory, indexOf, peek, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { edit, freshDirectory, indexOf, peek, withStore } from './world.ts';
 
 const RECORDED = join(import.meta.dirname, '../recorded/schema-2');
 const REGISTERS = 79;

@@ -1,10 +1,8 @@
 import { chmod, chown, mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
-import { accepted, change, DISK_TIMEOUT_MS, fileOf, freshDirectory, freshStore, MEMBERS, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, fileOf, freshDirectory, freshStore, MEMBERS, withStore } from './world.ts';
 
 const OPEN_FILES = ['stele-index.sqlite', 'stele-index.sqlite-wal', 'stele.lock', 'stele.sqlite', 'stele.sqlite-wal'];
 

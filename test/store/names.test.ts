@@ -83,7 +83,7 @@ test.each(['t5.*', 'none.>', '*.7', 't2.x.>'])('the pattern %s skips most names 
   expect(scanned).toBeLessThan(15_000);
 });
 
-describe('a store with runs on disk', { timeout: 60_000 }, () => {
+describe('a store with runs on disk', () => {
   const NAMES = namesFrom(0, 40_000);
   const built = mkdtempSync(join(tmpdir(), 'stele-names-'));
   beforeAll(async () => {
@@ -92,7 +92,7 @@ describe('a store with runs on disk', { timeout: 60_000 }, () => {
       await save(store, NAMES);
       await list(store, 'none');
     });
-  }, 60_000);
+  });
   afterAll(() => rm(built, { recursive: true }));
 
   async function copy(): Promise<string> {

@@ -8,7 +8,6 @@ import { codeOf } from './code-of.ts';
 import {
   accepted,
   change,
-  DISK_TIMEOUT_MS,
   fileOf,
   freshDirectory,
   freshStore,
@@ -18,8 +17,6 @@ import {
   startChild,
   withStore,
 } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
 
 describe('the incarnation', () => {
   test('rises by one at every open', async () => {

@@ -1,11 +1,9 @@
 import fc from 'fast-check';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
-import { accepted, change, DISK_TIMEOUT_MS, freshStore, plain, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, freshStore, plain, withStore } from './world.ts';
 
 describe('calls that overlap', () => {
   test('a load that is asked for during a save sees all of it', async () => {

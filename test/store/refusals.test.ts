@@ -1,25 +1,12 @@
 import { cp, mkdir, open, rm, symlink, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
-import {
-  accepted,
-  change,
-  DISK_TIMEOUT_MS,
-  edit,
-  fileOf,
-  freshDirectory,
-  freshStore,
-  indexOf,
-  MEMBERS,
-  withStore,
-} from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, edit, fileOf, freshDirectory, freshStore, indexOf, MEMBERS, withStore } from './world.ts';
 
 /** A store of a few commits, with an index of some of them, and a peer. */
 async function filledStore(): Promise<string> {

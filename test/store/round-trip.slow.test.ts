@@ -1,10 +1,8 @@
 import fc from 'fast-check';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
-import { accepted, change, DISK_TIMEOUT_MS, freshStore, names, peek, plain, states, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, freshStore, names, peek, plain, states, withStore } from './world.ts';
 
 /** So small that every load goes to the disk. */
 const NO_CACHE = 1;

@@ -2,9 +2,7 @@ import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
 import { NameHash } from '../../src/store/index/name-hash.ts';
-import { accepted, change, DISK_TIMEOUT_MS, freshStore, openWithParts, plain, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, freshStore, openWithParts, plain, withStore } from './world.ts';
 
 /** Gives all names the same hash that begin with the same letter: chance does so once in many years. */
 beforeEach(() => {

@@ -8,7 +8,6 @@ import { openStore } from '../../src/store/open.ts';
 import {
   accepted,
   change,
-  DISK_TIMEOUT_MS,
   edit,
   freshDirectory,
   freshStore,
@@ -19,8 +18,7 @@ import {
   withStore,
 } from './world.ts';
 
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
-
+const POLLING = { timeout: 60_000, interval: 200 };
 const BATCH = 1_000;
 
 function batch(save: number) {
@@ -51,7 +49,7 @@ test('the index is saved in step with the journal, a part of it at a time, while
   await vi.waitFor(async () => {
     await cp(dataDir, killed, { recursive: true, force: true });
     expect((await segmentsOf(killed)).saved).toBe(8);
-  });
+  }, POLLING);
   await withStore(killed, async (again) => {
     const loaded = await again.load([0, 1, 2, 3, 4].flatMap((save) => batch(save).map(({ name }) => name)));
     expect(loaded.size).toBe(5 * BATCH);
@@ -73,15 +71,12 @@ test('what blocks noted of peers is in the table before the index covers them, a
   store.notePeerCommits('n2', 7);
   await store.save([change('a', accepted('1'))]);
   for (let save = 0; save < 135; save += 1) await store.save(batch(save));
-  await vi.waitFor(
-    async () => {
-      const crashed = await freshDirectory();
-      await cp(dataDir, crashed, { recursive: true });
-      expect((await segmentsOf(crashed)).first).toBeGreaterThan(1);
-      expect(await peek(crashed, 'SELECT commits FROM peers')).toEqual([{ commits: 7 }]);
-    },
-    { timeout: DISK_TIMEOUT_MS, interval: 200 },
-  );
+  await vi.waitFor(async () => {
+    const crashed = await freshDirectory();
+    await cp(dataDir, crashed, { recursive: true });
+    expect((await segmentsOf(crashed)).first).toBeGreaterThan(1);
+    expect(await peek(crashed, 'SELECT commits FROM peers')).toEqual([{ commits: 7 }]);
+  }, POLLING);
 });
 
 test('an index of which parts are older, damaged or missing gives the same registers as a whole one', async () => {

@@ -1,14 +1,12 @@
 import { cp, rm } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import { openStore } from '../../src/store/open.ts';
 import { compiledStore, type Edit, editedSource } from '../support/edited-source.ts';
 import { codeOf } from './code-of.ts';
 import { START_CHECKS } from './start-damages.ts';
 import { accepted, change, edit, freshDirectory, freshStore, indexOf, peek, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const LONG: Edit = { file: 'store/check.ts', from: 'VERIFY_BYTES_MAX = 67_108_864', to: 'VERIFY_BYTES_MAX = 0' };
 

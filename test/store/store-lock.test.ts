@@ -8,9 +8,7 @@ import { StoreLock } from '../../src/store/lock/store-lock.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { codeOf } from './code-of.ts';
-import { DISK_TIMEOUT_MS, edit, fileOf, freshStore, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { edit, fileOf, freshStore, withStore } from './world.ts';
 
 const SQLITE_BYTES = { offset: 2 ** 30, length: 512 };
 

@@ -1,10 +1,8 @@
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { StoreCorruptError, StoreFailedError } from '../../src/contract/errors.ts';
 import type { StoreParts } from '../../src/store/commits.ts';
 import { Turns } from '../../src/store/turns.ts';
-import { accepted, change, DISK_TIMEOUT_MS, edit, freshStore, openWithParts, peek, withStore } from './world.ts';
-
-vi.setConfig({ testTimeout: DISK_TIMEOUT_MS });
+import { accepted, change, edit, freshStore, openWithParts, peek, withStore } from './world.ts';
 
 const N2 = { storeId: 'store-of-n2', incarnation: 1, session: 'session', enrolled: true, commits: 1 };
 

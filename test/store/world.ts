@@ -15,8 +15,6 @@ import { Database, type Row } from '../../src/store/sqlite/database.ts';
 import { SqliteStore } from '../../src/store/sqlite-store.ts';
 import { compiled } from '../support/compiled.ts';
 
-/** For tests that make many stores, or start processes, on a machine that does other work as well. */
-export const DISK_TIMEOUT_MS = 30_000;
 export const MEMBERS = ['n1', 'n2', 'n3'];
 
 /** A fresh directory that goes when the test ends. */

@@ -31,6 +31,6 @@ export async function pullUntil(connection: NatsConnection, member: string, coun
     }
     return held.size;
   };
-  await expect.poll(pull, { timeout: 30_000 }).toBe(count);
+  await expect.poll(pull).toBe(count);
   return pages;
 }

@@ -11,14 +11,14 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster({ config: configOf('right'), credentials: 'member:right' });
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(() => cluster?.stop());
 
 /** Every member has noticed that its password is not accepted, so many times in all. */
 async function untilTurnedAway(times: number): Promise<void> {
   const count = (id: string) => cluster.process(id).log().split('does not accept the credentials').length - 1;
-  await expect.poll(() => cluster.members.map(count), { timeout: 30_000 }).toEqual(cluster.members.map(() => times));
+  await expect.poll(() => cluster.members.map(count)).toEqual(cluster.members.map(() => times));
 }
 
 test('members outlast two outages of their password, name the cause once each time, and serve again', {
@@ -44,7 +44,7 @@ test('a member that is turned away as it starts says so, tries on, and serves on
   expect(await exitOf(cluster.process('n1'))).toBe(0);
   await cluster.reloadNats(configOf('wrong'));
   const { log, signal } = cluster.start('n1');
-  await expect.poll(log, { timeout: 30_000 }).toMatch(/does not accept the credentials.*AUTHORIZATION_VIOLATION/);
+  await expect.poll(log).toMatch(/does not accept the credentials.*AUTHORIZATION_VIOLATION/);
   await cluster.reloadNats(configOf('right'));
   await cluster.ready();
   expect(log()).not.toContain('right@');

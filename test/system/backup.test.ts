@@ -11,7 +11,7 @@ beforeAll(async () => {
   directory = await temporaryDirectory();
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 const NAMES = Array.from({ length: 2_000 }, (_, at) => `old.${at}`);

@@ -8,7 +8,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 test('a member that was down for ten thousand writes holds them all soon after its start, without a client', {

@@ -27,7 +27,7 @@ beforeAll(async () => {
   for (let at = 0; at < OLD; at += TOGETHER) {
     await Promise.all(Array.from({ length: TOGETHER }, (_, next) => registers.write(`old.${at + next}`, next)));
   }
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 /** Changes the members at once, without the time that a command takes to start. */
@@ -61,18 +61,18 @@ test('a change right after another one first waits until all have compared their
   await change('add', 'n4');
   const heard = async () =>
     (await cluster.ready(['n1', 'n2', 'n3', 'n4'])).map(({ peers }) => peers.filter(({ up }) => up).length);
-  await expect.poll(heard, { timeout: 20_000 }).toEqual([3, 3, 3, 3]);
+  await expect.poll(heard).toEqual([3, 3, 3, 3]);
   const counted = countLookedUp();
   const told: string[] = [];
   const changing = change('home', 'n2', told);
-  await expect.poll(() => told[0], { timeout: 20_000 }).toMatch(/n3.* compares? (its|their) journal/);
+  await expect.poll(() => told[0]).toMatch(/n3.* compares? (its|their) journal/);
   expect((await createRegisters(cluster.connection).write('meanwhile', 1)).outcome).toBe('won');
   expect(told).not.toContain('epoch 1 ends');
   await cluster.reloadNats(denying('nothing'));
   await changing;
   // Without the wait it is all of them, once for each member.
   expect(counted.inStops).toBeLessThan(OLD / 4);
-}, 60_000);
+});
 
 test('a home that is removed leaves no write without an answer', async () => {
   const ends = new Set<string>();
@@ -93,8 +93,8 @@ test('a home that is removed leaves no write without an answer', async () => {
   const writing = Promise.all(Array.from({ length: 16 }, writeOn));
   await change('remove', 'n2');
   const before = count;
-  await expect.poll(() => count, { timeout: 20_000 }).toBeGreaterThan(before + 100);
+  await expect.poll(() => count).toBeGreaterThan(before + 100);
   isOver = true;
   await writing;
   expect(ends).not.toContain('TIMEOUT');
-}, 60_000);
+});

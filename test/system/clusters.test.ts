@@ -135,13 +135,11 @@ describe('two clusters that serve on two NATS servers which come to be joined by
     undo.push(() => second.stop());
     const [one, other] = [await connectTo(first.url), await connectTo(second.url)];
     const [ours, theirs] = [await startMembers(one, a), await startMembers(other, b)];
-    await expect
-      .poll(() => [...ours.states(), ...theirs.states()], { timeout: 10_000 })
-      .toEqual([...a, ...b].map(() => 'serving'));
+    await expect.poll(() => [...ours.states(), ...theirs.states()]).toEqual([...a, ...b].map(() => 'serving'));
     expect(await settleWrite(one, 'x', 'ours', 'a')).toMatchObject({ outcome: 'won' });
     expect(await settleWrite(other, 'x', 'theirs', 'b')).toMatchObject({ outcome: 'won' });
     gate.open();
-    await expect.poll(() => [...ours.clashes(), ...theirs.clashes()].includes(null), { timeout: 20_000 }).toBe(false);
+    await expect.poll(() => [...ours.clashes(), ...theirs.clashes()].includes(null)).toBe(false);
     for (const connection of [one, other]) {
       for (const answer of [await rawWrite(connection, 'y', 'v'), await rawRead(connection, 'x')]) {
         expect(answer).toMatchObject({ outcome: 'refused', code: '503' });
@@ -149,7 +147,7 @@ describe('two clusters that serve on two NATS servers which come to be joined by
     }
     expect([...ours.states(), ...theirs.states()]).toEqual([...a, ...b].map(() => 'serving'));
     for (const node of theirs.nodes) await node.drain();
-    await expect.poll(() => ours.clashes().every((clash) => clash === null), { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => ours.clashes().every((clash) => clash === null)).toBe(true);
     expect(await settleRead(one, 'x')).toMatchObject({ outcome: 'decided', value: 'ours' });
     const told = ours.events.flatMap((event) => (event.type === 'clash' ? [event.clash === null] : []));
     expect(told.filter((isOver) => isOver).length).toBe(told.length / 2);

@@ -30,7 +30,7 @@ beforeAll(async () => {
   storeDir = await mkdtemp(join(tmpdir(), 'stele-jetstream-'));
   cluster = await startCluster({ config: configOf(ALLOWED), credentials: 'member:member' });
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster?.stop();

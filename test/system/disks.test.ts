@@ -10,7 +10,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(() => cluster?.stop());
 
@@ -52,7 +52,7 @@ test('a second process with the same id on another directory is refused, and the
   await cluster.ready();
 });
 
-test('an old copy of a directory is refused; the newest one is taken back', { timeout: 60_000 }, async () => {
+test('an old copy of a directory is refused; the newest one is taken back', async () => {
   const copy = cluster.dataDir('n3-backup');
   await cluster.kill('n3');
   await cp(cluster.dataDir('n3'), copy, { recursive: true });

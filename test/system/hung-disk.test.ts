@@ -41,7 +41,7 @@ beforeAll(async () => {
   await vi.waitUntil(() => MEMBERS.every((id) => nodes.get(id)?.status().state === 'serving'), { timeout: 30_000 });
   await createRegisters(connection, { timeoutMs: 20_000 }).write('orders.1', 'alice');
   hung = 'n1';
-}, 60_000);
+});
 afterAll(async () => {
   hung = undefined;
   await undo.all();

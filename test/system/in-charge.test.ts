@@ -14,7 +14,7 @@ beforeAll(async () => {
   cluster = await startCluster();
   client = await connect({ servers: cluster.url, maxReconnectAttempts: -1 });
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(async () => {
   vi.unstubAllEnvs();

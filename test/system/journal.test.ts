@@ -8,10 +8,10 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
-test('a member sends its whole journal to a tool, which can go on from any page', { timeout: 60_000 }, async () => {
+test('a member sends its whole journal to a tool, which can go on from any page', async () => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 30_000 });
   const large = new Uint8Array(65_536).fill(7);
   const names = Array.from({ length: 3_000 }, (_, at) => `journal.${at}`);

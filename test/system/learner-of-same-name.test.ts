@@ -15,7 +15,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
@@ -34,7 +34,7 @@ test('a learner under the name of a member that still serves leaves the answers 
   cluster.start('n3', dataDir);
   const learners = async () =>
     (await gatherStatus(cluster.connection, 1_000)).filter(({ epoch }) => epoch === NO_EPOCH);
-  await expect.poll(learners, { timeout: 30_000 }).toHaveLength(1);
+  await expect.poll(learners).toHaveLength(1);
 
   const { pullOf, changeOf, streamCheckOf } = subjectsOf();
   for (const subject of [pullOf('n3'), changeOf('n3'), streamCheckOf('n3')]) {

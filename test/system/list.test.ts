@@ -13,7 +13,7 @@ beforeAll(async () => {
   await cluster.ready();
   const entries = expected.map((name) => ({ name, value: 1 }));
   for await (const { outcome } of registers().writeMany(entries)) expect(outcome).toBe('won');
-}, 90_000);
+});
 afterAll(() => cluster?.stop());
 
 /** A client that waits for long: these tests share their machine. */
@@ -57,7 +57,7 @@ test('an observer lists too, and its pages go on at any member', async () => {
     expect(await names('observed.*')).toHaveLength(at + 1);
   }
   expect(new Set(await names())).toEqual(new Set(expected));
-}, 60_000);
+});
 
 test('stele list prints names, values and JSON', async () => {
   const list = async (...args: string[]) => {
@@ -75,7 +75,7 @@ test('stele list prints names, values and JSON', async () => {
   expect(await list('fresh.7', '--json')).toEqual(['{"register":"fresh.7"}']);
   for (const bad of [['a..b'], ['--limit', '0'], ['--after', 'a.*']])
     expect(await stele('list', ...bad)).toMatchObject({ code: 2 });
-}, 60_000);
+});
 
 test('a majority lists everything, and fewer say that they cannot', async () => {
   await cluster.kill('o1');
@@ -83,4 +83,4 @@ test('a majority lists everything, and fewer say that they cannot', async () => 
   expect(new Set(await names())).toEqual(new Set(expected));
   await cluster.kill('n2');
   expect(await stele('list', '--timeout', '2000')).toMatchObject({ code: 3, stdout: '' });
-}, 60_000);
+});

@@ -21,7 +21,7 @@ beforeAll(async () => {
   directory = await temporaryDirectory();
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 /** Runs commands of the page as a shell does, in the directory with the backups. */
@@ -35,7 +35,7 @@ async function runShown(commands: string): Promise<string> {
 /** Backs up a member as the page says, while it has no quorum. */
 async function backUpAlone(id: string, dataDir: string): Promise<void> {
   const member = cluster.start(id, dataDir);
-  await expect.poll(member.log, { timeout: 30_000 }).toContain('"state":"joining"');
+  await expect.poll(member.log).toContain('"state":"joining"');
   await runShown((BACKUP ?? '').replaceAll('n3', id));
   member.signal('SIGTERM');
   expect(await exitOf(member)).toBe(0);
@@ -67,7 +67,7 @@ const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);
 test('two of three disks are gone for good: the page makes a new cluster out of the third', async () => {
   await write('old', 500);
   const registersOfLast = async () => (await cluster.ready()).find(({ member }) => member === 'n3')?.registers;
-  await expect.poll(registersOfLast, { timeout: 30_000 }).toBe(500);
+  await expect.poll(registersOfLast).toBe(500);
   for (const id of MEMBERS) await cluster.kill(id);
   for (const id of ['n1', 'n2']) await rm(cluster.dataDir(id), { recursive: true });
 
@@ -88,7 +88,7 @@ test('the page makes a new cluster out of the backup of one member', async () =>
   await makeNewCluster('first', 'n3.backup');
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(new Set((await write('old', 500)).map(({ outcome }) => outcome))).toEqual(new Set(['lost']));
-}, 60_000);
+});
 
 test('members that all come from snapshots of different moments do not serve, and the page makes a new cluster out of them', async () => {
   const snapshotOf = (id: string) => join(directory, 'snapshots', id);
@@ -116,4 +116,4 @@ test('members that all come from snapshots of different moments do not serve, an
   // All that was written before the second of the three snapshots.
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(await read('after-n1', 20)).toEqual(numbers(20));
-}, 120_000);
+});

@@ -19,7 +19,7 @@ beforeAll(async () => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
   await Promise.all(Array.from({ length: OLD }, (_, at) => registers.write(`old.${at}`, at)));
   writing = keepWriting();
-}, 60_000);
+});
 
 afterAll(async () => {
   await writing?.stop();

@@ -15,7 +15,7 @@ beforeAll(async () => {
   await write('old', OLD);
   expect(await stele('init', '--learner', '--id', 'o1', '--data', cluster.dataDir('o1'))).toMatchObject({ code: 0 });
   cluster.start('o1', cluster.dataDir('o1'), ['--observer']);
-}, 90_000);
+});
 afterAll(() => cluster?.stop());
 
 const stele = (...args: readonly string[]) => run(args, { env: { STELE_NATS: cluster.url } });
@@ -46,7 +46,7 @@ async function passedOn(): Promise<number> {
 }
 
 test('an observer copies what is decided, and has a line and no vote', async () => {
-  await expect.poll(async () => (await observer()).registers, { timeout: 30_000 }).toBe(OLD);
+  await expect.poll(async () => (await observer()).registers).toBe(OLD);
   const { stdout } = await stele('status', '--json');
   expect(JSON.parse(stdout)).toMatchObject({ quorum: true, serving: 3, size: 3 });
   expect((await stele('members', 'list')).stdout).toMatch(new RegExp(`o1 +observes, ${OLD} registers`));
@@ -63,7 +63,7 @@ test('a register is read by a member until the observer knows its decision, so n
 });
 
 test('with all members gone the observer reads what is decided, and says of nothing else that it is empty', async () => {
-  await expect.poll(async () => (await observer()).registers, { timeout: 10_000 }).toBe(OLD + 100);
+  await expect.poll(async () => (await observer()).registers).toBe(OLD + 100);
   await Promise.all(MEMBERS.map((id) => cluster.kill(id)));
   expect(await read('old', OLD)).toEqual(numbers(OLD));
   const { headers } = await cluster.connection.request('register.read.never', '', { timeout: 10_000 });
@@ -80,12 +80,12 @@ test('the observer says that a name is retired, whether or not it had its value'
     const reads = numbers(60).map((at) => registers().read(`gone.${at % 40}`));
     return new Set(await Promise.all(reads.map((read) => read.catch(({ code }) => code))));
   };
-  await expect.poll(codes, { timeout: 20_000 }).toEqual(new Set(['STELE_RETIRED']));
+  await expect.poll(codes).toEqual(new Set(['STELE_RETIRED']));
 });
 
 test('it follows the members that a change leaves, and nobody misses it when it is gone', async () => {
   expect(await stele('members', 'remove', 'n3')).toMatchObject({ code: 0 });
-  await expect.poll(async () => (await observer()).members, { timeout: 10_000 }).toEqual(['n1', 'n2']);
+  await expect.poll(async () => (await observer()).members).toEqual(['n1', 'n2']);
   await write('later', 50);
   expect(await read('later', 50)).toEqual(numbers(50));
   await cluster.kill('o1');

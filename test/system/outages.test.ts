@@ -7,7 +7,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(() => cluster?.stop());
 

@@ -7,7 +7,7 @@ let cluster: Cluster;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-}, 60_000);
+});
 
 afterAll(() => cluster?.stop());
 
@@ -37,7 +37,7 @@ function expectOneWinner(writers: readonly Writer[]): string {
 
 const names = (prefix: string, count: number) => Array.from({ length: count }, (_, index) => `${prefix}.${index}`);
 
-test('of writers that race, exactly one wins, and all others get its value', { timeout: 60_000 }, async () => {
+test('of writers that race, exactly one wins, and all others get its value', async () => {
   for (const writers of await Promise.all(names('race', 50).map(race))) expectOneWinner(writers);
 });
 
@@ -59,7 +59,7 @@ test('kill -9 of any one member under load: one winner a register, and nothing d
   }
 });
 
-test('kill -9 of all members: every decided value is read back after the restart', { timeout: 120_000 }, async () => {
+test('kill -9 of all members: every decided value is read back after the restart', async () => {
   const before = await Promise.all(
     names('blackout', 100).map(async (name) => ({ name, value: expectOneWinner(await race(name)) })),
   );

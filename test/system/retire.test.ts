@@ -21,7 +21,7 @@ beforeAll(async () => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   const names = [...Array.from({ length: 20 }, (_, at) => `ledger.${at}`), 'pay.2020-01-01.a', 'keys.abc'];
   await Promise.all(names.map((name) => registers.write(name, `value of ${name}`)));
-}, 120_000);
+});
 afterAll(() => cluster?.stop());
 
 const stele = (line: string, env = {}) =>

@@ -38,7 +38,7 @@ async function stop(process: MemberProcess): Promise<void> {
 /** Starts a member of the first release on a store, and waits until it serves. */
 async function startEarlier(id: string, dataDir?: string, flags?: readonly string[]): Promise<MemberProcess> {
   const process = cluster.start(id, dataDir, flags, main());
-  await expect.poll(process.log, { timeout: 30_000 }).toContain('"state":"serving"');
+  await expect.poll(process.log).toContain('"state":"serving"');
   return process;
 }
 
@@ -58,9 +58,7 @@ test.skipIf(FIRST === undefined)(
     // A member of the cluster itself, replaced as members of later releases can be.
     await stop(cluster.process('n3'));
     const replaced = cluster.start('n3');
-    await expect
-      .poll(replaced.log, { timeout: 30_000 })
-      .toContain('Other members (n1, n2) still run an earlier release');
+    await expect.poll(replaced.log).toContain('Other members (n1, n2) still run an earlier release');
     await stop(replaced);
     await startEarlier('n3');
   },
@@ -118,11 +116,11 @@ test.skipIf(FIRST === undefined)(
       const home = await mkdtemp(join(directory, 'late-'));
       for (const member of late) await initStoreBy(main(), join(home, member), member, late);
       const processes = late.map((member) => cluster.start(member, join(home, member), [], main()));
-      await expect.poll(clashes, { timeout: 30_000 }).toEqual(taken);
+      await expect.poll(clashes).toEqual(taken);
       await setTimeout(DEFAULT_SETTINGS.peerSilentMs + 1_000);
       expect(await clashes()).toEqual(taken);
       for (const process of processes) await stop(process);
-      await expect.poll(clashes, { timeout: 30_000 }).toEqual([null, null, null]);
+      await expect.poll(clashes).toEqual([null, null, null]);
     }
   },
 );

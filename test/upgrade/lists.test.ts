@@ -25,7 +25,6 @@ async function namesIn(items: AsyncIterable<{ readonly name: string }>): Promise
 
 test.skipIf(UNORDERED === undefined)(
   'the libraries of release 0.1.4 and of this one get whole lists at every step of an upgrade',
-  { timeout: 180_000 },
   async () => {
     release = await buildRelease(UNORDERED ?? '');
     const earlier: { createRegisters: typeof createRegisters } = await import(join(release, 'dist/client/index.js'));

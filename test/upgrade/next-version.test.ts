@@ -56,7 +56,7 @@ test('members speak the next version of their messages once all of them know it,
           tries += 1;
           return openingsOf(cluster, `next.${tries}`);
         };
-        await expect.poll(openings, { timeout: 10_000 }).toEqual(new Set([0xd7]));
+        await expect.poll(openings).toEqual(new Set([0xd7]));
       },
     });
     expect(problems).toEqual([]);

@@ -5,13 +5,12 @@ import { SHIPPED } from './rules.ts';
 import { search } from './search.ts';
 import { CHANGES, SMALL_WORLDS } from './worlds.ts';
 
-const TEST_TIMEOUT_MS = 120_000;
 /** More than any of these needs: a search that meets a limit is a failure here. */
 const LIMITS = { statesMax: 1_000_000, budgetMs: Number.POSITIVE_INFINITY, now: () => performance.now() };
 
 describe('every interleaving of a change of members', () => {
   for (const world of SMALL_WORLDS) {
-    it(`keeps its promises: ${world.title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+    it(`keeps its promises: ${world.title}`, () => {
       const report = search(world, LIMITS);
       expect(report.story).toEqual([]);
       expect(report.complete).toBe(true);
@@ -20,7 +19,7 @@ describe('every interleaving of a change of members', () => {
   }
 
   for (const world of CHANGES) {
-    it(`always has a way on: ${world.title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+    it(`always has a way on: ${world.title}`, () => {
       const { states, story } = progressOf(world, SHIPPED);
       expect(story).toEqual([]);
       expect(states).toBeGreaterThan(10);
@@ -30,20 +29,18 @@ describe('every interleaving of a change of members', () => {
 
 describe('a search of epochs that can fail', () => {
   for (const { title, world, rules } of CONTROLS) {
-    it(`catches ${title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+    it(`catches ${title}`, () => {
       expect(search(world, LIMITS, rules).story.length).toBeGreaterThan(1);
     });
   }
 
   for (const { title, world, rules } of STOPPING) {
-    it(`catches a change that stops the cluster: ${title}`, { timeout: TEST_TIMEOUT_MS }, () => {
+    it(`catches a change that stops the cluster: ${title}`, () => {
       expect(progressOf(world, rules).stuck).toBeGreaterThan(0);
     });
   }
 
-  it('finds nothing in the worlds of the controls when the rules are the shipped ones', {
-    timeout: TEST_TIMEOUT_MS,
-  }, () => {
+  it('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
     for (const world of new Set(CONTROLS.map((control) => control.world))) {
       const { story, complete } = search(world, LIMITS);
       expect({ title: world.title, story, complete }).toEqual({ title: world.title, story: [], complete: true });

@@ -182,7 +182,7 @@ describe('nothing is left of a node on its connection', () => {
     const nats = await embedding.connect({ maxReconnectAttempts: 1, reconnectTimeWait: 20 });
     await embedding.node(nats);
     await embedding.server.kill();
-    await vi.waitFor(() => expect(last).toHaveBeenCalled(), 10_000);
+    await expect.poll(() => last.mock.calls).not.toHaveLength(0);
     last.mockRestore();
     await new Promise((resolve) => setImmediate(resolve));
     expect(unhandled).toEqual([]);
@@ -244,7 +244,7 @@ describe('a listener of an embedded node', () => {
     await settleWrite(nats, 'first', 'v', 'op');
     await first.node.drain();
     const { node } = await embedding.node(nats);
-    await vi.waitUntil(() => node.status().state === 'serving');
+    await expect.poll(() => node.status().state).toBe('serving');
     await new Promise<void>((resolve) => {
       node.subscribe((event) => event.type === 'state' && event.state === 'serving' && resolve());
     });

@@ -56,7 +56,7 @@ const ROWS = [
 ].flatMap((acts) => ['one turn', 'one after the other'].map((when) => [acts.join(', '), when, acts] as const));
 
 describe('a stop in any order', () => {
-  test.each(ROWS)('%s in %s: settles, and leaves the store free', { timeout: 60_000 }, async (_, when, acts) => {
+  test.each(ROWS)('%s in %s: settles, and leaves the store free', async (_, when, acts) => {
     const nats = await embedding.connect();
     const { node } = await embedding.node(nats, { settings: { drainTimeoutMs: DRAIN_TIMEOUT_MS } });
     await settleWrite(nats, 'stopping', 'v', 'op');
@@ -80,7 +80,7 @@ describe('a stop in any order', () => {
     }
   });
 
-  test('with operations under way that nobody answers', { timeout: 60_000 }, async () => {
+  test('with operations under way that nobody answers', async () => {
     const nats = await embedding.connect();
     const { node } = await embedding.node(nats, { settings: { drainTimeoutMs: 300 } });
     await settleWrite(nats, 'stopping', 'v', 'op');
