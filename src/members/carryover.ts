@@ -117,16 +117,26 @@ export class Comparison {
   }
 }
 
+/** Reads from the name of a part of a carryover who wrote it, and how many parts that member had begun by then. */
+export function writerOfPart(name: string): { readonly session: string | undefined; readonly part: number } {
+  const [session, part] = name.split('.').slice(-2);
+  return { session, part: Number(part) };
+}
+
 /** Writes and reads the registers that end an epoch. */
 export class EpochRegisters {
   readonly #context: MemberContext;
   readonly #parts: CarryoverParts;
-  /** The number of parts of carryovers that this member has written. */
   #written = 0;
 
   constructor(context: MemberContext, parts: CarryoverParts) {
     this.#context = context;
     this.#parts = parts;
+  }
+
+  /** The number of parts of carryovers that this member has begun to write. */
+  get written(): number {
+    return this.#written;
   }
 
   /** Proposes a value. Returns the decision, which may be another member's, or undefined after a timeout. */

@@ -6,8 +6,8 @@ import { encodeChoice } from '../formats/epoch.ts';
 import { JOURNAL_END, type PulledRegister } from '../formats/journal.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { followedOf, type JournalBefore, NO_EPOCH, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
-import { type Decision, registerOfEpoch } from '../protocol/register.ts';
-import { Comparison, type EpochRegisters } from './carryover.ts';
+import { type Decision, epochOfCarryover, registerOfEpoch } from '../protocol/register.ts';
+import { Comparison, type EpochRegisters, writerOfPart } from './carryover.ts';
 import { Delays } from './delays.ts';
 import type { Peers } from './peers.ts';
 import { type Sealed, Seals } from './seals.ts';
@@ -28,6 +28,8 @@ const LACKED_BYTES_MAX = 65_536;
 const STALLED_MS = 3_000;
 /** A change is abandoned after this many requests for seals that a majority answers, but too few of the next members. */
 const SEAL_ROUNDS = 3;
+/** A coordinator that has worked for this long gives way to one that is further. A quick one has finished by then. */
+const GIVE_WAY_AFTER_MS = 3_000;
 
 /** Ends an epoch: seals the members, collects the carryover of the best majority, and gets the next members chosen. */
 export class Coordinator {
@@ -46,6 +48,9 @@ export class Coordinator {
   readonly #lagging = new Set<MemberId>();
   /** The lagging members that were waited for. Whatever they still lack goes into the carryover. */
   readonly #awaited = new Set<MemberId>();
+  #beganMs: number | undefined;
+  /** The highest number of a part that any coordinator has got decided. */
+  #furthestPart = 0;
 
   constructor(context: MemberContext, parts: CoordinatorParts) {
     this.#context = context;
@@ -55,8 +60,9 @@ export class Coordinator {
 
   /** Seals a majority that has enough of the next members. If those stay silent, the present members go on. */
   async seal(step: Step): Promise<'MAJORITY_SEALED' | 'FAILED'> {
-    const { life, rules } = this.#context;
+    const { life, rules, clock } = this.#context;
     const { epoch } = this.#parts.peers;
+    this.#beganMs ??= clock.now();
     step.waitsFor('waits for a majority to admit it, or for a member of the next epoch');
     // Others do not count the votes of this member before they admit it.
     if (life.state !== 'serving') return await step.pause().then(() => 'FAILED');
@@ -150,6 +156,21 @@ export class Coordinator {
       .map(({ member, storeId, commit }) => ({ member, storeId, commit }));
     const value = encodeChoice({ number, replicas, seals: storesOf(this.#counted), carryover, journals });
     return await registers.write(registerOfEpoch(number), value);
+  }
+
+  /**
+   * Notes a decided register, and returns whether to leave the work to the coordinator that wrote it. Several of them
+   * send the same values over the same links, and on a slow link they all time out. Only a part beyond all earlier
+   * ones counts, so a member that keeps crashing and beginning anew holds nobody up.
+   */
+  isOvertakenBy(name: string): boolean {
+    const { store, clock, credentials } = this.#context;
+    if (epochOfCarryover(name) !== store.identity.epoch + 1) return false;
+    const { session, part } = writerOfPart(name);
+    if (part <= this.#furthestPart) return false;
+    this.#furthestPart = part;
+    const isSlow = this.#beganMs !== undefined && clock.now() - this.#beganMs >= GIVE_WAY_AFTER_MS;
+    return isSlow && session !== credentials().session && part >= this.#parts.registers.written;
   }
 
   #isEnough(sealed: readonly Replica[]): boolean {

@@ -16,6 +16,8 @@ export interface ReconfigurationWork {
   awaitLaggard(): void;
   /** Gets the carryover and the next members decided. `CHOSEN` or `FAILED` follows. */
   choose(): void;
+  /** Gives up the present attempt to end the epoch. */
+  giveWay(): void;
   /** Saves the carryover, if the seal of this store counted. `READY` follows then. */
   takeOver(): void;
   /** Copies from a member of a later epoch. `READY` follows, or `FAILED` if none of them answers. */
@@ -35,6 +37,8 @@ export type ReconfigurationEvent =
   /** A sealed member lags, and its seal is needed. */
   | { type: 'LAGGING' }
   | { type: 'COLLECTED' }
+  /** This member is slow to end the epoch, and another one is further and has just made progress. */
+  | { type: 'OVERTAKEN' }
   /** The members of the next epoch are chosen. */
   | { type: 'CHOSEN' }
   /** A member votes in a later epoch that names this store. */
@@ -68,6 +72,7 @@ export const reconfigurationMachine = setup({
     collect: ({ context }) => context.work.collect(),
     awaitLaggard: ({ context }) => context.work.awaitLaggard(),
     choose: ({ context }) => context.work.choose(),
+    giveWay: ({ context }) => context.work.giveWay(),
     takeOver: ({ context }) => context.work.takeOver(),
     copy: ({ context }) => context.work.copy(),
     enter: ({ context }) => context.work.enter(),
@@ -84,12 +89,12 @@ export const reconfigurationMachine = setup({
     },
     sealed: {
       description: 'The store is sealed, so the member votes only on who the next members are.',
-      on: { CHANGE: 'endingEpoch', ...MOVE_ON },
+      on: { CHANGE: 'endingEpoch', OVERTAKEN: { target: 'sealed', reenter: true }, ...MOVE_ON },
       after: { patience: 'endingEpoch' },
     },
     endingEpoch: {
       initial: 'sealing',
-      on: MOVE_ON,
+      on: { OVERTAKEN: { target: 'sealed', actions: 'giveWay' }, ...MOVE_ON },
       states: {
         sealing: { entry: 'seal', on: { MAJORITY_SEALED: 'collecting', FAILED: 'pausing' } },
         collecting: {

@@ -145,8 +145,9 @@ export class Reconfiguration implements ReconfigurationWork {
     }, fail);
   }
 
-  /** Learns who the members of the next epoch are. */
+  /** Learns who the members of the next epoch are, or how far another member is with choosing them. */
   onDecided(name: string, { proposal }: Decision): void {
+    if (this.#coordinator.isOvertakenBy(name)) this.child.send({ type: 'OVERTAKEN' });
     if (name !== registerOfEpoch(this.#context.store.identity.epoch + 1) || this.isChosen) return;
     this.#choice = decodeChoice(proposal.value);
     this.child.send({ type: 'CHOSEN' });
@@ -186,6 +187,10 @@ export class Reconfiguration implements ReconfigurationWork {
       this.onDecided(name, decision);
       return undefined;
     });
+  }
+
+  giveWay(): void {
+    this.#steps.run(async (step) => void step.waitsFor('waits for another member to end the epoch'));
   }
 
   takeOver(): void {

@@ -8,6 +8,7 @@ import {
   drainAcrossAnEpoch,
   largeCarryoverOnASlowLink,
   returnOnASlowLink,
+  rivalsOnASlowLink,
   undecidedValuesOnASlowLink,
 } from './scenarios/majority.ts';
 import { play, type Scenario } from './scene.ts';
@@ -32,6 +33,18 @@ describe('a majority that is up serves', () => {
       1,
     );
   });
+});
+
+it('members that end an epoch over one slow link leave it to the one that is furthest', async () => {
+  let epochs: number[] = [];
+  const change: Scenario = async (scene) => {
+    await rivalsOnASlowLink(scene);
+    // If none gave way, they would need 14 times as long as the link.
+    await scene.pass(8 * 4_800);
+    epochs = ['n3', 'n4', 'n5'].map((member) => scene.host(member).disk.epoch);
+  };
+  expect([...explain(await play(change, { members: 5 }))]).toEqual([]);
+  expect(epochs).toEqual([1, 1, 1]);
 });
 
 it('no epoch is chosen on too few seals, whichever the coordinator picks', async () => {

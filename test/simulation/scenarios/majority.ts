@@ -98,6 +98,22 @@ export const largeCarryoverOnASlowLink: Scenario = async (scene) => {
   await scene.expectService(['n2', 'n3'], 1_000);
 };
 
+/**
+ * The members change while n4 and n5 have votes on 600 kB of writes. n3 is needed, and its link carries that in 4.8 s.
+ * All three lose patience and begin to end the epoch.
+ */
+export const rivalsOnASlowLink: Scenario = async (scene) => {
+  await scene.start();
+  const unreached = ['n2', 'n3'].map((to) => scene.lose({ from: 'n1', to }));
+  const unheard = ['n4', 'n5'].map((from) => scene.lose({ from, to: 'n1' }));
+  for (let at = 0; at < 20; at += 1) void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(30_000), `${at}`);
+  await scene.pass(50);
+  for (const member of ['n1', 'n2']) scene.host(member).vanish();
+  for (const loss of [...unreached, ...unheard]) loss.end();
+  scene.world.network.links.limit('n3', 1);
+  scene.change('n3', {});
+};
+
 /** The coordinator's clock is set back while it waits for pages of the others, so that they seem to be very quick. */
 export const clockSetBackDuringAChange: Scenario = async (scene) => {
   await scene.start();
