@@ -1,8 +1,8 @@
-import { JOURNAL_START, type JournalPosition, PULLED_REGISTERS_MAX, type Pulled } from '../formats/journal.ts';
-import type { Clock } from '../ports.ts';
+import { JOURNAL_START, type JournalPosition, type Pulled } from '../formats/journal.ts';
 import type { Held } from '../protocol/epochs.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
+import { ReadWindow } from './read-window.ts';
 import { GoneError, heldAt, offerAt, type PageFilter, type Source } from './source.ts';
 
 export interface FollowerOptions {
@@ -18,17 +18,13 @@ export interface FollowerOptions {
   readonly read?: QuorumRead | undefined;
   /** Whether all pages include the proposals. Otherwise they do while the target lacks most of them. */
   readonly withProposals?: boolean;
-  /** The number of reads in the first step. The default is a whole page. */
-  readonly reads?: number;
-  /** The time that the reads of a step should take. Their number adapts to it. */
-  readonly pace?: { readonly clock: Clock; readonly stepMs: () => number };
+  /** Limits the reads in a step. The default does not grow. */
+  readonly window?: ReadWindow;
   readonly rules?: Pick<Rules, 'decisionIn'>;
 }
 
 /** The most undecided registers that are checked again at a time, if they are not read. */
 const UNDECIDED_MAX = 1_024;
-/** The upper limit for the reads in a step, as their number adapts. */
-const READS_MAX = 2_048;
 
 /** An undecided register is read at each of its first checks. */
 const EAGER_CHECKS = 4;
@@ -45,8 +41,8 @@ interface Undecided {
 const NO_TARGET: Target = { lacking: () => [], take: () => undefined };
 
 /**
- * Copies a journal from a source to a target. It keeps the position, the undecided registers, and the size
- * of a step. After an error it continues where it was.
+ * Copies a journal from a source to a target. It keeps the position and the undecided registers, so after an error it
+ * continues where it was.
  */
 export class Follower {
   readonly #source: Source;
@@ -57,7 +53,7 @@ export class Follower {
   #next: JournalPosition | undefined;
   #unread: readonly string[] = [];
   readonly #undecided: Map<string, Undecided>;
-  #readsMax: number;
+  readonly #window: ReadWindow;
   #lackedShare = 0;
 
   constructor(source: Source, options: FollowerOptions = {}) {
@@ -68,7 +64,7 @@ export class Follower {
     this.#undecided = new Map(
       options.undecided?.map((name) => [name, { after: options.settledCommit ?? 0, checks: 0 }]),
     );
-    this.#readsMax = options.reads ?? PULLED_REGISTERS_MAX;
+    this.#window = options.window ?? new ReadWindow();
   }
 
   /** The commit up to which the target has every register, except the undecided ones. */
@@ -151,7 +147,7 @@ export class Follower {
   async recheckUndecided(): Promise<void> {
     if (this.#undecided.size === 0) return;
     const { read, rules } = this.#options;
-    const checked = [...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#readsMax);
+    const checked = [...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#window.size);
     const offer = { names: checked.map(([name]) => name), statesOf: (names: readonly string[]) => this.#marked(names) };
     const unmarked = new Set((await copyMarked(offer, this.#target, rules)).unmarked);
     const due: string[] = [];
@@ -187,20 +183,20 @@ export class Follower {
   }
 
   async #readSome(): Promise<boolean> {
-    const some = this.#unread.slice(0, this.#readsMax);
+    const some = this.#options.read === undefined ? this.#unread : this.#unread.slice(0, this.#window.size);
     if (!(await this.#settle(some))) return false;
     this.#unread = this.#unread.slice(some.length);
     return true;
   }
 
   /**
-   * Reads registers from all members: fewer of them next time if a read failed, and more if they were quick.
+   * Reads registers from all members.
    * @returns whether the target has the decided ones, so that they need not be read again.
    */
   async #settle(names: readonly string[]): Promise<boolean> {
     if (names.length === 0) return true;
-    const { read = (_, done) => done({ outcome: 'empty' }), pace } = this.#options;
-    const startedMs = pace?.clock.now() ?? 0;
+    const { read = (_, done) => done({ outcome: 'empty' }) } = this.#options;
+    const report = this.#window.begin(names.length);
     const { undecided, failed } = await copyByReads(names, this.#target, read);
     const stillUndecided = new Set(undecided);
     for (const name of names) {
@@ -208,10 +204,7 @@ export class Follower {
         this.#undecided.set(name, this.#undecided.get(name) ?? { after: this.commit, checks: 0 });
       else if (!failed.has(name)) this.#undecided.delete(name);
     }
-    if (failed.size > 0) this.#readsMax = Math.max(1, Math.min(this.#readsMax, names.length) >> 1);
-    else if (pace !== undefined && pace.clock.now() - startedMs < pace.stepMs()) {
-      this.#readsMax = Math.min(READS_MAX, this.#readsMax + (this.#readsMax >> 3) + 1);
-    }
+    report(failed.size === 0);
     return failed.size === 0;
   }
 }

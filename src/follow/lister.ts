@@ -14,6 +14,7 @@ import type { Clock, NamePage, NameRange, Store } from '../ports.ts';
 import { isOfSystem } from '../protocol/register.ts';
 import type { QuorumRead } from './copy.ts';
 import type { ListBarrier } from './list-barrier.ts';
+import { ReadWindow } from './read-window.ts';
 
 /** The time for a page once the barrier is passed. A page that takes longer is cut short. */
 const PAGE_MS = 250;
@@ -31,6 +32,7 @@ const NAMES_READ_MAX = 512;
 interface ListerParts {
   readonly store: Pick<Store, 'identity' | 'namesAfter' | 'retired'>;
   readonly clock: Clock;
+  readonly settings: { readonly phaseTimeoutMs: number };
   readonly barrier: Pick<ListBarrier, 'wait'>;
   readonly read: QuorumRead;
 }
@@ -49,10 +51,12 @@ interface Page {
  */
 export class Lister {
   readonly #parts: ListerParts;
+  readonly #window: ReadWindow;
   #pages = 0;
 
   constructor(parts: ListerParts) {
     this.#parts = parts;
+    this.#window = new ReadWindow(parts);
   }
 
   /** Returns the next page. It has every register of its range that was decided before the call. */
@@ -93,22 +97,29 @@ export class Lister {
     }
   }
 
-  /** Keeps the decided registers, until the page is full or its time is up. Undefined if a read failed. */
+  /**
+   * Keeps the decided registers, until the page is full, its time is up, or a read fails. The next page begins with the
+   * failed reads, and makes fewer of them at once. Undefined if the first ones fail.
+   */
   async #decidedAmong({ names, next }: NamePage, request: ListRequest, endMs: number): Promise<Page | undefined> {
     const { withValues, limit } = request;
-    const step = withValues ? VALUES_READ_MAX : NAMES_READ_MAX;
+    const stepMax = withValues ? VALUES_READ_MAX : NAMES_READ_MAX;
     const registers: Listed[] = [];
     let room = request.bytesMax;
-    for (let from = 0; from < names.length; from += step) {
-      if (from > 0 && this.#parts.clock.now() >= endMs) return { registers, next: names[from - 1]?.name };
-      const decided = await this.#readUnknown(names.slice(from, from + step), withValues);
-      if (decided === undefined) return undefined;
+    let soFar: Page | undefined;
+    for (let from = 0; from < names.length; ) {
+      if (soFar !== undefined && this.#parts.clock.now() >= endMs) return soFar;
+      const some = names.slice(from, from + Math.min(this.#window.size, stepMax));
+      const decided = await this.#readUnknown(some, withValues);
+      if (decided === undefined) return soFar;
       for (const register of decided) {
         room -= bytesOf(register);
         const isFull = registers.length === limit || (room < 0 && registers.length > 0);
         if (isFull) return { registers, next: registers.at(-1)?.name };
         registers.push(register);
       }
+      from += some.length;
+      soFar = { registers, next: some.at(-1)?.name };
     }
     return { registers, next };
   }
@@ -122,17 +133,24 @@ export class Lister {
       new Promise<[string, ReadResult | undefined]>((resolve) => {
         this.#parts.read(name, (result) => resolve([name, result]));
       });
+    const report = this.#window.begin(unknown.length);
     const results = new Map(await Promise.all(unknown.map(read)));
+    const hasSucceeded = [...results.values()].every(isAnswered);
+    report(hasSucceeded);
+    if (!hasSucceeded) return undefined;
     const decided: Listed[] = [];
     for (const { name } of names) {
       const result = results.get(name);
       if (!results.has(name)) decided.push({ name, decision: undefined });
       else if (result?.outcome === 'decided')
         decided.push({ name, decision: withValues ? result.decision : undefined });
-      else if (result?.outcome !== 'empty' && !isRetired(result)) return undefined;
     }
     return decided;
   }
+}
+
+function isAnswered(result: ReadResult | undefined): boolean {
+  return result?.outcome === 'decided' || result?.outcome === 'empty' || isRetired(result);
 }
 
 /** Adds the names that only peers have to the page whose range they are in. */

@@ -5,6 +5,7 @@ import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { QuorumRead } from './copy.ts';
 import { Follower } from './follower.ts';
+import { ReadWindow } from './read-window.ts';
 import { unretired } from './retired-source.ts';
 import { SavedPosition } from './saved-position.ts';
 import type { Source } from './source.ts';
@@ -37,8 +38,6 @@ type End = NonNullable<Pulled['end']>;
  * Otherwise the journal could grow faster than it is read.
  */
 const UNSURE_MS_MAX = 3_000;
-/** The number of registers that are read together at first. */
-const READS_INITIAL = 64;
 
 /** Decides which parts of a peer's journal this member has to follow, to have every decision in it. */
 export class PeerJournal {
@@ -61,14 +60,13 @@ export class PeerJournal {
 
   /** Continues at the last position, also after a restart. */
   constructor(context: FollowerContext, replica: Replica, source: Source, target: FollowingStore) {
-    const { store, rules, clock, settings } = context;
+    const { store, rules } = context;
     this.#saved = new SavedPosition(store, replica);
     const lacking = async (names: readonly string[]) => {
       const own = await store.load(names);
       return unretired(store, names).filter((name) => rules.mustTake(own.get(name)));
     };
     const { take, read } = target;
-    const pace = { clock, stepMs: () => settings.phaseTimeoutMs / 4 };
     this.#context = context;
     this.replica = replica;
     this.#source = source;
@@ -77,8 +75,7 @@ export class PeerJournal {
       ...this.#saved.start,
       target: { lacking, take },
       read,
-      reads: READS_INITIAL,
-      pace,
+      window: new ReadWindow(context),
       rules,
     });
   }

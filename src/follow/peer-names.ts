@@ -3,6 +3,7 @@ import type { Follows } from '../ports.ts';
 import type { QuorumRead, Target } from './copy.ts';
 import { Follower } from './follower.ts';
 import type { FollowerContext } from './peer-journal.ts';
+import { ReadWindow } from './read-window.ts';
 import { unretired } from './retired-source.ts';
 import { countsIn, GoneError, type Source } from './source.ts';
 
@@ -24,6 +25,7 @@ export class PeerNames {
   advancedMs = Number.NEGATIVE_INFINITY;
   readonly #context: FollowerContext;
   readonly #parts: PeerNamesParts;
+  readonly #window: ReadWindow;
   #position: JournalPosition = JOURNAL_START;
   #undecided: readonly string[] = [];
   /** The last pass, and the one that waits for its end. */
@@ -33,6 +35,7 @@ export class PeerNames {
   constructor(context: FollowerContext, parts: PeerNamesParts) {
     this.#context = context;
     this.#parts = parts;
+    this.#window = new ReadWindow(context);
   }
 
   /**
@@ -72,7 +75,7 @@ export class PeerNames {
     if (!(await countsIn(epoch, noting, rules))) return false;
     if (commits <= this.#position.commit) return true;
     const target = { lacking: (names: readonly string[]) => this.#lacking(names), take };
-    const follower = new Follower(source, { after: this.#position, target, read, rules });
+    const follower = new Follower(source, { after: this.#position, target, read, window: this.#window, rules });
     for await (const { next } of follower.pages()) {
       this.#moveTo(next, follower.undecided);
       this.advancedMs = clock.now();

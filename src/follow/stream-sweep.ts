@@ -3,6 +3,7 @@ import type { Decide } from '../protocol/messages.ts';
 import { isOfSystem } from '../protocol/register.ts';
 import type { QuorumRead, Target } from './copy.ts';
 import { Follower } from './follower.ts';
+import type { ReadWindow } from './read-window.ts';
 import { unretired } from './retired-source.ts';
 import type { PageFilter, Source } from './source.ts';
 
@@ -17,6 +18,7 @@ export interface SweepParts {
   readonly stream: DecisionsStream;
   readonly clock: Clock;
   readonly read: QuorumRead;
+  readonly window: ReadWindow;
 }
 
 /** A decision in the stream, and its sequence. */
@@ -73,7 +75,7 @@ export class Sweep implements Target {
       undecided,
       target: this,
       read: this.#read,
-      reads: AT_ONCE,
+      window: this.#parts.window,
       withProposals: true,
     };
     const follower = new Follower(this.#parts.source, options);

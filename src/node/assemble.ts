@@ -5,6 +5,7 @@ import { createOpIds } from '../contract/op-ids.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
+import { ReadWindow } from '../follow/read-window.ts';
 import { StreamEraser } from '../follow/stream-eraser.ts';
 import { StreamKeeper } from '../follow/stream-keeper.ts';
 import type { PositionFile } from '../follow/stream-position.ts';
@@ -141,6 +142,7 @@ export async function assemble(
     stream,
     clock,
     read: (name, done) => member.read(name, done),
+    window: new ReadWindow({ clock, settings }),
     positions: machine.positions,
     isHome: () => isHome(id, store.identity.members),
   });

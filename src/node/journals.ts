@@ -70,7 +70,7 @@ export class Journals {
     const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
     const follows = () => this.catchUp.follows;
     this.#barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, follows });
-    this.lister = new Lister({ store, clock: context.clock, barrier: this.#barrier, read });
+    this.lister = new Lister({ store, clock: context.clock, settings: context.settings, barrier: this.#barrier, read });
   }
 
   stop(): void {

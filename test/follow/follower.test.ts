@@ -82,7 +82,7 @@ test('after reads have failed, it tries half as many as it did', async () => {
     reads += 1;
     done({ outcome: 'unavailable' });
   };
-  const follower = new Follower(onePage, { target: targetOf([]), read, reads: 64 });
+  const follower = new Follower(onePage, { target: targetOf([]), read });
   const counts: number[] = [];
   for (let step = 0; step < 3; step += 1) {
     reads = 0;

@@ -64,7 +64,7 @@ function startWorld(rules = RULES) {
       follows: () => state.follows,
     },
   );
-  const lister = new Lister({ store: own, clock, barrier, read });
+  const lister = new Lister({ store: own, clock, settings: { phaseTimeoutMs: 400 }, barrier, read });
   const page = async (request: Partial<ListRequest> = {}) => {
     const result = await lister.list({ pattern: '>', withValues: false, bytesMax: 100_000, ...request });
     if (result.outcome === 'refused') return { code: result.code };

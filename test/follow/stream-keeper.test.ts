@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
+import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';
 import { StreamKeeper } from '../../src/follow/stream-keeper.ts';
 import type { StreamPosition } from '../../src/follow/stream-position.ts';
@@ -110,7 +111,8 @@ class World {
       setTimeout: this.clock.setTimeout.bind(this.clock),
       clearTimeout: this.clock.clearTimeout.bind(this.clock),
     };
-    const keeper = new StreamKeeper({ store, source, stream, clock, read, positions, isHome: () => isHome });
+    const window = new ReadWindow();
+    const keeper = new StreamKeeper({ store, source, stream, clock, read, window, positions, isHome: () => isHome });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
     this.#keeper = keeper;
     void keeper.run();
@@ -250,6 +252,7 @@ test('a check counts what the stream lacks, and publishes it only for a repair',
   const keeper = new StreamKeeper({
     ...world,
     read: (name, done) => done({ outcome: 'decided', decision: world.decided.get(name) as Decision }),
+    window: new ReadWindow(),
     positions: { read: async () => undefined, write: async () => undefined },
     isHome: () => true,
   });
