@@ -1,5 +1,6 @@
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
+import { NO_EPOCH } from '../protocol/epochs.ts';
 import { type KeptMark, stepOf } from '../protocol/marks.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import type { RuleLog } from './rule-log.ts';
@@ -8,12 +9,14 @@ import type { RuleLog } from './rule-log.ts';
 const LOOK_MS = 250;
 /** The longest that this member counts on from the members' time before it asks for it again. */
 const TRUST_MS = 10_000;
+/** A move is this late before other members make it: the one that takes the writes may be too slow for it. */
+const OVERDUE_MS = 5_000;
 /** An upper bound for the bytes of one move in an entry, besides its name. */
 const AROUND_BYTES = 64;
 
 /**
- * Moves the time marks of the names that have a `keep`, while this member takes the writes. Every member notes since when
- * it has seen each mark where it is, because that limits the next move: see `movedMark`.
+ * Moves the time marks of the names that have a `keep`, if this member takes the writes or a move is overdue. Every member
+ * notes since when it has seen each mark where it is, because that limits the next move: see `movedMark`.
  */
 export class MarkMover {
   readonly #context: MemberContext;
@@ -59,24 +62,28 @@ export class MarkMover {
 
   /** This member's wall clock has no say in when the others are asked: if it were slow, the marks would be stuck. */
   async #look(): Promise<void> {
-    const nowMs = this.#context.clock.now();
+    const { clock, life, store } = this.#context;
+    const nowMs = clock.now();
     const { atMs, aheadMs } = this.#asked;
-    const isDue = this.#moves(nowMs - atMs > TRUST_MS ? Number.POSITIVE_INFINITY : nowMs + aheadMs).length > 0;
-    if (!isDue || !this.#inCharge.takesWrites || this.#log.earlierMember !== undefined) return;
+    const lateMs = this.#inCharge.takesWrites ? 0 : OVERDUE_MS;
+    const isDue = this.#moves(nowMs - atMs > TRUST_MS ? Number.POSITIVE_INFINITY : nowMs + aheadMs, lateMs).length > 0;
+    const isVoting = life.state === 'serving' && store.identity.epoch !== NO_EPOCH;
+    if (!isDue || !isVoting || this.#log.earlierMember !== undefined) return;
     const agreedMs = await this.#log.catchUp();
     if (agreedMs === undefined || this.#isStopped) return;
     this.#asked = { atMs: nowMs, aheadMs: agreedMs - nowMs };
-    const moves = this.#moves(agreedMs);
+    const moves = this.#moves(agreedMs, lateMs);
     if (moves.length > 0) await this.#log.append(moves);
   }
 
-  /** Lists the moves that are due at a time, as many as fit into an entry. */
-  #moves(timeMs: number): readonly Retirement[] {
+  /** Lists the moves that are at least `lateMs` late at a time, as many as fit into an entry. */
+  #moves(timeMs: number, lateMs: number): readonly Retirement[] {
     const { rules, settings, transport } = this.#context;
     const moves: Retirement[] = [];
     let room = batchBytesMaxOf(settings, transport) / 4;
     for (const [name, mark] of this.#marks()) {
-      const before = rules.movedMark(mark, timeMs);
+      const wasDue = rules.movedMark({ ...mark, restedMs: mark.restedMs - lateMs }, timeMs - lateMs) !== undefined;
+      const before = wasDue ? rules.movedMark(mark, timeMs) : undefined;
       if (before === undefined) continue;
       moves.push({ kind: 'time', name, before });
       room -= name.length + AROUND_BYTES;

@@ -60,3 +60,22 @@ it('no epoch is chosen on too few seals, whichever the coordinator picks', async
   await play(change, {}, { rules: { bestSeals: (seals) => seals.slice(0, 1) } });
   expect(epochs).toEqual([0, 0, 0]);
 });
+
+it('a mark moves while the member that takes the writes has a disk too slow for that', async () => {
+  let movedMs = 0;
+  const slowHome: Scenario = async (scene) => {
+    const markMs = () => scene.world.rulesJudge.markOf('pay') ?? Number.NaN;
+    await scene.start();
+    scene.host('n1').disk.commitDelayMs = 1_000;
+    for (let at = 0; at < 100; at += 1) {
+      if (at === 10) void scene.beginRetire('n2', { kind: 'keep', name: 'pay', keepMs: 1_000 });
+      if (at === 20) movedMs = -markMs();
+      // These rules take each entry of the log before n1 can.
+      if (at % 3 === 2) void scene.beginRetire('n2', `gone.${at}`);
+      await scene.pass(200);
+    }
+    movedMs += markMs();
+  };
+  expect([...explain(await play(slowHome))]).toEqual([]);
+  expect(movedMs).toBeGreaterThan(10_000);
+});
