@@ -3,7 +3,7 @@ import type { Held } from '../protocol/epochs.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
 import { ReadWindow } from './read-window.ts';
-import { GoneError, heldAt, offerAt, type PageFilter, type Source } from './source.ts';
+import { GoneError, heldAt, offerOfMarks, type PageFilter, type Source } from './source.ts';
 
 export interface FollowerOptions {
   /** The position to start after. The default is the start of the journal. */
@@ -173,10 +173,9 @@ export class Follower {
   async #beginPage(filter?: PageFilter): Promise<Pulled> {
     const { withProposals = this.isCopying, rules } = this.#options;
     const page = await this.#source({ type: 'pull', after: this.#position, withProposals }, filter);
-    const names = page.registers.map(({ name }) => name);
-    const offer = withProposals ? offerOf(page.registers) : offerAt(this.#source, names);
+    const offer = withProposals ? offerOf(page.registers) : offerOfMarks(this.#source, page.registers);
     const { lacking, unmarked } = await copyMarked(offer, this.#target, rules);
-    this.#lackedShare = lacking / Math.max(1, names.length);
+    this.#lackedShare = lacking / Math.max(1, page.registers.length);
     this.#next = page.next;
     this.#unread = unmarked;
     return page;

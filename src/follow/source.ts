@@ -1,4 +1,4 @@
-import { JOURNAL_START, type Pull, type Pulled, pulledBytes } from '../formats/journal.ts';
+import { JOURNAL_START, type Pull, type Pulled, type PulledRegister, pulledBytes } from '../formats/journal.ts';
 import type { Clock, Follows, PeerMessage, Store, Transport } from '../ports.ts';
 import { countsForList } from '../protocol/catch-up.ts';
 import type { Held, Replica } from '../protocol/epochs.ts';
@@ -64,6 +64,13 @@ export async function countsIn(epoch: number, source: Source, rules = { countsFo
 /** Offers registers by name. The source is asked for the states of those that a target lacks. */
 export function offerAt(source: Source, names: readonly string[]): Offer {
   return { names, statesOf: (lacking) => heldAt(source, lacking) };
+}
+
+/** Offers the registers of a page without proposals. Only decided values are fetched: a read sends the others anyway. */
+export function offerOfMarks(source: Source, registers: readonly PulledRegister[]): Offer {
+  const marked = new Set(registers.flatMap(({ name, decided }) => (decided ? [name] : [])));
+  const isMarked = (name: string) => marked.has(name);
+  return { names: registers.map(({ name }) => name), statesOf: (lacking) => heldAt(source, lacking.filter(isMarked)) };
 }
 
 /** Returns the commit up to which a store has every decision in the journal of another one. */

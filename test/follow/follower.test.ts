@@ -61,6 +61,17 @@ test('without reads, the target gets the marked decisions that it lacks, and the
   expect(follower).toMatchObject({ commit: 3, undecided: ['voted'], settledCommit: 1 });
 });
 
+test('it fetches no value that the journal does not mark as decided', async () => {
+  const journal = journalOf(['voted', 'marked']);
+  const fetched: string[] = [];
+  const source: Source = (pull) => {
+    fetched.push(...(pull.names ?? []));
+    return journal(pull);
+  };
+  await namesFrom(new Follower(source, { target: targetOf([]), withProposals: false }));
+  expect(fetched).toEqual(['marked']);
+});
+
 test('it does not pass a register that could not be read', async () => {
   const held: string[] = [];
   let hasQuorum = false;
