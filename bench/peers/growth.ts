@@ -105,7 +105,9 @@ const measure: Record<(typeof PARTS)[number], Measure> = {
     report.values = await aside(setting, measureValues);
   },
   failover: async (setting, report) => {
-    report.failover = await aside(setting, (own) => measureFailover(own, options.tryTimeout));
+    const [ofThis, ofBefore] = await eachBuild(setting, (own) => measureFailover(own, options.tryTimeout));
+    report.failover = ofThis;
+    report.failoverBefore = ofBefore;
   },
   replaced: async (setting, report) => {
     const { replaced } = options.quick ? QUICK_CHANGED : CHANGED;
@@ -162,7 +164,9 @@ const program = new Command('bench:growth')
     ).argParser(Number),
   )
   .addOption(
-    new Option('--before <main.js>', 'returning, laggard: an earlier build to measure too').argParser(programPath),
+    new Option('--before <main.js>', 'failover, returning, laggard: an earlier build to measure too').argParser(
+      programPath,
+    ),
   )
   .option('--window <n>', 'window: how many registers it holds (default: 1000000)', wholeNumber(10_000, 1e8))
   .option('--no-stream', 'window: without a stream of decisions')

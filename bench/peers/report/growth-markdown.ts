@@ -15,7 +15,7 @@ const MIB_BYTES = 1_048_576;
 /** Writes the report in words and tables. */
 export function growthMarkdown(report: GrowthReport): string {
   const { startedAt, machine, extent, natsServer, registers, members, observers, values, writers } = report;
-  const { failover, replaced, resized, returning, laggard, window, erasing, rules } = report;
+  const { failover, failoverBefore, replaced, resized, returning, laggard, window, erasing, rules } = report;
   const cells = [registers, members, observers, values, writers, rules].flatMap((part) => part?.cells ?? []);
   return [
     '# How stele grows',
@@ -26,7 +26,8 @@ export function growthMarkdown(report: GrowthReport): string {
     ...(members ? partSection('Members', members, extent.inFlight) : []),
     ...(observers ? observersSection(observers, extent.inFlight) : []),
     ...(values ? partSection('Values', values, extent.inFlight) : []),
-    ...(failover ? failoverSection(failover) : []),
+    ...(failover ? failoverSection('One of three members down', failover) : []),
+    ...(failoverBefore ? failoverSection('The same with the earlier build', failoverBefore) : []),
     ...(replaced ? replacementSection(replaced) : []),
     ...(resized ? resizingSection(resized) : []),
     ...(returning ? returnSection(returning) : []),
@@ -91,11 +92,11 @@ function observersSection(part: Part, inFlight: readonly number[]): string[] {
   ];
 }
 
-function failoverSection(failover: Failover): string[] {
+function failoverSection(title: string, failover: Failover): string[] {
   const { inFlight, phaseSeconds, before, during, after, slowestMs, retries, tryTimeoutSeconds } = failover;
   const row = (when: string, rate: number) => [when, figure(rate), times(rate / before)];
   return [
-    '## One of three members down',
+    `## ${title}`,
     '',
     `${inFlight} creates in flight. After ${phaseSeconds} s the home is killed (-9), the member through which all writes go, and ${failover.downSeconds} s later it is started again. The client repeats a request with its operation id when there is no answer within ${tryTimeoutSeconds === undefined ? '0.8 s, and then within 1 s, as the library does' : `${tryTimeoutSeconds} s`}. ${retries} tries were repeated; the slowest request took ${figure(slowestMs)} ms from its first try to its answer, and all were won.`,
     '',

@@ -18,7 +18,9 @@ export interface GrowthReport {
   members?: Part;
   observers?: Part;
   values?: Part;
-  failover?: Failover;
+  failover?: Failover | undefined;
+  /** The same with the build that `--before` names. */
+  failoverBefore?: Failover | undefined;
   replaced?: Replacement;
   resized?: Resizing;
   returning?: readonly Return[];
