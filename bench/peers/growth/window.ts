@@ -46,11 +46,13 @@ export async function measureWindow(setting: Setting, registers: number, withStr
   const cluster = await startStele(site, { name: 'window', main, natsServer, members: 3, nats });
   if (withStream) await until('a stream', site.signal, () => cluster.run('stream', 'create', '--replicas', '1'));
   const sizes: WindowSizes[] = [];
-  let step = 0;
+  // A first mark that came later would make a member read the whole stream once, which takes minutes.
+  await retire(setting, cluster, 'window', { before: 1 });
+  let step = 1;
   for (const windows of WINDOWS) {
-    for (; step < windows * STEPS; step += 1) {
+    for (; step <= windows * STEPS; step += 1) {
       await prefill(setting, cluster, `window.${step}`, registers / STEPS);
-      if (step >= STEPS) await retire(setting, cluster, 'window', { before: step + 1 - STEPS });
+      if (step > STEPS) await retire(setting, cluster, 'window', { before: step + 1 - STEPS });
     }
     sizes.push({
       written: windows * registers,
