@@ -200,7 +200,10 @@ export function drawOptions(seed: number): Options {
   };
   // With a phase that is over before an answer can come, nothing is ever carried out.
   const phaseTimeoutMs = Math.max(drawn.settings.phaseTimeoutMs, Math.ceil(4 * drawn.jitterMs));
-  return { ...drawn, settings: { ...drawn.settings, phaseTimeoutMs } };
+  // Nor is a request to retire, if it has no time for four round trips.
+  const retiringMs = drawn.faults.retireMeanMs > 0 ? Math.ceil(8 * (Math.max(...drawn.wayMs) + drawn.jitterMs)) : 0;
+  const operationTimeoutMs = Math.max(drawn.settings.operationTimeoutMs, retiringMs);
+  return { ...drawn, settings: { ...drawn.settings, phaseTimeoutMs, operationTimeoutMs } };
 }
 
 /** Half of the clusters retire names, and most of those have wrong wall clocks. */
