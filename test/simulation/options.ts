@@ -198,6 +198,10 @@ export function drawOptions(seed: number): Options {
     },
     payloadBytesMax: dice.chance(0.3) ? 4_096 + 100 + dice.below(1_000) : 1_048_576,
   };
+  return withFeasibleTimeouts(drawn);
+}
+
+function withFeasibleTimeouts(drawn: Options): Options {
   // With a phase that is over before an answer can come, nothing is ever carried out.
   const phaseTimeoutMs = Math.max(drawn.settings.phaseTimeoutMs, Math.ceil(4 * drawn.jitterMs));
   // Nor is a request to retire, if it has no time for four round trips.
