@@ -38,6 +38,8 @@ function startWorld(rules = RULES) {
     /** The pulls of pages of the peer's journal, by the commit before each. */
     pulled: [] as number[],
     reads: [] as string[],
+    /** Reads fail if more than this many are made at once. */
+    readsAtOnceMax: Number.POSITIVE_INFINITY,
   };
   const credentials = () => ({ ...processOf('n2'), epoch: state.peerEpoch, commits: peer.commits });
   const source: Source = async (pull) => {
@@ -48,10 +50,16 @@ function startWorld(rules = RULES) {
     const journalEnd = { commit: peer.commits, openingsAfter: 0, incarnation: 0, opening: 0 };
     return await new JournalPages(context, { journalEnd }).read(pull);
   };
+  const batch: ((isLost: boolean) => void)[] = [];
   const read: QuorumRead = (name, done) => {
     state.reads.push(name);
     const isDecided = state.chosen.has(name) || own.recall(name) !== undefined;
-    done(isDecided ? { outcome: 'decided', decision: DECISION } : { outcome: 'empty' });
+    const result = isDecided ? ({ outcome: 'decided', decision: DECISION } as const) : ({ outcome: 'empty' } as const);
+    if (batch.push((isLost) => done(isLost ? { outcome: 'unavailable' } : result)) > 1) return;
+    queueMicrotask(() => {
+      const isLost = batch.length > state.readsAtOnceMax;
+      for (const answer of batch.splice(0)) answer(isLost);
+    });
   };
   const barrier = new ListBarrier(
     { store: own, clock, rules, settings: DEFAULT_SETTINGS, fail: (cause) => expect.unreachable(String(cause)) },
@@ -83,6 +91,22 @@ test('a page has the decided registers of both journals in order, and reads only
   expect(state.reads).toEqual(['c', 'lost']);
   expect(await page({ after: 'a', limit: 2 })).toEqual({ names: ['b', 'c'], after: 'c' });
 });
+
+test.each(['own', 'peer'] as const)(
+  'repeated pages make fewer reads at once, until the votes in the %s journal get through',
+  async (voter) => {
+    const world = startWorld();
+    const names = Array.from({ length: 20 }, (_, at) => `r${10 + at}`);
+    await save(world[voter], VOTED, ...names);
+    for (const name of names) world.state.chosen.add(name);
+    world.state.readsAtOnceMax = 3;
+    const listed: string[] = [];
+    for (let pages = 0; pages < 20 && listed.length < names.length; pages += 1) {
+      listed.push(...((await world.page({ after: listed.at(-1) })).names ?? []));
+    }
+    expect(listed).toEqual(names);
+  },
+);
 
 test('a member that did not begin a list passes the barrier too', async () => {
   const continued = async (rules: typeof RULES) => {

@@ -7,7 +7,6 @@ import {
   deathOfTheSource,
   drainAcrossAnEpoch,
   largeCarryoverOnASlowLink,
-  listsOverASlowLink,
   returnOnASlowLink,
   rivalsOnASlowLink,
   undecidedValuesOnASlowLink,
@@ -21,7 +20,6 @@ describe('a majority that is up serves', () => {
     ['when one of them has to copy over a slow link', returnOnASlowLink, 3],
     ['when the members change while one of five is far behind', changeWithOneFarBehind, 5],
     ['when large undecided values have to cross a slow link', undecidedValuesOnASlowLink, 3],
-    ['when a list has to read many of them', listsOverASlowLink, 5],
     ['when a large carryover has to cross a slow link', largeCarryoverOnASlowLink, 3],
     ['when the clock of the member that ends an epoch is set back', clockSetBackDuringAChange, 3],
   ])('%s', async (_, scenario, members) => {

@@ -85,19 +85,6 @@ export const undecidedValuesOnASlowLink: Scenario = async (scene) => {
   await scene.expectService(['n2', 'n3'], 5_000);
 };
 
-/** The same with 600 kB, which n3 and n4 hold. Lists at n5 read them from n3, whose link needs 4.8 s for them. */
-export const listsOverASlowLink: Scenario = async (scene) => {
-  await scene.start();
-  const unreached = ['n2', 'n5'].map((to) => scene.lose({ from: 'n1', to }));
-  const unheard = ['n3', 'n4'].map((from) => scene.lose({ from, to: 'n1' }));
-  for (let at = 0; at < 20; at += 1) void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(30_000), `${at}`);
-  await scene.pass(50);
-  for (const member of ['n1', 'n2']) scene.host(member).vanish();
-  for (const loss of [...unreached, ...unheard]) loss.end();
-  scene.world.network.links.limit('n3', 1);
-  await scene.expectService(['n3', 'n4', 'n5'], 5_000);
-};
-
 /** The members change while only n3 has votes on 600 kB of writes. The carryover crosses a link of 1 Mbit/s to n2. */
 export const largeCarryoverOnASlowLink: Scenario = async (scene) => {
   await scene.start();
