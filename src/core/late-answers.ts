@@ -41,9 +41,14 @@ export class LateAnswers {
 
   /** Records a late answer, with the bytes of the values that crossed the link for it, in both directions. */
   note(bytes: number, tookMs: number): void {
-    if (bytes < BYTES_MIN) return;
+    if (!isLarge(bytes)) return;
     this.#latest = { phaseMs: Math.max(this.phaseMs, Math.min(PHASE_MS_MAX, 2 * tookMs)), atMs: this.#clock.now() };
   }
+}
+
+/** Returns whether values of this size can fill a slow link. */
+export function isLarge(bytes: number): boolean {
+  return bytes >= BYTES_MIN;
 }
 
 /** Returns the size of the values in some messages. */

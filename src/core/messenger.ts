@@ -80,6 +80,11 @@ export class Messenger {
     return Math.max(this.#context.settings.phaseTimeoutMs, this.#late.phaseMs);
   }
 
+  /** Whether large values have recently taken a majority longer than a phase. */
+  get isLinkSlow(): boolean {
+    return this.#late.phaseMs > this.#context.settings.phaseTimeoutMs;
+  }
+
   /**
    * Asks all members.
    * @returns a function that stops listening for replies.

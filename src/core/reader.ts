@@ -1,76 +1,31 @@
 import type { ReadResult } from '../contract/outcomes.ts';
 import { refusedAsRetired } from '../contract/retirement.ts';
 import type { PassOn } from '../ports.ts';
-import type { MemberId } from '../protocol/ballot.ts';
-import type { Decide, Query, Reply } from '../protocol/messages.ts';
-import type { Finding, Inquiry } from '../protocol/reader.ts';
-import { type Decision, isOfSystem, type RegisterState } from '../protocol/register.ts';
+import { NO_EPOCH } from '../protocol/epochs.ts';
+import type { Decide } from '../protocol/messages.ts';
+import type { Finding } from '../protocol/reader.ts';
+import { type Decision, isOfSystem, type RegisterState, registerOfEpoch } from '../protocol/register.ts';
 import { BatchQueue } from './batch-queue.ts';
 import type { MemberContext } from './context.ts';
 import { type Deadline, Deadlines } from './deadlines.ts';
+import { InquiryBatch } from './inquiry-batch.ts';
+import { isLarge } from './late-answers.ts';
 import type { Learner } from './learner.ts';
 import { fitsMessage, type Messenger } from './messenger.ts';
 import { type ReaderWork, readerMachine } from './reader-machine.ts';
 import type { TaskResult } from './task.ts';
 import type { Tasks } from './tasks.ts';
-import { type Worker, WorkerBatch, workerPool } from './workers.ts';
+import { type Worker, workerPool } from './workers.ts';
 
-/** A batch of inquiries, one for each register, sent as one message. */
-class InquiryBatch extends WorkerBatch implements ReaderWork {
-  readonly readGraceMs: number;
-  readonly #messenger: Messenger;
-  readonly #inquiries: Map<string, Inquiry>;
-  readonly #onDone: (findings: ReadonlyMap<string, Finding>) => void;
+/*
+ * A reader cannot know the size of the answers that it asks for. If they are still queued on a slow link when the phase
+ * times out, asking again would queue them a second time. So after a timeout, the reader sends probes instead: queries
+ * with a tiny answer, which waits in the same queue. Once a majority answers one, the reads go on. If a message was
+ * merely lost, that costs one more round trip.
+ */
 
-  constructor(
-    context: MemberContext,
-    messenger: Messenger,
-    worker: Worker<ReaderWork>,
-    names: readonly string[],
-    onDone: (findings: ReadonlyMap<string, Finding>) => void,
-  ) {
-    super(context, worker, messenger.phaseTimeoutMs);
-    this.#messenger = messenger;
-    this.#inquiries = new Map(names.map((name) => [name, context.rules.startInquiry(name)]));
-    this.#onDone = onDone;
-    this.readGraceMs = context.settings.readGraceMs;
-  }
-
-  ask(): void {
-    const queries = Array.from(this.#inquiries.keys(), (name): Query => ({ type: 'query', name }));
-    const onReplies = (from: MemberId, replies: readonly Reply[]) =>
-      this.failOnError(() => {
-        const { onAnswer } = this.context.rules;
-        for (const reply of replies) {
-          const inquiry = this.#inquiries.get(reply.name);
-          if (inquiry !== undefined) this.#inquiries.set(reply.name, onAnswer(inquiry, from, reply));
-        }
-        this.#notifyOfProgress();
-      });
-    this.listenUntilDone(this.#messenger.ask(queries, onReplies));
-  }
-
-  report(): void {
-    this.finish(() => {
-      const findings = Array.from(this.#inquiries, ([name, inquiry]) => [name, this.#findingOf(inquiry)] as const);
-      this.#onDone(new Map(findings));
-    });
-  }
-
-  #notifyOfProgress(): void {
-    let isDivided = false;
-    for (const inquiry of this.#inquiries.values()) {
-      const { type } = this.#findingOf(inquiry);
-      if (type === 'pending') return;
-      isDivided ||= type === 'divided';
-    }
-    this.notify({ type: isDivided ? 'DIVIDED' : 'SETTLED' });
-  }
-
-  #findingOf(inquiry: Inquiry): Finding {
-    return this.context.rules.findingOf(inquiry, this.context.members);
-  }
-}
+/** The register that a probe asks for. Nobody writes it. */
+const PROBED_NAME = registerOfEpoch(NO_EPOCH);
 
 interface Caller {
   readonly read: SharedRead;
@@ -84,6 +39,8 @@ interface SharedRead {
   readonly name: string;
   readonly callers: Set<Caller>;
   isSent: boolean;
+  /** Whether some member is known to have a vote with a large value. */
+  isLarge: boolean;
   /** See `ReadResult`. */
   heldBytes?: number;
 }
@@ -105,6 +62,8 @@ export class QuorumReader {
   readonly #freeWorker: () => Worker<ReaderWork>;
   readonly #deadlines: Deadlines<Caller>;
   #isLeftBehind = false;
+  /** Whether a batch has timed out, and no probe has been answered since. */
+  #mustProbe = false;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, tasks: Tasks) {
     const { settings, clock } = context;
@@ -134,7 +93,7 @@ export class QuorumReader {
   }
 
   #startRead(name: string): SharedRead {
-    const read: SharedRead = { name, callers: new Set(), isSent: false };
+    const read: SharedRead = { name, callers: new Set(), isSent: false, isLarge: false };
     this.#joinable.set(name, read);
     this.#queue.add(read);
     return read;
@@ -177,7 +136,7 @@ export class QuorumReader {
       const names = reads.map(({ name }) => name);
       const states = store.find(names) ?? (await store.load(names));
       const undecided = reads.filter((read) => !this.#answerFromStore(states.get(read.name), read));
-      const asked = undecided.filter((read) => !this.#passOn(read));
+      const asked = undecided.filter((read) => !this.#passOn(read) && !this.#finishInTurn(read));
       if (asked.length > 0) await this.#askMembers(asked);
     } catch (cause) {
       fail(cause);
@@ -194,18 +153,36 @@ export class QuorumReader {
       return true;
     }
     const heldBytes = state?.accepted?.proposal.value.length ?? 0;
+    read.isLarge ||= isLarge(heldBytes);
     if (!fitsMessage(heldBytes, this.#context.transport)) read.heldBytes = heldBytes;
     if (!state?.decided || state.accepted === null) return false;
     this.#answer(read, decided(state.accepted));
     return true;
   }
 
+  /**
+   * Leaves a read to a paced round if its value is large and a link seems slow: see `Turns`. A query would only carry
+   * the value once more.
+   * @returns whether it did.
+   */
+  #finishInTurn(read: SharedRead, hasTimedOut = false): boolean {
+    const { name } = read;
+    const isPaced = this.#tasks.isPaced(name) || (read.isLarge && (hasTimedOut || this.#messenger.isLinkSlow));
+    if (!isPaced || isOfSystem(name)) return false;
+    this.#tasks.finishInTurn(name, (result) => this.#answer(read, resultOf(result, read)));
+    return true;
+  }
+
   #askMembers(reads: readonly SharedRead[]): Promise<void> {
     const worker = this.#freeWorker();
-    const names = reads.map(({ name }) => name);
-    const batch = new InquiryBatch(this.#context, this.#messenger, worker, names, (findings) =>
-      this.#onFindings(reads, findings),
-    );
+    const isProbe = this.#mustProbe;
+    const names = isProbe ? [PROBED_NAME] : reads.map(({ name }) => name);
+    const batch = new InquiryBatch(this.#context, this.#messenger, worker, names, (findings) => {
+      const hasTimedOut = names.some((name) => findings.get(name)?.type === 'pending');
+      if (hasTimedOut || isProbe) this.#mustProbe = hasTimedOut;
+      for (const read of reads) read.isLarge ||= batch.hasLargeVote(read.name);
+      this.#onFindings(reads, findings);
+    });
     return worker.run(batch, { type: 'READ' });
   }
 
@@ -255,10 +232,12 @@ export class QuorumReader {
         this.#answer(read, refusedAsRetired(read.name));
         return;
       case 'divided':
-        this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
+        if (!this.#finishInTurn(read))
+          this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
         return;
       case 'pending':
-        // No majority answered in time. Ask again if anybody still waits.
+        if (this.#finishInTurn(read, this.#mustProbe)) return;
+        // No majority answered in time, or only a probe was sent. Ask again if anybody still waits.
         if (read.callers.size > 0) this.#queue.add(read);
         else this.#answer(read, unavailable(read));
         return;

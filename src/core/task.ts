@@ -41,6 +41,8 @@ export class Task {
   isDone = false;
   /** Set before the first proposal is sent. */
   isProposed = false;
+  /** Set while its rounds take turns: see `Turns`. This waiter keeps the task going after its readers have given up. */
+  keeper: Waiter | undefined;
   readonly #onUndecided: (task: Task, outcome: Undecided) => void;
 
   /** @param onUndecided continues the task after a round that left it undecided. */

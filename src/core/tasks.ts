@@ -3,6 +3,10 @@ import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import { Deadlines } from './deadlines.ts';
 import { Task, type TaskResult, type Undecided, type Waiter } from './task.ts';
+import { Turns } from './turns.ts';
+
+/** How long a task is paced. It goes on without readers meanwhile, so that the next ones find its register decided. */
+const PACED_TASK_MS = 60_000;
 
 /** Gets the registers of tasks decided: see `Proposer`. */
 interface Proposing {
@@ -19,10 +23,12 @@ export class Tasks {
   readonly #proposer: Proposing;
   readonly #tasks = new Map<string, Task>();
   readonly #deadlines: Deadlines<Waiter>;
+  readonly #turns: Turns;
 
   constructor(context: MemberContext, proposer: Proposing) {
     this.#context = context;
     this.#proposer = proposer;
+    this.#turns = new Turns(context, (task) => proposer.propose(task));
     this.#deadlines = new Deadlines(context.clock, context.settings.operationTimeoutMs, (waiter) => {
       this.#settle(waiter, { type: 'timeout', isProposed: waiter.task.isProposed });
     });
@@ -35,6 +41,8 @@ export class Tasks {
   write(name: string, proposal: Proposal, settle: (result: TaskResult) => void): void {
     const task = this.#join(name, proposal, settle);
     if (task !== undefined) this.#proposer.open(task);
+    // A writer does not wait for a turn.
+    else this.#stopPacing(this.#tasks.get(name));
   }
 
   /** Runs a round for a register about which a read got conflicting answers. It proposes no value of its own. */
@@ -43,11 +51,37 @@ export class Tasks {
     if (task !== undefined) this.#proposer.propose(task);
   }
 
+  /** Like `finish`, but the rounds take turns with those of other registers, and outlast the reader. */
+  finishInTurn(name: string, settle: (result: TaskResult) => void): void {
+    const task = this.#join(name, null, settle);
+    if (task === undefined) return;
+    const { clock } = this.#context;
+    const timer = clock.setTimeout(() => this.#stopPacing(task), PACED_TASK_MS);
+    task.keeper = { task, proposal: null, joinedAt: task.rounds, settle: () => clock.clearTimeout(timer) };
+    task.waiters.add(task.keeper);
+    this.#turns.add(task);
+  }
+
+  isPaced(name: string): boolean {
+    return this.#tasks.get(name)?.keeper !== undefined;
+  }
+
+  /** Makes a task an ordinary one, which ends with its last waiter. */
+  #stopPacing(task: Task | undefined): void {
+    if (task?.keeper === undefined) return;
+    const { keeper } = task;
+    task.keeper = undefined;
+    const wasWaiting = this.#turns.remove(task);
+    this.#settle(keeper, { type: 'timeout', isProposed: task.isProposed });
+    if (wasWaiting) this.#proposer.propose(task);
+  }
+
   /** Returns all waiters to their callers without an outcome, because the epoch or the member ends. */
   handBack(): void {
     for (const { waiters } of [...this.#tasks.values()]) {
       for (const waiter of waiters) this.#settle(waiter, { type: 'moved' });
     }
+    this.#turns.reset();
   }
 
   /** Answers everybody who waits for this register. */
@@ -79,6 +113,7 @@ export class Tasks {
     if (task.waiters.size === 0) {
       task.isDone = true;
       this.#tasks.delete(task.name);
+      if (task.keeper !== undefined) this.#turns.remove(task);
     }
     waiter.settle(result);
   }
@@ -94,7 +129,8 @@ export class Tasks {
         task.highestBallot,
         outcome.phase === 'beaten' ? outcome.highest : outcome.ballot,
       );
-      this.#retryAfterPause(task);
+      if (task.keeper === undefined) this.#retryAfterPause(task);
+      else this.#turns.add(task);
     }
   };
 

@@ -16,7 +16,7 @@ const { operationTimeoutMs, phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
 const ACCEPTED = { ballot: ballotOf(1, 'n2'), proposal: proposal('v') };
 
 /** The reader of one member of three, whose store, network and rounds are the test. */
-function world({ loadFails = undefined as Error | undefined } = {}) {
+function world({ loadFails = undefined as Error | undefined, isLinkSlow = false } = {}) {
   const stored = new Map<string, RegisterState>();
   const asked: { names: string[]; reply: (from: string, ...replies: Reply[]) => unknown; isStopped: boolean }[] = [];
   const finishing: { name: string; end: (ending: TaskResult) => void }[] = [];
@@ -31,7 +31,8 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
       },
     },
   });
-  const messenger: Pick<Messenger, 'ask' | 'recordDecided'> = {
+  const messenger: Pick<Messenger, 'ask' | 'recordDecided' | 'isLinkSlow'> = {
+    isLinkSlow,
     ask: (requests: readonly Request[], onReplies) => {
       const names = requests.map(({ name }) => name);
       const reply = (from: string, ...replies: Reply[]) => one.isStopped || onReplies(from, replies);
@@ -45,7 +46,12 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
   };
   const learned: string[] = [];
   const learning = { learn: (decides: readonly Decide[]) => learned.push(...decides.map(({ name }) => name)) };
-  const tasks = { finish: (name: string, end: (ending: TaskResult) => void) => finishing.push({ name, end }) };
+  const paced: string[] = [];
+  const tasks: Pick<Tasks, 'finish' | 'finishInTurn' | 'isPaced'> = {
+    finish: (name, end) => finishing.push({ name, end }),
+    finishInTurn: (name) => paced.push(name),
+    isPaced: (name) => paced.includes(name),
+  };
   const reader = new QuorumReader(
     context,
     messenger as Messenger,
@@ -59,7 +65,7 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
     await settled();
     return answer;
   };
-  return { read, clock, stored, asked, finishing, found, learned, failures };
+  return { read, clock, stored, asked, finishing, paced, found, learned, failures };
 }
 
 const nothing = (name = 'r'): Reply => ({ type: 'held', name, accepted: null });
@@ -208,11 +214,13 @@ describe('a read', () => {
       [4_096, undefined],
       [4_097, 4_097],
     ] as const) {
+      const silent = world();
       const { read, stored, asked, finishing, clock } = world();
       const accepted = { ballot: ballotOf(1, 'n2'), proposal: { opId: 'op', value: new Uint8Array(bytes) } };
-      stored.set('r', { promised: accepted.ballot, accepted, decided: false });
-      const answer = await read();
-      await clock.pass(operationTimeoutMs);
+      for (const states of [silent.stored, stored])
+        states.set('r', { promised: accepted.ballot, accepted, decided: false });
+      const answer = await silent.read();
+      await silent.clock.pass(operationTimeoutMs);
       expect(answer.results).toEqual([{ outcome: 'unavailable', ...(heldBytes && { heldBytes }) }]);
       // The same where a majority was divided, and the round that was to finish it ended without an answer.
       const divided = await read();
@@ -231,5 +239,55 @@ describe('a read', () => {
     const answer = await read();
     expect(failures).toEqual([broken]);
     expect([answer.results, asked]).toEqual([[], []]);
+  });
+});
+
+describe('after a timeout', () => {
+  const PROBED = '_epoch.-1';
+
+  test('nothing is asked again until a majority has answered a probe', async () => {
+    const { read, asked, clock } = world();
+    const answer = await read();
+    await clock.pass(2 * phaseTimeoutMs);
+    await read('other');
+    expect(asked.map(({ names }) => names)).toEqual([['r'], [PROBED], [PROBED], [PROBED]]);
+    for (const member of ['n1', 'n3']) asked[2]?.reply(member, nothing(PROBED));
+    await settled();
+    expect([answer.results, asked[4]?.names]).toEqual([[], ['r']]);
+    for (const member of ['n1', 'n3']) asked[4]?.reply(member, nothing());
+    await settled();
+    expect(answer.results).toEqual([{ outcome: 'empty' }]);
+  });
+
+  test('what the own store knows to be decided needs no probe', async () => {
+    const { read, stored, clock } = world();
+    await read();
+    await clock.pass(phaseTimeoutMs);
+    stored.set('known', { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: true });
+    expect((await read('known')).results).toEqual([{ outcome: 'decided', decision: ACCEPTED }]);
+  });
+});
+
+describe('a register with a large vote', () => {
+  const LARGE = { ballot: ballotOf(1, 'n2'), proposal: proposal('v'.repeat(4_096)) };
+
+  test('is finished in turn once its query has timed out, and later reads of it ask nobody', async () => {
+    const { read, asked, clock, paced } = world();
+    await Promise.all([read('large'), read('small')]);
+    asked[0]?.reply('n2', { type: 'held', name: 'large', accepted: LARGE }, held('small'));
+    await clock.pass(phaseTimeoutMs);
+    await read('large');
+    expect(paced).toEqual(['large', 'large']);
+    expect(asked).toHaveLength(2);
+  });
+
+  test.each([
+    [false, [], 1],
+    [true, ['r'], 0],
+  ])('in the own store is queried unless a link is slow: %s', async (isLinkSlow, inTurn, queries) => {
+    const { read, asked, stored, paced } = world({ isLinkSlow });
+    stored.set('r', { promised: LARGE.ballot, accepted: LARGE, decided: false });
+    await read();
+    expect([paced, asked.length]).toEqual([inTurn, queries]);
   });
 });

@@ -122,7 +122,7 @@ test('what a peer holds and nobody decided is no lag once its journal was gone t
 test('steps grow among far members, also if the distance was measured after the journal was first followed', async () => {
   const { context, follower, readNames } = following(1_000, { readMs: 150 });
   const step = () => follower.follow(1_000).then(() => readNames.splice(0).length);
-  expect([await step(), await step()]).toEqual([64, 64]);
+  for (const reads of [4, 8, 16, 32, 64, 64]) expect(await step()).toBe(reads);
   Object.assign(context.settings, { phaseTimeoutMs: 1_200 });
   expect([await step(), await step()]).toEqual([64, 73]);
 });

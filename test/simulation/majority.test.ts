@@ -7,6 +7,7 @@ import {
   deathOfTheSource,
   drainAcrossAnEpoch,
   largeCarryoverOnASlowLink,
+  manyUndecidedOnASlowLink,
   returnOnASlowLink,
   rivalsOnASlowLink,
   undecidedValuesOnASlowLink,
@@ -26,7 +27,17 @@ describe('a majority that is up serves', () => {
     expect([...explain(await play(scenario, { members }))]).toEqual([]);
   });
 
-  it.each([1, 2, 3, 4, 5, 6])('while the others keep failing, seed %i', async (seed) => {
+  it.each([
+    [['n3', 'n4'], 30_000],
+    [['n4', 'n5'], 30_000],
+    [['n3'], 64_000],
+    [['n3', 'n4'], 8_000],
+  ])('when all must finish the votes of %j on many values of %i bytes, over a slow link', async (holders, bytes) => {
+    const run = await play(manyUndecidedOnASlowLink(holders, bytes), { members: 5, seed: 2, jitterMs: 2 });
+    expect([...explain(run)]).toEqual([]);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6, 1552])('while the others keep failing, seed %i', async (seed) => {
     const run = await simulateMinority(seed);
     expect([...explain(run)]).toEqual([]);
     expect(run.calls.filter(({ client, outcome }) => client === 'judge' && outcome === 'won').length).toBeGreaterThan(

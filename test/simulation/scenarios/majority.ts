@@ -85,6 +85,27 @@ export const undecidedValuesOnASlowLink: Scenario = async (scene) => {
   await scene.expectService(['n2', 'n3'], 5_000);
 };
 
+/**
+ * Two of five members die, and leave votes on 770 kB of writes at some of the others. Lists and the catch-up of all three
+ * must finish these registers, and each round needs n3, on a link of 1 Mbit/s.
+ */
+export function manyUndecidedOnASlowLink(holders: readonly string[], valueBytes: number): Scenario {
+  return async (scene) => {
+    await scene.start();
+    const losses = ['n2', 'n3', 'n4', 'n5'].map((member) =>
+      scene.lose(holders.includes(member) ? { from: member, to: 'n1' } : { from: 'n1', to: member }),
+    );
+    for (let at = 0; at < 768_000 / valueBytes; at += 1) {
+      void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(valueBytes), `${at}`);
+    }
+    await scene.pass(50);
+    for (const member of ['n1', 'n2']) scene.host(member).vanish();
+    for (const loss of losses) loss.end();
+    scene.world.network.links.limit('n3', 1);
+    await scene.expectService(['n3', 'n4', 'n5'], 5_000);
+  };
+}
+
 /** The members change while only n3 has votes on 600 kB of writes. The carryover crosses a link of 1 Mbit/s to n2. */
 export const largeCarryoverOnASlowLink: Scenario = async (scene) => {
   await scene.start();
