@@ -213,6 +213,11 @@ export interface Store {
    * A page covers all commits that were on disk at the call. It may be short or empty before the end.
    */
   namesAfter(range: NameRange): Promise<NamePage>;
+  /**
+   * Lists the registers with an accepted proposal that this store does not know to be chosen, including those whose mark
+   * a crash has lost. It covers all saves before the call, and leaves retired registers out. The cost follows their number.
+   */
+  listUndecided(): Promise<readonly string[]>;
   /** How far it has followed its peers' journals. After a start it may be less: a crash may lose the last notes. */
   readonly followed: ReadonlyMap<MemberId, Followed>;
   /** Notes how far it has followed a peer's journal. Costs no commit. */

@@ -140,26 +140,13 @@ export class JournalPages {
 
   #end(pull: Pull): Pick<Pulled, 'end' | 'registers'> {
     const { store, wallClock } = this.#context;
-    const followed = this.#followed(pull);
     const end = {
       ...this.#acceptor.journalEnd,
       registers: store.registers,
-      ...(followed && { followed: followed.commit }),
+      ...(pull.followed !== undefined && { followed: 0 }),
       ...(pull.withTime && { timeMs: wallClock?.() }),
     };
-    return { end, registers: followed?.undecided ?? [] };
-  }
-
-  /** Returns how far this store has followed the journal that a pull names. Its undecided registers must fit the page. */
-  #followed(pull: Pull): { readonly commit: number; readonly undecided: readonly PulledRegister[] } | undefined {
-    const { store, transport } = this.#context;
-    const mark = [...store.followed.values()].find(({ storeId }) => storeId === pull.followed);
-    if (mark?.further !== undefined) {
-      const undecided = mark.further.undecided.map((name) => ({ name, accepted: null, decided: false }));
-      const page = new Page(pull, transport.payloadBytesMax);
-      if (undecided.every((register) => page.add(register))) return { commit: mark.further.commit, undecided };
-    }
-    return mark && { commit: mark.commit, undecided: [] };
+    return { end, registers: [] };
   }
 
   /** Loads the registers that have accepted a proposal, and are not retired. */

@@ -30,7 +30,7 @@ export function crc32(bytes: Uint8Array): number {
  * big-endian.
  *
  * The request is JSON: `{"commit":0}` for the start, `"proposals":false` for names only, `"names":[…]` for certain
- * registers wherever they are. Members also send `"bytes"`, `"followed"` and `"time"`, which earlier
+ * registers wherever they are. Members also send `"bytes"` and `"time"`, which earlier
  * releases ignore. A member that has retired names answers only a request with `"retirements":true`.
  *
  * A page has the byte 01, a CRC-32 of everything after it, the length of a head (2 bytes) and the head as JSON, and
@@ -62,7 +62,10 @@ export interface Pull {
   readonly names?: readonly string[] | undefined;
   /** Asks for a page of about this size at most, because the link is slow. */
   readonly bytes?: number | undefined;
-  /** The id of a store. Asks how far the member has followed its journal: see `Pulled.end`. */
+  /**
+   * The id of a store of 0.2.0 or 0.2.1 that is about to enter an epoch. It asks after which of its own commits it has to
+   * look for votes to replace. The only safe answer is 0: see `EndOfPage`.
+   */
   readonly followed?: string | undefined;
   /** Asks for the time of the member's clock: see `Pulled.end`. */
   readonly withTime?: boolean | undefined;
@@ -81,6 +84,7 @@ export interface PulledRegister {
 
 interface EndOfPage {
   readonly registers: number;
+  /** 0 if the pull asked for it, so that its sender looks through its whole journal. */
   readonly followed?: number | undefined;
   /** The member's clock, in milliseconds since 1970, if the pull asked for it. */
   readonly timeMs?: number | undefined;
@@ -96,11 +100,7 @@ export interface Pulled {
    * requested names has the number of answered ones in `skip`.
    */
   readonly next: JournalPosition;
-  /**
-   * The state of the end of the journal, which peers need. Only a page after the end has it. Every vote up to the
-   * commit `followed`, in the journal that the pull named, is on a register whose decision the member holds, or on one
-   * that this page lists. Without `followed`, the page is empty.
-   */
+  /** The state of the end of the journal, which peers need. Only the empty page after the end has it. */
   readonly end?: (JournalEnd & EndOfPage) | undefined;
   /**
    * The number of entries in the log of retirement that the member had applied when the page was complete; none if absent.

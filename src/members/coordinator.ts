@@ -3,9 +3,9 @@ import type { MemberContext } from '../core/context.ts';
 import type { CatchUp } from '../follow/catch-up.ts';
 import { GoneError, type Source } from '../follow/source.ts';
 import { encodeChoice } from '../formats/epoch.ts';
-import { JOURNAL_END, type PulledRegister } from '../formats/journal.ts';
+import type { PulledRegister } from '../formats/journal.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { followedOf, type JournalBefore, NO_EPOCH, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
+import { followedOf, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import { type Decision, epochOfCarryover, registerOfEpoch } from '../protocol/register.ts';
 import { Comparison, type EpochRegisters, writerOfPart } from './carryover.ts';
 import { Delays } from './delays.ts';
@@ -39,7 +39,6 @@ export class Coordinator {
   readonly #parts: CoordinatorParts;
   readonly #delays: Delays;
   #next: readonly Replica[] = [];
-  #nonVoters: readonly JournalBefore[] = [];
   #sealed: readonly Sealed[] = [];
   #counted: readonly Sealed[] = [];
   #carryover: readonly PulledRegister[] = [];
@@ -72,7 +71,6 @@ export class Coordinator {
       step.waitsFor(`waits to learn which store ${unknown.member} votes with`);
       return await step.pause().then(() => 'FAILED');
     }
-    const nonVoters = await this.#journalsOfNonVoters();
     const seals = new Seals(this.#context, this.#parts);
     step.waitsFor('waits for its disk');
     for (let rounds = 0; !step.isOver && !this.#isEnough(seals.all); ) {
@@ -84,7 +82,6 @@ export class Coordinator {
     seals.stop();
     // A later attempt may be under way, with seals of its own.
     if (step.isOver) return 'FAILED';
-    this.#nonVoters = nonVoters;
     this.#sealed = seals.all;
     return 'MAJORITY_SEALED';
   }
@@ -151,7 +148,7 @@ export class Coordinator {
     if (carryover === undefined) return undefined;
     const replicas = this.#next;
     // The journal of a store whose seal does not count may have votes that nobody collected.
-    const journals = [...this.#counted, ...this.#nonVoters]
+    const journals = this.#counted
       .filter(({ storeId }) => storesOf(replicas).includes(storeId))
       .map(({ member, storeId, commit }) => ({ member, storeId, commit }));
     const value = encodeChoice({ number, replicas, seals: storesOf(this.#counted), carryover, journals });
@@ -218,18 +215,6 @@ export class Coordinator {
     this.#parts.report(
       `Too few of the members that would stay have answered (no answer from: ${missing.join(', ') || 'none'}), so the present members go on. Repeat the change when more of them are up.`,
     );
-  }
-
-  /** Asks the learners among the next members where their journals end. Those that do not answer are left out. */
-  async #journalsOfNonVoters(): Promise<readonly JournalBefore[]> {
-    const voters = storesOf(this.#parts.peers.epoch.replicas);
-    const learners = this.#next.filter(({ storeId }) => !voters.includes(storeId));
-    const asked = learners.map(async (replica): Promise<JournalBefore[]> => {
-      const source = this.#parts.sourceOf(replica);
-      const page = await source({ type: 'pull', after: JOURNAL_END, withProposals: false }).catch(() => undefined);
-      return page?.end === undefined || page.sender.epoch !== NO_EPOCH ? [] : [{ ...replica, commit: page.end.commit }];
-    });
-    return (await Promise.all(asked)).flat();
   }
 }
 

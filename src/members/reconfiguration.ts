@@ -238,13 +238,10 @@ export class Reconfiguration implements ReconfigurationWork {
   /** Copies one page from a donor, or drops the donor if it does not answer. Returns whether the store is ready. */
   async #copyPage(donor: Donor, step: Step): Promise<boolean> {
     const { member, epoch } = donor;
-    if (!this.#transfer?.isFrom(donor))
-      this.#transfer = new StateTransfer(
-        this.#context,
-        { ...this.#parts, donors: this.#donors },
-        donor,
-        this.#transfer,
-      );
+    if (!this.#transfer?.isFrom(donor)) {
+      const source = this.#donors.whileFast(donor, this.#parts.sourceOf(donor));
+      this.#transfer = new StateTransfer(this.#context, this.#parts.acceptor, donor, source);
+    }
     const transfer = this.#transfer;
     step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
     try {

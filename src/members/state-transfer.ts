@@ -5,56 +5,41 @@ import { unretired } from '../follow/retired-source.ts';
 import { SavedPosition } from '../follow/saved-position.ts';
 import { heldAt, type Source } from '../follow/source.ts';
 import { decodeChoice } from '../formats/epoch.ts';
-import { JOURNAL_END, type JournalPosition } from '../formats/journal.ts';
-import { type Adopt, type Choice, NO_EPOCH, type Replica } from '../protocol/epochs.ts';
+import type { Adopt, Choice } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { isOfEpochs, registerOfEpoch } from '../protocol/register.ts';
-import type { Donor, Donors } from './donors.ts';
+import type { Donor } from './donors.ts';
 
-interface TransferParts {
-  readonly acceptor: Pick<Acceptor, 'take'>;
-  readonly sourceOf: (replica: Replica) => Source;
-  readonly donors: Pick<Donors, 'whileFast'>;
-}
+type TransferContext = Pick<MemberContext, 'store' | 'rules'>;
 
 /** The most registers that are adopted together. */
 const ADOPTED_MAX = 256;
 
 /**
- * Brings this sealed store to where one member of a later epoch is, before it votes there itself. It reads only the
- * parts of the two journals that the other store has not followed:
+ * Brings this sealed store to where one member of a later epoch is, before it votes there itself.
  *
- * 1. Each undecided vote in its own journal is replaced by what the donor holds.
- * 2. Each register in the donor's journal is copied, unless its decision is known here.
+ * 1. Each undecided vote on its own disk is replaced by what the donor holds. Ballots of different epochs do not
+ *    compare, so a single vote that is left over could outrank a chosen value.
+ * 2. Each register in the donor's journal is copied, from where this store has followed that journal.
  */
 export class StateTransfer {
-  readonly #context: MemberContext;
-  readonly #acceptor: TransferParts['acceptor'];
+  readonly #context: TransferContext;
+  readonly #acceptor: Pick<Acceptor, 'take'>;
   readonly #donor: Donor;
   readonly #source: Source;
-  readonly #ownSource: Source;
   readonly #theirs: Follower;
   readonly #saved: SavedPosition;
-  /** The next position in this store's journal, and the ends of both journals when the transfer began. */
-  #plan: { own: JournalPosition; readonly ownEnd: number; readonly theirEnd: number } | undefined;
-  /** The commit before which this store has no vote: a learner has only those of an interrupted transfer. */
-  readonly #votesAfter: number;
+  /** The registers that were undecided in this store when the transfer began, and how many of them are replaced. */
+  #votes: readonly string[] | undefined;
+  #replaced = 0;
 
-  /** @param before the transfer from another donor that this one replaces. */
-  constructor(
-    context: MemberContext,
-    { acceptor, sourceOf, donors }: TransferParts,
-    donor: Donor,
-    before?: StateTransfer,
-  ) {
+  /** @param source the journal of the donor. */
+  constructor(context: TransferContext, acceptor: Pick<Acceptor, 'take'>, donor: Donor, source: Source) {
     const { store, rules } = context;
     this.#context = context;
     this.#acceptor = acceptor;
     this.#donor = donor;
-    this.#source = donors.whileFast(donor, sourceOf(donor));
-    this.#ownSource = sourceOf(store.identity);
-    const firstVote = store.identity.epoch === NO_EPOCH ? store.commits : 0;
-    this.#votesAfter = before === undefined ? firstVote : before.#votesAfter;
+    this.#source = source;
     const target = {
       lacking: (names: readonly string[]) => this.#undecided(names),
       take: (decides: readonly Decide[]) => acceptor.take(decides),
@@ -69,24 +54,22 @@ export class StateTransfer {
 
   /** The number of commits of the donor that are left to read. */
   get commitsLeft(): number {
-    return Math.max(0, (this.#plan?.theirEnd ?? this.#donor.commit) - this.#theirs.commit);
+    return Math.max(0, this.#donor.commit - this.#theirs.commit);
   }
 
   /**
    * Handles one more page. After a failure, the next call continues at the same position.
    * @returns whether the transfer is complete.
-   * @throws GoneError if the donor does not answer, and OvertakenError if another one is much faster.
+   * @throws what the source throws.
    */
   async step(): Promise<boolean> {
-    this.#plan ??= await this.#makePlan();
-    const plan = this.#plan;
-    if (plan.own.commit < plan.ownEnd) {
-      const { registers, next } = await this.#ownSource({ type: 'pull', after: plan.own, withProposals: false });
-      await this.#adopt(registers.flatMap(({ name, decided }) => (decided ? [] : [name])));
-      plan.own = next;
+    this.#votes ??= await this.#context.store.listUndecided();
+    if (this.#replaced < this.#votes.length) {
+      await this.#adopt(this.#votes.slice(this.#replaced, this.#replaced + ADOPTED_MAX));
+      this.#replaced += ADOPTED_MAX;
       return false;
     }
-    if (this.#theirs.commit < plan.theirEnd) {
+    if (this.commitsLeft > 0) {
       await this.#theirs.step();
       // A restart, or a return to this donor, continues here.
       this.#saved.save(this.#theirs);
@@ -101,17 +84,6 @@ export class StateTransfer {
     const name = registerOfEpoch(this.#donor.epoch.number);
     const held = (await heldAt(this.#source, [name])).get(name);
     return held?.decided && held.accepted !== null ? decodeChoice(held.accepted.proposal.value) : undefined;
-  }
-
-  async #makePlan() {
-    const { store, rules } = this.#context;
-    const followed = store.identity.storeId;
-    const pull = { type: 'pull', after: JOURNAL_END, withProposals: false, followed } as const;
-    const { end, sender, registers } = await this.#source(pull);
-    // The donor has followed this journal past these votes, without finding a decision.
-    await this.#adopt(registers.map(({ name }) => name));
-    const commit = rules.votesToReplaceAfter(end?.followed, this.#votesAfter);
-    return { own: { commit, skip: 0 }, ownEnd: store.commits, theirEnd: sender.commits };
   }
 
   async #undecided(names: readonly string[]): Promise<readonly string[]> {

@@ -57,10 +57,7 @@ export interface Choice extends Epoch {
   readonly seals: readonly string[];
   /** The registers that hold the carryover: see `carriedOver`. */
   readonly carryover: readonly string[];
-  /**
-   * The ends of some journals before the epoch was chosen. Nobody had voted in it yet, so everything that is decided
-   * there was decided before, and every member of the epoch holds it.
-   */
+  /** The ends of the journals of those stores at their seals. Releases up to 0.2.1 add those of learners. */
   readonly journals: readonly JournalBefore[];
 }
 
@@ -142,16 +139,6 @@ export function bestSeals<One extends Seal>(
   const lagMax = 2 * Math.min(...sets.map(({ lag }) => lag)) + USUAL_LAG_COMMITS;
   const [best] = sets.filter(({ lag }) => lag <= lagMax).sort((a, b) => b.some.length - a.some.length || a.lag - b.lag);
   return best?.some ?? seals;
-}
-
-/**
- * Returns the commit after which a store has to look for its own votes, to replace them with what a member of a later
- * epoch holds. The votes that the member has followed are on decided registers, which its journal has.
- * @param followed how far that member has followed this store. Earlier releases do not report it.
- * @param first the commit before the first vote that this store can have.
- */
-export function votesToReplaceAfter(followed: number | undefined, first: number): number {
-  return followed ?? first;
 }
 
 /**
@@ -268,9 +255,9 @@ export function mayEnter(
 }
 
 /**
- * Returns which journals a member that votes in an epoch holds already, and how far: up to where they went when the
- * epoch was chosen. What came later was voted in the epoch, maybe without this member.
+ * Returns which journals a member that votes in an epoch holds already, and how far: those of the seals that count, up to
+ * the seal. Any other journal may have votes that nobody collected.
  */
-export function heldJournals({ journals }: Choice, self: MemberId): readonly JournalBefore[] {
-  return journals.filter(({ member }) => member !== self);
+export function heldJournals({ journals, seals }: Choice, self: MemberId): readonly JournalBefore[] {
+  return journals.filter(({ member, storeId }) => member !== self && seals.includes(storeId));
 }

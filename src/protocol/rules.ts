@@ -14,7 +14,6 @@ import {
   mustCarryOver,
   onSealedRequest,
   patienceMs,
-  votesToReplaceAfter,
 } from './epochs.ts';
 import {
   isAtOwnFloor,
@@ -124,7 +123,6 @@ export const RULES = Object.freeze({
   hasEnded,
   hasContinuing,
   bestSeals,
-  votesToReplaceAfter,
   mustCarryOver,
   carriedOver,
   carryoverParts,

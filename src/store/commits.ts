@@ -131,6 +131,8 @@ export class Commits {
     this.#begun = block;
     this.#journal.keepInMemory(block);
     for (const { name, before } of changes) this.#keydir.set(name, block.commit, isNew(before), this.#journal);
+    // Only once all have their entries: two of them may look alike.
+    for (const { name, after } of changes) if (after.decided) this.#keydir.markDecided(name);
     return block;
   }
 

@@ -20,6 +20,7 @@ import { Eraser } from './erase/eraser.ts';
 import { Ledger, requireRules } from './erase/progress.ts';
 import { namesFileOf } from './files.ts';
 import { Snapshots } from './index/saved-index.ts';
+import { undecidedIn } from './index/undecided.ts';
 import { pageAfter } from './journal/page.ts';
 import { Indexer } from './names/indexer.ts';
 import { NameFile } from './names/name-file.ts';
@@ -175,6 +176,16 @@ export class SqliteStore implements Store {
     const page = await this.#read(() => this.#names.page(range));
     this.#indexer.wake();
     return page;
+  }
+
+  async listUndecided(): Promise<readonly string[]> {
+    this.#requireUsable();
+    const commits = this.#parts.keydir.unmarkedCommits();
+    return await this.#read(async () => {
+      await this.#turns.idle();
+      if (this.#turns.failure !== undefined) throw this.#turns.failure;
+      return await undecidedIn(commits, this.#parts, this);
+    });
   }
 
   get followed(): ReadonlyMap<MemberId, Followed> {

@@ -81,6 +81,10 @@ export class MemoryStore implements Store {
     };
   }
 
+  async listUndecided(): Promise<readonly string[]> {
+    return [...this.registersHeld].flatMap(([name, { accepted, decided }]) => (accepted && !decided ? [name] : []));
+  }
+
   noteFollowed(member: string, followed: Followed): void {
     this.followed.set(member, followed);
   }

@@ -26,7 +26,7 @@ const ANSWER_MAX_MS = 0.3;
  */
 export class SimulatedStore implements Store {
   identity: Identity;
-  readonly followed: ReadonlyMap<MemberId, Followed>;
+  readonly followed: Map<MemberId, Followed>;
   readonly retired = new Retirements();
   readonly #eraser: Eraser;
   readonly #world: World;
@@ -172,8 +172,19 @@ export class SimulatedStore implements Store {
     return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
   }
 
-  /** Some of the notes never get onto the disk. */
+  listUndecided(): Promise<readonly string[]> {
+    if (this.#isClosed) return Promise.reject(new Error(CLOSED));
+    const list = () =>
+      [...this.#disk.registers].flatMap(([name, { accepted, decided }]) =>
+        accepted === null || decided || this.#marked.has(name) || this.retired.covers(name) ? [] : [name],
+      );
+    const afterSavesMs = Math.max(0, this.#lastCommitMs - this.#world.timeline.nowMs);
+    return new Promise((resolve) => this.#life.plan(afterSavesMs + this.#loadMs(), () => resolve(list())));
+  }
+
+  /** A note counts at once, and some never get onto the disk. */
   noteFollowed(member: MemberId, followed: Followed): void {
+    this.followed.set(member, followed);
     if (this.#life.isAlive && this.#dice.chance(0.5)) this.#disk.followed.set(member, followed);
   }
 

@@ -1,8 +1,9 @@
+import { rm } from 'node:fs/promises';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
 import { NameHash } from '../../src/store/index/name-hash.ts';
-import { accepted, change, freshStore, openWithParts, plain, withStore } from './world.ts';
+import { accepted, change, freshStore, indexOf, openWithParts, plain, withStore } from './world.ts';
 
 /** Gives all names the same hash that begin with the same letter: chance does so once in many years. */
 beforeEach(() => {
@@ -84,4 +85,15 @@ test('one whose block is not in memory any more takes an entry too many rather t
       ['a.2', accepted('2')],
     ]),
   );
+});
+
+test('a decision does not make a register with the same hash in its commit look decided, also after a replay', async () => {
+  const dataDir = await freshStore();
+  const changes = [change('a.1', { ...accepted('x'), decided: true }), change('a.2', accepted('y'))];
+  await withStore(dataDir, async (store) => {
+    await store.save(changes);
+    expect(await store.listUndecided()).toEqual(['a.2']);
+  });
+  await rm(indexOf(dataDir));
+  await withStore(dataDir, async (store) => expect(await store.listUndecided()).toEqual(['a.2']));
 });

@@ -127,6 +127,13 @@ export class Keydir {
     return slot !== -1 && segment.isDecidedAt(slot) && segment.find(this.#print, slot) === -1;
   }
 
+  /** Lists the commits of the entries that are not marked as decided, in order. */
+  unmarkedCommits(): readonly number[] {
+    const commits = new Set<number>();
+    for (const segment of this.#segments) segment.addUnmarkedTo(commits);
+    return [...commits].sort((a, b) => a - b);
+  }
+
   /**
    * Finds the entry of a register that has one: the only one that looks like it, or the latest whose block names the
    * register. An earlier one may be that of another register in the same block. -1 if that is not certain.

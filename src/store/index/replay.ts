@@ -17,17 +17,22 @@ export async function replay(
   const proofs = progress === undefined ? undefined : unambiguousBlocks(journal, keydir);
   let registers = 0;
   let commits = 0;
-  const add = (block: Block, at: number, name: string) => {
-    registers += 1;
-    const savedUpTo = index?.segments.get(keydir.segmentOf(name))?.last.commit ?? 0;
-    if (savedUpTo >= block.commit) return;
-    if (proofs === undefined || block.isNew(at)) keydir.set(name, block.commit, block.isNew(at), journal);
-    else keydir.setWithProof(name, block.commit, proofs);
+  const add = (block: Block) => {
+    const isLacked = (name: string) => (index?.segments.get(keydir.segmentOf(name))?.last.commit ?? 0) < block.commit;
+    const saved = [...block.names.entries()].filter(([, name]) => name !== '');
+    const lacked = saved.filter(([, name]) => isLacked(name));
+    for (const [at, name] of lacked) {
+      if (proofs === undefined || block.isNew(at)) keydir.set(name, block.commit, block.isNew(at), journal);
+      else keydir.setWithProof(name, block.commit, proofs);
+    }
+    // Only once all have their entries: two of them may look alike.
+    for (const [at, name] of lacked) if (block.isDecided(at)) keydir.markDecided(name);
+    registers += saved.length;
   };
   for await (const block of journal.after(completeUpTo(index), lastCommit)) {
     applyNotes(peers, block);
     journal.keepInMemory(block);
-    for (const [at, name] of block.names.entries()) if (name !== '') add(block, at, name);
+    add(block);
     commits += 1;
     onProgress({ step: 'index', commit: block.commit, lastCommit });
   }

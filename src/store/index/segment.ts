@@ -93,6 +93,13 @@ export class Segment {
     this.#words[at] = ((this.#words[at] as number) | 1) >>> 0;
   }
 
+  /** Adds the commits of the entries that are not marked as decided. */
+  addUnmarkedTo(commits: Set<number>): void {
+    for (let slot = 0; slot < this.#slots; slot += 1) {
+      if (!this.isDecidedAt(slot) && !this.#isFree(slot)) commits.add(this.commitAt(slot));
+    }
+  }
+
   /** Writes an entry into a slot, not marked as decided. */
   put(slot: number, print: number, commit: number): void {
     const at = slot * ENTRY_WORDS;

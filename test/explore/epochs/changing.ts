@@ -126,7 +126,7 @@ export class Changing {
     }
   }
 
-  /** Any other store takes over the register at one moment, and enters at a later one. */
+  /** Any other store takes over the register at one moment, and enters at a later one. `../copy/` has the steps between. */
   #adopt(state: Int32Array, at: number, record: StoreRecord, epoch: number, steps: Steps): void {
     const { stores, names } = this.#tables;
     const { storeId } = record;
@@ -142,33 +142,9 @@ export class Changing {
       )
         continue;
       const tell = () => `${storeId} adopts what ${source.storeId} holds, for epoch ${epoch}`;
-      for (const taken of this.#adoptions(state, record, source)) {
-        const adopted = this.#rules.keepsElection ? taken : { ...taken, election: UNTOUCHED };
-        steps.step(tell, [at, stores.numberOf({ ...adopted, adoptedFor: epoch })]);
-      }
+      const taken = stores.take(record, { type: 'adopt', name: NAME, held: heldBy(source) });
+      const adopted = this.#rules.keepsElection ? taken : { ...taken, election: UNTOUCHED };
+      steps.step(tell, [at, stores.numberOf({ ...adopted, adoptedFor: epoch })]);
     }
-  }
-
-  /**
-   * What a store may hold after it has copied. It finds the register in the source's journal, or among its own votes
-   * that the source has not followed. A source may always report less than it has followed.
-   */
-  #adoptions(state: Int32Array, record: StoreRecord, source: StoreRecord): readonly StoreRecord[] {
-    if (record.register.decided) return [record];
-    const held = heldBy(source);
-    const taken = this.#tables.stores.take(record, { type: 'adopt', name: NAME, held });
-    // The store's vote is its first commit.
-    const followed = this.#hasFollowed(state, source, record) ? 1 : 0;
-    const isSkipped = held === undefined && this.#rules.votesToReplaceAfter(followed, 0) >= 1;
-    return isSkipped ? [taken, record] : [taken];
-  }
-
-  /** Whether a member of a later epoch may report that it has followed the vote of a store. */
-  #hasFollowed(state: Int32Array, source: StoreRecord, { storeId, epoch, isSealed }: StoreRecord): boolean {
-    if (source.register.decided || !this.#rules.followsDecidedOnly) return true;
-    if (isSealed && !this.#rules.skipsCountedJournals) return true;
-    // The votes that it has adopted since its seal are after the commit that the choice names.
-    const isCounted = this.#tables.chosenIn(state, epoch + 1)?.seals.includes(storeId) === true;
-    return isCounted && this.#tables.storeIn(state, storeId).adoptedFor === NOWHERE;
   }
 }

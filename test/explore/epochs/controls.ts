@@ -85,11 +85,6 @@ export const CONTROLS: readonly Control[] = [
   control('a store that enters without adopting anything', SAME, { adoptsFirst: false }),
   control('a store that adopts from one that is not active', SAME, { adoptsFromActive: false }),
   control('a choice that names a seal which its carryover leaves out', SAME, { namesCountedSeals: false }),
-  control('the journal of a seal that does not count, taken for followed', SAME, { skipsCountedJournals: false }),
-  control('an undecided vote, reported as followed', SAME, { followsDecidedOnly: false }),
-  control('a store that skips more of its votes than were followed', SAME, {
-    votesToReplaceAfter: (followed = 0) => followed + 1,
-  }),
   control('a home that opens before its store is active', MOVED, { opensOnceActive: false }),
   control(
     'what a store accepted before, kept',

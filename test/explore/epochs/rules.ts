@@ -26,10 +26,6 @@ export interface Ground {
   readonly newStoresKeepSilent: boolean;
   /** Whether a choice names only the seals that its carryover was collected from, and not every sealed store. */
   readonly namesCountedSeals: boolean;
-  /** Whether members skip only the journals of those seals, and not that of every sealed store. */
-  readonly skipsCountedJournals: boolean;
-  /** Whether a member reports a journal as followed only up to the first vote whose decision it does not know. */
-  readonly followsDecidedOnly: boolean;
   /** Whether a home waits until its store is in the epoch. */
   readonly opensOnceActive: boolean;
   /** Whether an incarnation rises as a store enters an epoch. */
@@ -53,8 +49,6 @@ export const SHIPPED: Rules = Object.freeze({
   adoptsFromActive: true,
   newStoresKeepSilent: true,
   namesCountedSeals: true,
-  skipsCountedJournals: true,
-  followsDecidedOnly: true,
   opensOnceActive: true,
   raisesIncarnation: true,
 });
