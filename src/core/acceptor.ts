@@ -187,7 +187,8 @@ export class Acceptor implements AcceptorWork {
       batch.isSaved = true;
       this.#context.tracing?.onSaved(batch.ready.save);
       this.#savingSinceMs = undefined;
-      const openings = batch.jobs.flatMap(({ opening }) => opening ?? []);
+      // What a sealed store adopts can look like a vote on an opening in the same batch.
+      const openings = this.#isSealed ? [] : batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
       emit({ type: 'committed', registers: batch.ready.save.length, tookMs: clock.now() - startedMs });
       if (store.retired.entries > entries) this.#onRetired();

@@ -1,4 +1,3 @@
-import type { Ballot } from '../protocol/ballot.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opening, Reply } from '../protocol/messages.ts';
 import type { Decision } from '../protocol/register.ts';
@@ -48,7 +47,7 @@ export class Learner {
    */
   onSaved(opening: Opening, replies: readonly Reply[]): boolean {
     const learned = this.#openings.onSaved(opening, replies);
-    const isHeld = learned.markDecided.length === opening.writes.length;
+    const isHeld = this.#context.rules.isHeld(opening.writes.length, learned.markDecided.length);
     if (isHeld) this.held.add(opening.ballot, opening.number);
     this.#apply(learned);
     return isHeld;
@@ -59,15 +58,15 @@ export class Learner {
     for (const number of opening.chosen) {
       const learned = this.#openings.onChosen(opening, number);
       const { decides, markDecided } = learned;
-      if (decides.length > 0 && markDecided.length === decides.length) this.held.add(opening.ballot, number);
+      if (this.#context.rules.isHeld(decides.length, markDecided.length)) this.held.add(opening.ballot, number);
       this.#apply(learned);
     }
   }
 
   /** Records that this member, as the proposer, got all writes of an opening chosen. */
-  onOwnChosen(ballot: Ballot, number: number): void {
+  onOwnChosen({ ballot, number, writes }: Opening): void {
     const names = this.#openings.onOwnChosen({ ballot }, number);
-    if (names.length > 0) this.held.add(ballot, number);
+    if (this.#context.rules.isHeld(writes.length, names.length)) this.held.add(ballot, number);
     this.#markDecided(names);
   }
 

@@ -194,7 +194,7 @@ export class Proposer {
       onSaved: () => this.#unsavedOpenings.onSaved(opening),
       onDone: (outcomes, isWhole) => {
         if (isWhole) {
-          this.#learner.onOwnChosen(series.ballot, opening.number);
+          this.#learner.onOwnChosen(opening);
           series.onChosen(opening.number);
         }
         this.#context.emit({ type: 'proposed', isOpening: true, outcomes });

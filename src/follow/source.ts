@@ -1,9 +1,10 @@
 import { JOURNAL_START, type Pull, type Pulled, type PulledRegister, pulledBytes } from '../formats/journal.ts';
 import type { Clock, Follows, PeerMessage, Store, Transport } from '../ports.ts';
 import { countsForList } from '../protocol/catch-up.ts';
-import type { Held, Replica } from '../protocol/epochs.ts';
+import type { Held, JournalBefore, Replica } from '../protocol/epochs.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import { registerOfEpoch } from '../protocol/register.ts';
+import type { Rules } from '../protocol/rules.ts';
 import type { Offer } from './copy.ts';
 import { Link } from './link.ts';
 
@@ -59,6 +60,15 @@ export async function countsIn(epoch: number, source: Source, rules = { countsFo
   });
   const held = registers.find(({ name }) => name === choice);
   return rules.countsForList(epoch, sender.epoch, held);
+}
+
+/** Returns a source that counts a store as gone while its pages are older than its report: see `isRecent`. */
+export function since(reported: JournalBefore, source: Source, rules: Pick<Rules, 'isRecent'>): Source {
+  return async (pull, filter) => {
+    const page = await source(pull, filter);
+    if (!rules.isRecent(page.sender, reported)) throw new GoneError(reported.member);
+    return page;
+  };
 }
 
 /** Offers registers by name. The source is asked for the states of those that a target lacks. */

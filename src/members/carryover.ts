@@ -9,7 +9,7 @@ import { batchBytesMaxOf } from '../core/messenger.ts';
 import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
 import { Follower } from '../follow/follower.ts';
-import { heldAt, type Source } from '../follow/source.ts';
+import { heldAt, type Source, since } from '../follow/source.ts';
 import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister, pulledBytes } from '../formats/journal.ts';
 import { type Choice, followedOf, type Held, type Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
@@ -47,7 +47,10 @@ export class Comparison {
     roomOf: (seal: Sealed) => number,
   ) {
     this.#context = context;
-    this.#stores = sealed.map((seal) => ({ seal, source: this.#untilOver(sourceOf(seal)), room: roomOf(seal) }));
+    this.#stores = sealed.map((seal) => {
+      const source = this.#untilOver(since(seal, sourceOf(seal), context.rules));
+      return { seal, source, room: roomOf(seal) };
+    });
   }
 
   /**

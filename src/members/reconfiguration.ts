@@ -8,7 +8,7 @@ import type { QuorumReader } from '../core/reader.ts';
 import type { Tasks } from '../core/tasks.ts';
 import type { CatchUp } from '../follow/catch-up.ts';
 import type { Link } from '../follow/link.ts';
-import { followedBy, GoneError, type Source } from '../follow/source.ts';
+import { GoneError, type Source } from '../follow/source.ts';
 import { decodeChoice } from '../formats/epoch.ts';
 import type { PeerMessage, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
@@ -26,6 +26,7 @@ import { type Decision, registerOfEpoch } from '../protocol/register.ts';
 import { EpochRegisters } from './carryover.ts';
 import { Coordinator } from './coordinator.ts';
 import { type Donor, Donors, OvertakenError } from './donors.ts';
+import { enterEpoch } from './entering.ts';
 import { OtherEpochs } from './other-epochs.ts';
 import type { Peers } from './peers.ts';
 import type { PrefixWatch } from './presence.ts';
@@ -221,9 +222,7 @@ export class Reconfiguration implements ReconfigurationWork {
 
   enter(): void {
     if (this.#ready === undefined) return;
-    const { epoch, choice } = this.#ready;
-    if (choice !== undefined) this.#skipHeldJournals(choice);
-    this.#enter(epoch).catch(this.#context.fail);
+    this.#enter(this.#ready.epoch, this.#ready.choice).catch(this.#context.fail);
   }
 
   /** A member that copies can decide nothing, so it leaves the clients' requests to the members of the later epoch. */
@@ -257,8 +256,8 @@ export class Reconfiguration implements ReconfigurationWork {
     }
   }
 
-  async #enter(epoch: Epoch): Promise<void> {
-    const { proposer, peers, presence, acceptor, inCharge, tasks, reader } = this.#parts;
+  async #enter(epoch: Epoch, choice?: Choice): Promise<void> {
+    const { proposer, peers, presence, acceptor, catchUp, inCharge, tasks, reader } = this.#parts;
     this.#steps.stop();
     // Stop proposing: round 0 of the next epoch may belong to another member.
     proposer.stop();
@@ -266,21 +265,13 @@ export class Reconfiguration implements ReconfigurationWork {
     peers.stop();
     presence.stop(true);
     acceptor.stopVoting();
-    await this.#context.store.enter(epoch);
+    catchUp.stop();
+    await enterEpoch(this.#context, epoch, choice);
     this.#context.life.send({ type: 'MOVED' });
     // This emits no event, since the machines have ended. So the service keeps its write subscription.
     inCharge.stop();
     tasks.handBack();
     reader.handBack();
-  }
-
-  /** Skips the parts of the other journals from before the epoch, because this store holds all of that. */
-  #skipHeldJournals(choice: Choice): void {
-    const { self, store, rules } = this.#context;
-    this.#parts.catchUp.stop();
-    for (const { member, storeId, commit } of rules.heldJournals(choice, self)) {
-      if (commit > followedBy(store, { member, storeId })) store.noteFollowed(member, { storeId, commit });
-    }
   }
 
   /** Repeats the hello sooner while this store is sealed: a member of a later epoch answers with that epoch. */

@@ -3,7 +3,7 @@ import type { MemberContext } from '../core/context.ts';
 import { Follower } from '../follow/follower.ts';
 import { unretired } from '../follow/retired-source.ts';
 import { SavedPosition } from '../follow/saved-position.ts';
-import { heldAt, type Source } from '../follow/source.ts';
+import { heldAt, type Source, since } from '../follow/source.ts';
 import { decodeChoice } from '../formats/epoch.ts';
 import type { Adopt, Choice } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
@@ -39,7 +39,7 @@ export class StateTransfer {
     this.#context = context;
     this.#acceptor = acceptor;
     this.#donor = donor;
-    this.#source = source;
+    this.#source = since(donor, source, rules);
     const target = {
       lacking: (names: readonly string[]) => this.#undecided(names),
       take: (decides: readonly Decide[]) => acceptor.take(decides),

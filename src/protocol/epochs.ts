@@ -1,6 +1,6 @@
 import { onRequest, type Verdict } from './acceptor.ts';
 import { compareBallots, higherBallot, type MemberId, NO_BALLOT } from './ballot.ts';
-import type { PeerRecord } from './membership.ts';
+import type { Credentials, PeerRecord } from './membership.ts';
 import type { Request } from './messages.ts';
 import { majority } from './quorum.ts';
 import { type Accepted, isOfEpochs, type Proposal, type RegisterState, sameAccepted } from './register.ts';
@@ -252,6 +252,14 @@ export function mayEnter(
   { number, replicas }: Epoch,
 ): boolean {
   return number > own.epoch && replicas.some(({ storeId }) => storeId === own.storeId);
+}
+
+/**
+ * Returns whether a page of a journal shows a store as it was when it reported a seal or an epoch, or later. Between
+ * epochs no member admits another, so an old copy of the store could answer in its place.
+ */
+export function isRecent({ commits }: Pick<Credentials, 'commits'>, reported: JournalBefore): boolean {
+  return commits >= reported.commit;
 }
 
 /**

@@ -131,6 +131,15 @@ export function seriesOf(ballot: Ballot): number {
   return isFloor(ballot) ? FLOOR_SERIES_MIN + ballot.round : ballot.incarnation;
 }
 
+/**
+ * Returns whether a member holds an opening, so that it may pass over the votes of its peers on it. At a floor, the others
+ * can choose a write that its own acceptor has rejected.
+ * @param marked the number of the writes that it has both saved and marked as decided.
+ */
+export function isHeld(writes: number, marked: number): boolean {
+  return writes > 0 && marked === writes;
+}
+
 /** The most gaps that are remembered. With more, the member looks through the journals of its peers again. */
 const GAPS_MAX = 1_024;
 

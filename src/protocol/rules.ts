@@ -10,6 +10,7 @@ import {
   hasEnded,
   heldJournals,
   isOver,
+  isRecent,
   mayEnter,
   mustCarryOver,
   onSealedRequest,
@@ -25,7 +26,7 @@ import {
   onReserve,
   rejectionByFloor,
 } from './floor.ts';
-import { mayPassOver, OpeningLearner } from './learner.ts';
+import { isHeld, mayPassOver, OpeningLearner } from './learner.ts';
 import { agreedTime, movedMark } from './marks.ts';
 import {
   admit,
@@ -105,6 +106,7 @@ export const RULES = Object.freeze({
   mustTake,
   decisionIn,
   mayFollow,
+  isHeld,
   mayPassOver,
   countsForList,
   journalsToList,
@@ -127,6 +129,7 @@ export const RULES = Object.freeze({
   carriedOver,
   carryoverParts,
   adopted,
+  isRecent,
   heldJournals,
   mayEnter,
   isOver,
