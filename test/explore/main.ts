@@ -2,6 +2,7 @@ import { parseArgs } from 'node:util';
 import type { Limits } from './breadth-first.ts';
 import type { Control } from './control.ts';
 import { CONTROLS } from './controls.ts';
+import { exploreCopies } from './copy/explore.ts';
 import { exploreEpochs } from './epochs/explore.ts';
 import { exploreFloors } from './floors/explore.ts';
 import { HOME_CONTROLS } from './home-controls.ts';
@@ -15,13 +16,14 @@ import { LARGE_WORLDS, WHOLE_WORLDS } from './worlds.ts';
 const USAGE = `Searches every interleaving of the shipped protocol in small worlds, then as much of larger ones as the limits allow,
 then shows that the search catches each of a list of mistakes.
 
-  npm run explore -- [--budget-seconds 60] [--states-max 30000000] [--traces] [--epochs] [--floors]
+  npm run explore -- [--budget-seconds 60] [--states-max 30000000] [--traces] [--epochs] [--floors] [--copies]
 
   --budget-seconds  how long each of the larger worlds may take
   --states-max      how many states any world may have; 60 to 100 bytes each
   --traces          print the way to each mistake, step by step
   --epochs          search only the worlds in which the members change
-  --floors          search only the worlds with floors or retirement`;
+  --floors          search only the worlds with floors or retirement
+  --copies          search only the worlds in which journals are followed, compared and copied`;
 
 const LEGEND = `The network keeps every message from the moment that it is sent: any may come at any later time, any number of times,
 or never, so loss, duplication and reordering are all in it. An acceptor may crash and restart at every step, and keeps
@@ -37,6 +39,7 @@ const options = {
   traces: { type: 'boolean', default: false },
   epochs: { type: 'boolean', default: false },
   floors: { type: 'boolean', default: false },
+  copies: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
 
@@ -96,11 +99,12 @@ else {
   const budgetMs = 1_000 * numberIn(values['budget-seconds'], 'budget-seconds');
   const statesMax = numberIn(values['states-max'], 'states-max');
   const limits = { statesMax, budgetMs: Number.POSITIVE_INFINITY, now: () => performance.now() };
-  const isAll = !values.epochs && !values.floors;
+  const isAll = !values.epochs && !values.floors && !values.copies;
   const good = [
     !isAll || explore(limits, budgetMs, values.traces),
     !(isAll || values.floors) || exploreFloors(limits, values.traces),
     !(isAll || values.epochs) || exploreEpochs(limits, values.traces),
+    !(isAll || values.copies) || (await exploreCopies(limits, values.traces)),
   ].every(Boolean);
   console.log(good ? '\nNo disagreement, and every control was caught.' : '\nNot as it must be: see above.');
   process.exitCode = good ? 0 : 1;
