@@ -1,6 +1,7 @@
 import type { ReadResult, WriteResult } from './contract/outcomes.ts';
 import type { Erasure } from './contract/status.ts';
 import type { Pull, Pulled } from './formats/journal.ts';
+import type { Point } from './points.ts';
 import type { Ballot, MemberId } from './protocol/ballot.ts';
 import type { Epoch } from './protocol/epochs.ts';
 import type { FloorReport } from './protocol/floor.ts';
@@ -278,6 +279,8 @@ export interface Ports {
   /** Undefined where clients choose their member themselves. */
   readonly readRouting?: ReadRouting | undefined;
   readonly tracing?: StoreTracing | undefined;
+  /** Tells the simulation where the member is: see `points.ts`. */
+  readonly reach?: ((point: Point) => void) | undefined;
 }
 
 /** Records for the live page what a member has stored. It does nothing while nobody watches. */

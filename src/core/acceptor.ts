@@ -109,8 +109,10 @@ export class Acceptor implements AcceptorWork {
     this.#isSealed = true;
     await this.take([]);
     if (this.#context.store.isSealed) return;
+    this.#context.reach?.('sealing: votes ended');
     this.#sealingSinceMs = this.#context.clock.now();
     await this.#context.store.seal();
+    this.#context.reach?.('sealing: saved');
     this.#sealingSinceMs = undefined;
   }
 

@@ -1,4 +1,4 @@
-import type { Clock, Follows, Store } from '../ports.ts';
+import type { Clock, Follows, Ports, Store } from '../ports.ts';
 import type { Ballot } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { Reserve } from '../protocol/floor.ts';
@@ -12,6 +12,7 @@ interface FloorJournalsContext {
   readonly store: Store;
   readonly clock: Clock;
   readonly rules: Rules;
+  readonly reach?: Ports['reach'];
 }
 
 export interface FloorJournalsParts {
@@ -78,6 +79,7 @@ export class FloorJournals {
       const lacking = await this.#giveStates(source, names, floor);
       after = page.next;
       this.#positions.set(storeId, after.commit);
+      this.#context.reach?.('floor: page read');
       if (page.end !== undefined) return after.commit >= end;
       // A member that is far behind leaves half of its time to the writes.
       if (2 * lacking > names.length) await new Promise((done) => clock.setTimeout(done, clock.now() - startedMs));
@@ -97,7 +99,9 @@ export class FloorJournals {
       take,
     };
     const { lacking, unmarked } = await copyMarked(offerAt(source, names), target, rules);
-    if (unmarked.length > 0) await reserve(unmarked.map((name): Reserve => ({ type: 'reserve', name, ballot: floor })));
+    if (unmarked.length === 0) return lacking;
+    await reserve(unmarked.map((name): Reserve => ({ type: 'reserve', name, ballot: floor })));
+    this.#context.reach?.('floor: vote reserved');
     return lacking;
   }
 }

@@ -1,5 +1,5 @@
 import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
-import type { Clock, Follows, Store } from '../ports.ts';
+import type { Clock, Follows, Ports, Store } from '../ports.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
@@ -15,6 +15,7 @@ export interface FollowerContext {
   readonly store: Store;
   readonly clock: Clock;
   readonly rules: Rules;
+  readonly reach?: Ports['reach'];
   readonly settings: { readonly phaseTimeoutMs: number };
 }
 
@@ -144,6 +145,7 @@ export class PeerJournal {
     const { rules } = this.#context;
     const { holds } = this.#target;
     if (this.#held !== undefined && !this.#follower.isInPage && rules.mayPassOver(this.#held, next, holds)) {
+      this.#context.reach?.('following: openings passed over');
       this.#follower.moveTo({ commit: next.commit, skip: 0 });
     } else if (this.#follower.commit < next.commit && !(await this.#follower.step())) return false;
     this.#saved.save(this.#follower);

@@ -93,6 +93,7 @@ export class Admission {
     // A new store of this peer does not know which members the previous store had welcomed.
     if (peer.record !== undefined && peer.record.storeId !== record.storeId) peer.welcomed = false;
     await this.#context.store.savePeer(member, record);
+    if (!this.#context.store.enrolled) this.#context.reach?.('enrolling: peer saved');
     // More messages of the same process may have arrived while its record was being saved.
     const heard = peer.record?.session === record.session ? peer.record.commits : 0;
     peer.record = { ...record, commits: Math.max(record.commits, heard) };

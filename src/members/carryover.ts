@@ -34,14 +34,14 @@ export class Comparison {
   readonly registers: PulledRegister[] = [];
   /** A store that lacks more decisions than it may. The comparison is incomplete then. */
   laggard: Sealed | undefined;
-  readonly #context: Pick<MemberContext, 'rules' | 'store'>;
+  readonly #context: Pick<MemberContext, 'rules' | 'store' | 'reach'>;
   readonly #stores: readonly { readonly seal: Sealed; readonly source: Source; room: number }[];
   readonly #seen = new Set<string>();
   #isOver = false;
 
   /** @param roomOf returns how many bytes of decisions a store may lack. */
   constructor(
-    context: Pick<MemberContext, 'rules' | 'store'>,
+    context: Pick<MemberContext, 'rules' | 'store' | 'reach'>,
     sealed: readonly Sealed[],
     sourceOf: (replica: Replica) => Source,
     roomOf: (seal: Sealed) => number,
@@ -89,6 +89,7 @@ export class Comparison {
     for await (const { registers } of new Follower(source, { after: { commit, skip: 0 } }).pages()) {
       if (this.laggard !== undefined) return;
       await this.#examine(registers.map(({ name }) => name));
+      this.#context.reach?.('collecting: page compared');
     }
   }
 
@@ -112,7 +113,10 @@ export class Comparison {
     if (rules.isClosed(store.retired, name) || !rules.mustCarryOver(held)) return;
     const register = { name, accepted: rules.carriedOver(held), decided: true };
     this.registers.push(register);
-    if (!held.some((one) => one?.decided)) return;
+    if (!held.some((one) => one?.decided)) {
+      this.#context.reach?.('collecting: vote carried over');
+      return;
+    }
     for (const lacking of this.#stores.filter((_, at) => held[at] === undefined)) {
       lacking.room -= pulledBytes(register);
       if (lacking.room < 0) this.laggard ??= lacking.seal;
@@ -182,6 +186,7 @@ export class EpochRegisters {
     const name = `${registerOfEpoch(number)}.${sender.session}.${this.#written}`;
     const value = encodePulled({ type: 'pulled', sender, next: JOURNAL_START, registers });
     while (!step.isOver && (await this.write(name, value)) === undefined);
+    this.#context.reach?.('choosing: part decided');
     return name;
   }
 
@@ -197,6 +202,7 @@ export class EpochRegisters {
         accepted === null ? [] : [{ type: 'decide', name: register, decision: accepted }],
       );
       await acceptor.take(decides);
+      this.#context.reach?.('entering: part saved');
     }
     return true;
   }

@@ -83,6 +83,7 @@ export class Coordinator {
     // A later attempt may be under way, with seals of its own.
     if (step.isOver) return 'FAILED';
     this.#sealed = seals.all;
+    this.#context.reach?.('sealing: majority sealed');
     return 'MAJORITY_SEALED';
   }
 
@@ -100,12 +101,14 @@ export class Coordinator {
       if (!(await comparison.run(step, () => counted.every((one) => this.#prompt().includes(one))))) return 'LEFT_OUT';
     } catch (cause) {
       if (!(cause instanceof GoneError)) throw cause;
+      this.#context.reach?.('collecting: member silent');
       this.#silent.add(cause.message);
       return this.#counts(cause.message) ? 'FAILED' : 'LEFT_OUT';
     }
     if (step.isOver) return 'FAILED';
     const { laggard, registers } = comparison;
     this.#carryover = registers;
+    this.#context.reach?.(laggard === undefined ? 'collecting: complete' : 'collecting: member lags');
     if (laggard === undefined) return 'COLLECTED';
     this.#lagging.add(laggard.member);
     return this.#counts(laggard.member) ? 'LAGGING' : 'LEFT_OUT';
@@ -146,6 +149,7 @@ export class Coordinator {
     step.waitsFor('waits for a majority to choose the next members');
     const carryover = await registers.writeCarryover(number, this.#carryover, step);
     if (carryover === undefined) return undefined;
+    this.#context.reach?.('choosing: carryover decided');
     const replicas = this.#next;
     // The journal of a store whose seal does not count may have votes that nobody collected.
     const journals = this.#counted
@@ -210,6 +214,7 @@ export class Coordinator {
   }
 
   #abandon(missing: readonly MemberId[]): void {
+    this.#context.reach?.('sealing: change abandoned');
     this.wanted = undefined;
     this.#next = this.#parts.peers.epoch.replicas;
     this.#parts.report(

@@ -8,11 +8,13 @@ import type { Choice, Epoch } from '../protocol/epochs.ts';
  * @param choice how the epoch was chosen, if that is known.
  */
 export async function enterEpoch(
-  { store, rules }: Pick<MemberContext, 'store' | 'rules'>,
+  { store, rules, reach }: Pick<MemberContext, 'store' | 'rules' | 'reach'>,
   epoch: Epoch,
   choice?: Choice,
 ): Promise<void> {
+  reach?.('entering: ready');
   await store.enter(epoch);
+  reach?.('entering: saved');
   // Not sooner. After a crash, the store could still copy from an earlier epoch, and drop what it has adopted.
   for (const { member, storeId, commit } of choice ? rules.heldJournals(choice, store.identity.member) : []) {
     if (commit > followedBy(store, { member, storeId })) store.noteFollowed(member, { storeId, commit });

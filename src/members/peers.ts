@@ -261,7 +261,9 @@ export class Peers extends KnownPeers {
     this.#admitted = true;
     try {
       if (!store.enrolled) {
+        this.#context.reach?.('enrolling: admitted');
         await store.enrol();
+        this.#context.reach?.('enrolling: saved');
         // After this, peers introduce it to the members that it has not met.
         this.beat();
       }

@@ -185,12 +185,14 @@ export class Reconfiguration implements ReconfigurationWork {
     this.#steps.run(async (step) => {
       const decision = await this.#coordinator.choose(step);
       if (decision === undefined) return 'FAILED';
+      this.#context.reach?.('choosing: chosen');
       this.onDecided(name, decision);
       return undefined;
     });
   }
 
   giveWay(): void {
+    this.#context.reach?.('choosing: coordinator gives way');
     this.#steps.run(async (step) => void step.waitsFor('waits for another member to end the epoch'));
   }
 
@@ -215,6 +217,7 @@ export class Reconfiguration implements ReconfigurationWork {
       for (let donor = this.#donors.best; donor !== undefined && !step.isOver; donor = this.#donors.best) {
         if (await this.#copyPage(donor, step)) return 'READY';
       }
+      this.#context.reach?.('copying: no donor left');
       this.#setCopying(false);
       return 'FAILED';
     });
@@ -245,11 +248,13 @@ export class Reconfiguration implements ReconfigurationWork {
     step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
     try {
       if (!(await transfer.step())) return false;
+      this.#context.reach?.('copying: complete');
       this.#ready = { epoch, choice: await transfer.choice() };
       return true;
     } catch (cause) {
       if (cause instanceof OvertakenError) return false;
       if (!(cause instanceof GoneError)) throw cause;
+      this.#context.reach?.('copying: donor lost');
       const what = `This member was copying from ${member} to enter epoch ${epoch.number}, and ${member} does not answer. It continues with any member of that epoch that does.`;
       if (this.#donors.drop(donor) && !step.isOver) this.#steps.report(what);
       return false;

@@ -10,7 +10,7 @@ import type { Decide } from '../protocol/messages.ts';
 import { isOfEpochs, registerOfEpoch } from '../protocol/register.ts';
 import type { Donor } from './donors.ts';
 
-type TransferContext = Pick<MemberContext, 'store' | 'rules'>;
+type TransferContext = Pick<MemberContext, 'store' | 'rules' | 'reach'>;
 
 /** The most registers that are adopted together. */
 const ADOPTED_MAX = 256;
@@ -63,16 +63,22 @@ export class StateTransfer {
    * @throws what the source throws.
    */
   async step(): Promise<boolean> {
-    this.#votes ??= await this.#context.store.listUndecided();
+    const { store, reach } = this.#context;
+    if (this.#votes === undefined) {
+      this.#votes = await store.listUndecided();
+      reach?.('copying: votes listed');
+    }
     if (this.#replaced < this.#votes.length) {
       await this.#adopt(this.#votes.slice(this.#replaced, this.#replaced + ADOPTED_MAX));
       this.#replaced += ADOPTED_MAX;
+      reach?.('copying: votes replaced');
       return false;
     }
     if (this.commitsLeft > 0) {
       await this.#theirs.step();
       // A restart, or a return to this donor, continues here.
       this.#saved.save(this.#theirs);
+      reach?.('copying: page copied');
       return false;
     }
     await this.#adopt(this.#theirs.undecided);
@@ -98,6 +104,8 @@ export class StateTransfer {
       if (names.length === 0) continue;
       const held = await heldAt(this.#source, names);
       await this.#acceptor.take(names.map((name): Adopt => ({ type: 'adopt', name, held: held.get(name) })));
+      if (held.size < names.length) this.#context.reach?.('copying: vote dropped');
+      if ([...held.values()].some((one) => !one?.decided)) this.#context.reach?.('copying: vote adopted');
     }
   }
 }

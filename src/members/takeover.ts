@@ -71,9 +71,11 @@ export class Takeover implements TakeoverWork {
   raise(): void {
     this.#attempt = { ballot: this.#parts.proposer.newFloor(), read: new Set() };
     this.#ask();
+    this.#context.reach?.('floor: asked');
   }
 
   open(): void {
+    this.#context.reach?.('floor: complete');
     if (this.#attempt !== undefined) this.#parts.proposer.openAt(this.#attempt.ballot);
   }
 
@@ -113,8 +115,10 @@ export class Takeover implements TakeoverWork {
     // A member that is cut off would only raise its own floor, and so end the openings of the others on its return.
     if (attempt === undefined) {
       if (answers >= majority(members) && this.#isDue) this.child.send({ type: 'DUE' });
-    } else if (rules.isOutbid(attempt.ballot, report.floor)) this.child.send({ type: 'OUTBID' });
-    else {
+    } else if (rules.isOutbid(attempt.ballot, report.floor)) {
+      this.#context.reach?.('floor: outbid');
+      this.child.send({ type: 'OUTBID' });
+    } else {
       const commit = rules.journalEndFor(attempt.ballot, report);
       if (commit !== undefined) this.#read(attempt, sender, commit);
     }

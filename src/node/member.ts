@@ -97,6 +97,7 @@ export class Member {
       if (isOfEpochs(name)) this.#reconfiguration.onDecided(name, decision);
     });
     const acceptor = new Acceptor(context, learner, () => {
+      context.reach?.('erasing: rule applied');
       decisions.clear();
       this.#markMover.wake();
     });

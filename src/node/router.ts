@@ -10,6 +10,7 @@ import type { PrefixWatch } from '../members/presence.ts';
 import type { Reconfiguration } from '../members/reconfiguration.ts';
 import type { PeerMessage, Received, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Opened, Request } from '../protocol/messages.ts';
 
@@ -97,9 +98,10 @@ export class Router {
   #onRaise({ sender, ballot }: Extract<PeerMessage, { type: 'raise' }>, respond: Respond): void {
     const { store, credentials } = this.#context;
     if (store.isSealed) return;
-    this.#parts.acceptor.raiseFloor(sender.member, ballot, (report) =>
-      respond({ type: 'floor', sender: credentials(), report }),
-    );
+    this.#parts.acceptor.raiseFloor(sender.member, ballot, (report) => {
+      if (isFloor(ballot)) this.#context.reach?.('floor: promised');
+      respond({ type: 'floor', sender: credentials(), report });
+    });
   }
 
   #onOpening({ sender, opening, awaited }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {

@@ -1,5 +1,6 @@
 import type { Received } from '../../src/ports.ts';
 import { RULES } from '../../src/protocol/rules.ts';
+import type { AnyPoint } from './aim.ts';
 import { Beside } from './beside.ts';
 import { Conduct } from './conduct.ts';
 import { Dice } from './dice.ts';
@@ -31,6 +32,7 @@ export interface Parts {
   readonly nemesis?: {
     onShortWay(members: readonly string[]): void;
     withdrawCopies(): void;
+    onReached(life: Life, point: AnyPoint): void;
   };
 }
 
@@ -95,6 +97,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     roster: undefined as unknown as Roster,
     count: (fault) => struck.set(fault, (struck.get(fault) ?? 0) + 1),
     flag,
+    onReached: (life, point) => life.isAlive && life.cluster === '' && nemesis?.onReached(life, point),
     onSent: (life, to, message) => {
       if (message.type === 'open') life.votes.onNews(life, message.opening);
       checkSize(life, message);
@@ -107,6 +110,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     },
     onHeard: (life, from, message, isAnswer) => {
       if (message.type === 'presence') beside.onHeard(life, from, message, isAnswer);
+      if (isAnswer) life.partner = from.address;
       knowledge.onHeard(life, from, message);
     },
     onCharge: () => {

@@ -1,5 +1,5 @@
 import type { Control } from './control.ts';
-import { drawOptions, withoutRetirement } from './options.ts';
+import { drawUnaimed, withoutRetirement } from './options.ts';
 import { play } from './scene.ts';
 import { type Run, type Scope, simulate } from './simulate.ts';
 import type { Mistake } from './world.ts';
@@ -31,6 +31,6 @@ export async function attempt(control: Control, seed: number): Promise<Attempt> 
 function runOf({ scenario, world, faults }: Control, seed: number, mistake: Mistake, scope: Scope): Promise<Run> {
   const near = { ...mistake, rules: { ...NEAR, ...mistake.rules } };
   if (scenario !== undefined) return play(scenario, { ...world, seed }, near);
-  const drawn = withoutRetirement(drawOptions(seed));
+  const drawn = withoutRetirement(drawUnaimed(seed));
   return simulate({ ...drawn, listers: 0, ...world, faults: { ...drawn.faults, ...faults } }, near, undefined, scope);
 }

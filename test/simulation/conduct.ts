@@ -62,6 +62,14 @@ export class Conduct {
     }
   }
 
+  /** Expects nothing more to be remembered of those that are no members of a life's epoch. */
+  forgetRemoved(life: Life): void {
+    const { disk, heardSinceSave, heardBeforeSave } = this.#lives.get(life) as Acquaintance;
+    for (const known of [heardSinceSave, heardBeforeSave, this.#mustHold.get(disk) ?? new Map<string, unknown>()]) {
+      for (const key of known.keys()) if (!disk.members.includes(key.split(' ')[0] ?? '')) known.delete(key);
+    }
+  }
+
   /** A life was told that a peer's record is on its disk. */
   onPeerSaved(life: Life, member: string, record: PeerRecord): void {
     this.#lives.get(life)?.records.set(member, record);

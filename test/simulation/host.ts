@@ -6,8 +6,9 @@ import type { Dice } from './dice.ts';
 import { copyOf, type Disk, emptyDisk, type Owner } from './disk.ts';
 import { Life } from './life.ts';
 import { WallClock } from './retirement/wall-clock.ts';
-import { INJECTED_FAILURE, SimulatedStore } from './store.ts';
+import { INJECTED_FAILURE } from './store.ts';
 import { seenOf, type Votes } from './votes.ts';
+import { WatchedStore } from './watched-store.ts';
 import type { World } from './world.ts';
 
 /** The time that a drained member may take to close its store, behind slow commits. */
@@ -90,7 +91,7 @@ export class Host {
     const life = new Life(world, this, disk, offset, () => this.#onDeath('died in the middle of a turn'));
     world.conduct.onStart(life, disk);
     world.network.links.reconnect(this.address);
-    const store = new SimulatedStore(world, life, disk, this.#dice.fork());
+    const store = new WatchedStore(world, life, disk, this.#dice.fork());
     let epochs = 0;
     const ports = {
       newTransport: () => {
@@ -103,6 +104,7 @@ export class Host {
       clock: life.clock,
       wallClock: this.wallClock.now,
       passOn: this.passOn,
+      reach: life.reach,
       random: this.#dice.fork().next,
     };
     const process = new Epochs(world.options.settings, ports, world.rules);
@@ -303,7 +305,6 @@ export class Host {
   /** Its process gave up by itself. */
   #onStopped(life: Life, error: unknown): void {
     const message = error instanceof Error ? error.message : String(error);
-    const wasInjected = message.includes(INJECTED_FAILURE);
     const { code } = error as { code?: unknown };
     const isRefusal = code === 'STELE_NOT_ADMITTED' || code === 'STELE_PREFIX_TAKEN';
     const wasRefused = !this.disk.isGenuine && isRefusal;
@@ -318,11 +319,17 @@ export class Host {
       this.#world.count(wasTaken ? 'prefix taken' : 'newcomer refused');
     } else if (wasOvertaken) {
       this.#world.count('disk refused after its copy');
-    } else if (!wasInjected) {
+    } else if (!this.#isExpected(error, message)) {
       this.#world.flag({ property: 'a healthy member goes on', register: null, detail: `${this.life}: ${message}` });
     }
     this.#forget();
     this.#down();
+  }
+
+  /** Whether its disk was made to fail, or an operator has removed it in order to add it again. */
+  #isExpected(error: unknown, message: string): boolean {
+    const isRemoved = (error as { refusal?: unknown }).refusal === 'removed';
+    return message.includes(INJECTED_FAILURE) || (isRemoved && this.#world.roster.retried.has(this.genuine));
   }
 
   /**

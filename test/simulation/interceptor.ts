@@ -12,6 +12,8 @@ export interface Match {
   readonly kind?: OneOf<Kind>;
   /** Types of messages that do not match. Prefer this to a list of all other types, which a new one would escape. */
   readonly except?: readonly Received['type'][];
+  /** A register that the message asks to vote on. */
+  readonly register?: string;
   /** Asked for each message that matches otherwise. */
   readonly when?: () => boolean;
 }
@@ -74,6 +76,7 @@ function matches(match: Match, from: string, to: string, message: Received): boo
   const allows = (wanted: OneOf<string> | undefined, value: string) =>
     wanted === undefined || (typeof wanted === 'string' ? wanted === value : wanted.includes(value));
   if (!allows(match.from, from) || !allows(match.to, to) || match.except?.includes(message.type)) return false;
+  if (match.register !== undefined && !registersOf(message).includes(match.register)) return false;
   return kindsOf(message).some((kind) => allows(match.kind, kind)) && (match.when?.() ?? true);
 }
 
@@ -81,4 +84,9 @@ function kindsOf(message: Received): readonly Kind[] {
   if (message.type === 'requests') return [message.type, ...message.requests.map(({ type }) => type)];
   if (message.type === 'replies') return [message.type, ...message.replies.map(({ type }) => type)];
   return [message.type];
+}
+
+function registersOf(message: Received): readonly string[] {
+  if (message.type === 'open') return message.opening.writes.map(({ name }) => name);
+  return message.type === 'requests' ? message.requests.map(({ name }) => name) : [];
 }

@@ -57,6 +57,14 @@ export class Knowledge {
     }
   }
 
+  /** A member forgets those that are no members of its epoch. */
+  forgetRemoved(life: Life, { members }: Disk): void {
+    const prefix = key(life.address, '');
+    for (const id of life.isGenuine ? this.#commits.keys() : []) {
+      if (id.startsWith(prefix) && !members.includes(id.slice(prefix.length))) this.#commits.delete(id);
+    }
+  }
+
   /** A member has another disk: it remembers nobody, and nobody remembers it. */
   onReplaced(address: string, storeId: string): void {
     this.#stores.set(address, storeId);

@@ -1,4 +1,5 @@
 import type { Clock } from '../../src/ports.ts';
+import type { AnyPoint } from './aim.ts';
 import type { Disk } from './disk.ts';
 import type { Moment } from './timeline.ts';
 import type { Votes } from './votes.ts';
@@ -46,6 +47,10 @@ export class Life {
   hasService = true;
   /** Whether a commit failed. Nothing is saved after it, also if its member was about to leave in order. */
   hasFailedCommit = false;
+  /** The address whose answer it took in last. */
+  partner: string | undefined;
+  /** Tells the world that its code has reached a named point. */
+  readonly reach = (point: AnyPoint): void => this.#world.onReached(this, point);
   readonly #disk: Disk;
   readonly #world: World;
   /** Called when it dies in the middle of a turn. */

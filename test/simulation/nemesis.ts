@@ -1,18 +1,21 @@
-import { NO_EPOCH } from '../../src/protocol/epochs.ts';
+import { abandonWrite } from './abandoned-write.ts';
 import type { Dice } from './dice.ts';
 import type { Disk } from './disk.ts';
 import type { Host } from './host.ts';
+import { LearnerOperator } from './learner-operator.ts';
 import type { World } from './world.ts';
 
 /** Brings the faults that strike at times, rather than at messages or commits. */
 export class Nemesis {
   readonly #world: World;
   readonly #dice: Dice;
+  readonly #operator: LearnerOperator;
   #isOver = false;
 
   constructor(world: World, dice: Dice) {
     this.#world = world;
     this.#dice = dice;
+    this.#operator = new LearnerOperator(world, dice);
   }
 
   start(): void {
@@ -32,6 +35,8 @@ export class Nemesis {
     this.#repeat(faults.changeMeanMs, () => this.#changeMembers());
     this.#repeat(faults.replaceMeanMs, () => this.#replaceDisk());
     this.#repeat(faults.resizeMeanMs, () => this.#world.roster.change());
+    this.#repeat(faults.retryMeanMs, () => this.#operator.tryAgain());
+    this.#repeat(faults.abandonMeanMs, () => abandonWrite(this.#world, this.#dice));
   }
 
   /** No more faults, and what they left broken is mended. */
@@ -172,19 +177,7 @@ export class Nemesis {
     if (epochs.size > 1 || !isFounded || !this.#mayLoseDisk(host)) return;
     count('replaced disk');
     host.replaceDisk(hosts);
-    this.#admit(host);
-  }
-
-  /** An operator asks members to take a learner in, until one does: also once the faults have stopped. */
-  #admit({ member, genuine }: Host): void {
-    const { hosts, timeline } = this.#world;
-    timeline.plan(this.#dice.wait(500), () => {
-      if (genuine.epoch !== NO_EPOCH) return;
-      const { life, process } = this.#dice.pick(hosts.filter((host) => host.member !== member));
-      const wanted = { remove: [], add: [{ member, storeId: genuine.storeId }] };
-      life?.enter(() => void process?.change(life.epoch, wanted));
-      this.#admit({ member, genuine } as Host);
-    });
+    this.#operator.admit(host);
   }
 
   get #home(): Host {

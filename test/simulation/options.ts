@@ -56,6 +56,12 @@ export interface Faults {
   readonly retireMeanMs: number;
   /** The wall clock of one member, or of all, is set to a wrong time. */
   readonly wallJumpMeanMs: number;
+  /** Of the times that a member reaches a point that this run aims at, those at which it is struck. */
+  readonly aimedShare: number;
+  /** One member votes for a write, which nobody finishes or repeats. */
+  readonly abandonMeanMs: number;
+  /** An operator loses patience with a learner that the members name, and that has not entered their epoch. */
+  readonly retryMeanMs: number;
 }
 
 /** The second cluster. */
@@ -126,6 +132,9 @@ export const NO_FAULTS: Faults = Object.freeze({
   resizeMeanMs: 0,
   retireMeanMs: 0,
   wallJumpMeanMs: 0,
+  aimedShare: 0,
+  abandonMeanMs: 0,
+  retryMeanMs: 0,
 });
 
 /** Returns the options of a run in which nobody retires names. All else that its seed draws stays the same. */
@@ -133,8 +142,35 @@ export function withoutRetirement(options: Options): Options {
   return { ...options, faults: { ...options.faults, retireMeanMs: 0, wallJumpMeanMs: 0 } };
 }
 
-/** The options of a seed: every kind of fault is in about half of the seeds, at a rate of its own. */
+/** The options of a seed. Two thirds of the seeds aim faults at points, and half of those change members all the time. */
 export function drawOptions(seed: number): Options {
+  const drawn = drawUnaimed(seed);
+  const dice = new Dice(seed ^ 0xa13ed);
+  const kind = dice.below(3);
+  if (kind === 0) return drawn;
+  if (kind === 1) return withChanges(drawn, dice);
+  const faults = { aimedShare: logBetween(dice, 0.05, 0.5), abandonMeanMs: 2_000, retryMeanMs: 2_000 };
+  return { ...drawn, faults: { ...drawn.faults, ...faults } };
+}
+
+/** Procedures get far only while little else fails, and an interrupted one matters only if further changes follow. */
+export function withChanges(drawn: Options, dice: Dice): Options {
+  const { retireMeanMs, lossShare, oldCopyMeanMs, homeAwayMeanMs } = drawn.faults;
+  const faults = {
+    ...{ ...NO_FAULTS, retireMeanMs, oldCopyMeanMs, homeAwayMeanMs, lossShare: lossShare / 10 },
+    aimedShare: dice.between(0.3, 0.9),
+    abandonMeanMs: logBetween(dice, 300, 1_000),
+    changeMeanMs: logBetween(dice, 1_500, 5_000),
+    replaceMeanMs: logBetween(dice, 300, 2_000),
+    resizeMeanMs: logBetween(dice, 1_000, 8_000),
+    retryMeanMs: logBetween(dice, 2_000, 8_000),
+  };
+  const load = { clients: 2, operations: 120, registers: 30, hotRegisters: 2, pauseMaxMs: 1_500 };
+  return { ...drawn, ...load, members: dice.chance(0.8) ? 5 : 3, faults };
+}
+
+/** The options of a seed without aimed faults: every other kind is in about half of the seeds, at a rate of its own. */
+export function drawUnaimed(seed: number): Options {
   const dice = new Dice(seed);
   // Few registers at once bring duels; many bring batches of more than one.
   const isWide = dice.chance(0.2);
@@ -161,9 +197,8 @@ export function drawOptions(seed: number): Options {
     wayMs: drawWay(new Dice(seed ^ 0x3a77)),
     lateMaxMs: logBetween(dice, 100, 10_000),
     faults: {
+      ...NO_FAULTS,
       lossShare: share(0.005, 0.3),
-      lostOpeningShare: 0,
-      latePromiseShare: 0,
       lateShare: share(0.002, 0.2),
       duplicateShare: share(0.005, 0.2),
       partitionMeanMs: share(200, 5_000),

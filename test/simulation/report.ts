@@ -1,3 +1,4 @@
+import { AIMED_POINTS, ALL_POINTS } from './aim.ts';
 import type { Run } from './simulate.ts';
 
 /** How much of a trace is worth reading from the end of it. */
@@ -23,6 +24,8 @@ export class Tally {
   readonly #startedMs: number;
   readonly #faults = new Map<string, number>();
   readonly #outcomes = new Map<string, number>();
+  readonly #reached = new Set<string>();
+  readonly #struck = new Set<string>();
   #moments = 0;
   #calls = 0;
   #virtualMs = 0;
@@ -34,6 +37,8 @@ export class Tally {
 
   add(run: Run): void {
     this.runs += 1;
+    for (const point of run.points?.reached ?? []) this.#reached.add(point);
+    for (const point of run.points?.struck ?? []) this.#struck.add(point);
     this.#moments += run.moments;
     this.#calls += run.calls.length;
     this.#virtualMs += run.virtualMs;
@@ -47,7 +52,14 @@ export class Tally {
     yield `${this.runs} runs in ${minutes.toFixed(2)} min (${perMinute} a minute): ${this.#calls} operations, ${this.#moments} events, ${(this.#virtualMs / 3_600_000).toFixed(2)} h of virtual time`;
     yield `outcomes: ${list(this.#outcomes)}`;
     yield `faults: ${list(this.#faults)}`;
+    if (this.#reached.size === 0) return;
+    yield `points and rare branches never reached: ${missing(ALL_POINTS, this.#reached)}`;
+    yield `points at which no fault struck: ${missing(AIMED_POINTS, this.#struck)}`;
   }
+}
+
+function missing(all: readonly string[], seen: ReadonlySet<string>): string {
+  return all.filter((point) => !seen.has(point)).join('; ') || `none of ${all.length}`;
 }
 
 function increase(counts: Map<string, number>, key: string, by: number): void {

@@ -14,6 +14,8 @@ const ASK_MEAN_MS = 500;
 
 /** Who the members are, and an operator who wants others: more, fewer, or several others at once. */
 export class Roster {
+  /** The stores that an operator removes in order to add them again. They are restarted if they stop meanwhile. */
+  readonly retried = new Set<Disk>();
   readonly #world: World & { readonly hosts: Host[] };
   readonly #dice: Dice;
   readonly #newHost: (member: string, dice: Dice) => Host;
@@ -47,7 +49,12 @@ export class Roster {
   get isSettled(): boolean {
     const { hosts } = this.#world;
     const isOneEpoch = hosts.every(({ genuine }) => genuine.epoch === this.#latest.epoch && !genuine.isSealed);
-    return isOneEpoch && (this.#wanted === undefined || this.#isNamed(this.#wanted));
+    return isOneEpoch && this.retried.size === 0 && (this.#wanted === undefined || this.#isNamed(this.#wanted));
+  }
+
+  /** Whether an operator still asks for other members. */
+  get isAsking(): boolean {
+    return this.#wanted !== undefined || this.retried.size > 0;
   }
 
   /** For people. */
@@ -82,6 +89,7 @@ export class Roster {
   /** Whether a member stops because the others go on without it. */
   isTakenOut({ member, genuine }: Host): boolean {
     const { epoch, members } = this.#latest;
+    if (this.retried.has(genuine)) return false;
     return genuine.epoch !== NO_EPOCH && genuine.epoch < epoch && !members.includes(member);
   }
 

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { drawOptions, NO_FAULTS, withoutRetirement } from './options.ts';
+import { drawOptions, drawUnaimed, NO_FAULTS, withoutRetirement } from './options.ts';
 import { explain } from './report.ts';
 import { type Run, simulate } from './simulate.ts';
 
@@ -21,7 +21,7 @@ describe('simulated clusters keep every promise', () => {
     3_000_274,
     6_001_242,
   ])('with faults, seed %i', async (seed) => {
-    const run = await simulate(seed <= SEEDS ? drawOptions(seed) : withoutRetirement(drawOptions(seed)));
+    const run = await simulate(seed <= SEEDS ? drawOptions(seed) : withoutRetirement(drawUnaimed(seed)));
     expect([...explain(run)]).toEqual([]);
     expect(run.calls.length).toBeGreaterThan(100);
   });

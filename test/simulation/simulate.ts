@@ -1,10 +1,12 @@
 import { audit, expectNoLag, expectRecovery } from './aftermath.ts';
+import { Aim, type AnyPoint, type Points } from './aim.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { Charges } from './charges.ts';
 import { Client } from './client.ts';
 import { Dice } from './dice.ts';
 import { checkHistory } from './history/check.ts';
 import type { Call, Listing, Violation } from './history/history.ts';
+import type { Life } from './life.ts';
 import { Lister, PAGE_PAUSE_MAX_MS } from './lister.ts';
 import { Nemesis } from './nemesis.ts';
 import { NO_FAULTS, type Options } from './options.ts';
@@ -28,6 +30,8 @@ export interface Run {
   readonly phases: number;
   readonly moments: number;
   readonly virtualMs: number;
+  /** The named points that a random run has reached. */
+  readonly points?: Points;
 }
 
 /** Shortens a run. */
@@ -54,12 +58,14 @@ export async function simulate(
   const strikes = {
     onShortWay: (members: readonly string[]) => nemesis.onShortWay(members),
     withdrawCopies: () => nemesis.withdrawCopies(),
+    onReached: (life: Life, point: AnyPoint) => aim.onReached(life, point),
   };
   const assembled = assemble({ options, mistake, timeline, dice, newWitness, nemesis: strikes });
   const { world, hosts, violations, calls, publications } = assembled;
   for (const host of hosts) timeline.plan(dice.between(0, 50), () => host.start());
   const nemesis = new Nemesis(world, dice.fork());
   nemesis.start();
+  const aim = new Aim(world, new Dice(options.seed ^ 0xa14));
   const charges = new Charges(world);
   const ofRetirement = new Dice(options.seed ^ 0x4e7);
   const operator = new Operator(world, ofRetirement.fork());
@@ -91,6 +97,7 @@ export async function simulate(
     () => timeline.pass(scope.faultyMs ?? FAULTY_MAX_MS, () => working === 0 || isOver()),
     async () => {
       strangers.stop();
+      aim.stop();
       nemesis.stop();
       operator.stop();
       world.faults = NO_FAULTS;
@@ -110,7 +117,7 @@ export async function simulate(
     for (const violation of checkHistory({ calls, publications, listings, retirements })) world.flag(violation);
     if (isOver()) break;
   }
-  return runOf(assembled, passed);
+  return { ...runOf(assembled, passed), points: aim.points };
 }
 
 /** Sums up a run that has ended. */

@@ -109,7 +109,12 @@ export class Votes {
       if (accepted === null || isOfEpochs(name) || this.rules.isRetiredOn(disk, name)) continue;
       const { ballot } = accepted;
       const register = this.#of(name);
-      this.#count(name, register, this.#voteAt(register, disk.epoch, ballot, seenOf(accepted.proposal)), disk.member);
+      const proposal = seenOf(accepted.proposal);
+      if (isStale(register, disk.epoch, ballot, proposal)) {
+        const detail = `${disk.member} enters epoch ${disk.epoch} with ${proposal.opId} at ${key(ballot)}`;
+        this.#violated('a voter keeps no vote that an earlier epoch has dropped', name, detail);
+      }
+      this.#count(name, register, this.#voteAt(register, disk.epoch, ballot, proposal), disk.member);
     }
     for (const name of this.#inherited.get(disk.epoch) ?? []) {
       if (disk.registers.get(name)?.accepted || this.rules.isRetiredOn(disk, name)) continue;
@@ -344,6 +349,12 @@ export class Votes {
   #violated(property: string, register: string | null, detail: string): void {
     this.#flag({ property, register, detail });
   }
+}
+
+/** Returns whether a vote is neither for the chosen proposal, nor one that was cast in an epoch or later. */
+function isStale({ chosen, votes }: Register, epoch: number, ballot: Ballot, proposal: Seen): boolean {
+  if (chosen !== undefined && isSame(chosen.proposal, proposal)) return false;
+  return ![...votes.values()].some((vote) => vote.epoch >= epoch && compare(vote.ballot, ballot) === 0);
 }
 
 /** Registers of epochs have their votes after a store is sealed, too. */

@@ -3,6 +3,7 @@ import type { PeerMessage, Received } from '../../src/ports.ts';
 import type { PeerRecord } from '../../src/protocol/membership.ts';
 import type { Change } from '../../src/protocol/register.ts';
 import type { Rules } from '../../src/protocol/rules.ts';
+import type { AnyPoint } from './aim.ts';
 import type { Beside } from './beside.ts';
 import type { Conduct } from './conduct.ts';
 import type { Disk } from './disk.ts';
@@ -39,6 +40,8 @@ export interface Tampering {
   readonly savesPeersEarly?: boolean;
   /** Has a sealed member say that it has followed its peers to the end, and left nothing open. */
   readonly boastsWhenSealed?: boolean;
+  /** Has the store of a learner list no undecided votes. */
+  readonly hidesVotesOfLearners?: boolean;
   /** Loses the request to drain if it arrives while the members change. */
   readonly losesDrain?: boolean;
   /** Drops the live commit count of what members tell of themselves: of hellos, or of all of it. */
@@ -79,6 +82,8 @@ export interface World {
   /** Notes that a fault struck. */
   readonly count: (fault: string) => void;
   flag(violation: Violation): void;
+  /** A member has reached a named point. */
+  onReached(life: Life, point: AnyPoint): void;
   /** A message left a member. */
   onSent(life: Life, to: readonly string[], message: Received): void;
   /** An answer left a member. */

@@ -38,6 +38,7 @@ export class Eraser {
     const some = covered.filter(() => this.#dice.chance(0.7));
     erase(this.#disk, some);
     if (some.length === covered.length) this.#erasedEntries = this.#retired.entries;
+    this.#life.reach(some.length === covered.length ? 'erasing: complete' : 'erasing: partly done');
     this.#isPlanned = false;
     this.wake();
   }
