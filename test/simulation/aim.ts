@@ -1,4 +1,5 @@
 import { BRANCHES, STEPS } from '../../src/points.ts';
+import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
 import type { Host } from './host.ts';
 import type { Life } from './life.ts';
@@ -16,8 +17,11 @@ export interface Points {
 
 /** The share of the points that one run aims at. With all of them, no procedure would get beyond its first step. */
 const TARGETED_SHARE = 0.2;
-/** A short fault lets the procedure go on. A long one lasts while the others change the members again. */
-const DURATIONS_MS = [100, 1_000, 5_000];
+/** A point counts as rare until a run has reached it this often. */
+const RARE_TIMES = 1.5;
+const DURATIONS_MS = [100, 1_000, 3_000];
+const ASK_DELAY_MS = 300;
+const ASKS_MAX = 10;
 
 /** Kills, pauses or deafens members between the steps of their procedures. */
 export class Aim {
@@ -27,6 +31,8 @@ export class Aim {
   readonly #targets: ReadonlySet<AnyPoint>;
   /** Ends each fault that still lasts. */
   readonly #mends = new Set<() => void>();
+  /** How often each point was reached, by learners and by voters. */
+  readonly #times = new Map<string, number>();
   #isOver = false;
 
   constructor(world: World, dice: Dice) {
@@ -42,35 +48,55 @@ export class Aim {
 
   onReached(life: Life, point: AnyPoint): void {
     const { hosts, faults, trace } = this.#world;
-    // A point that the run has not met before is rare in it, and so worth a fault too.
-    const isTarget = this.#targets.has(point) || (!this.points.reached.has(point) && isAimed(point));
+    const key = `${point} ${life.epoch === NO_EPOCH}`;
+    const times = (this.#times.get(key) ?? 0) + 1;
+    this.#times.set(key, times);
     this.points.reached.add(point);
-    // Faults that pile up leave no majority, and then nothing happens.
-    if (this.#isOver || !isTarget || this.#mends.size > 1 || !this.#dice.chance(faults.aimedShare)) return;
+    if (this.#isOver || !isAimed(point)) return;
+    // Faults that pile up leave no majority, and then nothing happens. But a rare point is always worth one.
+    const isCalm = this.#mends.size === 0;
+    const weight = this.#targets.has(point) && isCalm ? 1 : Math.min(1, RARE_TIMES / times) ** 3;
+    if (this.#mends.size > 1 || !this.#dice.chance(faults.aimedShare * weight)) return;
     const [host, partner] = [life.address, life.partner].map((one) => hosts.find(({ address }) => address === one));
     if (host === undefined) return;
     trace.note(`${life} is struck at "${point}"`);
     this.points.struck.add(point);
-    const forMs = this.#dice.wait(this.#dice.pick(DURATIONS_MS));
-    const who = this.#dice.pick([[host], [host], [host, partner], [partner ?? host]]);
-    for (const one of new Set(who)) if (one !== undefined) this.#strike(one, forMs);
+    const who = this.#dice.pick([[host], [host, partner], [host, partner], [partner ?? host]]);
+    const ends = [...new Set(who)].flatMap((one) => (one === undefined ? [] : [this.#strike(one)]));
+    const mend = () => {
+      if (this.#mends.delete(mend)) for (const end of ends) end();
+    };
+    this.#mends.add(mend);
+    if (this.#dice.chance(0.5)) this.#changeWithout(who, mend);
+    else this.#world.timeline.plan(this.#dice.wait(this.#dice.pick(DURATIONS_MS)), mend);
   }
 
-  #strike(host: Host, forMs: number): void {
-    const { timeline, count, hosts, network } = this.#world;
+  /** @returns a function that ends the fault. */
+  #strike(host: Host): () => void {
+    const { count, hosts, network } = this.#world;
     const kind = this.#dice.pick(['kill', 'kill', 'pause', 'deafness'] as const);
     count(`${kind} at a point`);
-    let end: () => void;
-    if (kind === 'kill') {
-      host.vanish();
-      end = () => hosts.includes(host) && host.comeBack();
-    } else if (kind === 'pause') {
+    if (kind === 'deafness') return network.interceptor.add('lose', { to: host.address }).end;
+    if (kind === 'pause') {
       host.pause();
-      end = () => host.resume();
-    } else end = network.interceptor.add('lose', { to: host.address }).end;
-    const mend = () => this.#mends.delete(mend) && end();
-    this.#mends.add(mend);
-    timeline.plan(forMs, mend);
+      return () => host.resume();
+    }
+    host.vanish();
+    return () => hosts.includes(host) && host.comeBack();
+  }
+
+  /** An operator notices the fault, and makes another member the home. The fault lasts until then, if that is soon. */
+  #changeWithout(struck: readonly (Host | undefined)[], mend: () => void): void {
+    const { hosts, roster, timeline } = this.#world;
+    const { epoch } = roster;
+    const ask = (left: number) => {
+      if (roster.epoch > epoch || left === 0 || this.#isOver) return mend();
+      const { life, process, member } = this.#dice.pick(hosts);
+      const isSpared = !struck.some((host) => host?.member === member);
+      if (isSpared) life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], home: member }));
+      timeline.plan(ASK_DELAY_MS, () => ask(left - 1));
+    };
+    timeline.plan(ASK_DELAY_MS, () => ask(ASKS_MAX));
   }
 }
 

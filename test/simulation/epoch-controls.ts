@@ -9,6 +9,7 @@ import {
   changeByTheOnlyVoter,
   changeWithLostSeals,
   crashOfTheCoordinator,
+  interruptedCopy,
   listInAnEndedEpoch,
   missedFirstWrite,
   newHome,
@@ -90,6 +91,12 @@ export const EPOCH_CONTROLS: readonly Control[] = [
         request.type === 'adopt' ? { state, reply: null } : RULES.onSealedRequest(state, request),
     },
     scenario: returnWithAnOverruledVote,
+  },
+  {
+    name: 'what a learner adopted before its start, kept in a later epoch',
+    tampering: { hidesVotesOfLearners: true },
+    scenario: interruptedCopy,
+    world: { members: 4 },
   },
   {
     name: 'a sealed member that does not vote on the next members either',

@@ -1,5 +1,6 @@
 import { type MembershipChange, NO_EPOCH } from '../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
+import type { Disk } from './disk.ts';
 import type { Host } from './host.ts';
 import type { World } from './world.ts';
 
@@ -46,7 +47,7 @@ export class LearnerOperator {
     const { roster } = this.#world;
     const { member, genuine } = host;
     const isNamed = () => roster.members.includes(member);
-    const hasEntered = () => isNamed() && genuine.epoch === roster.epoch;
+    const hasEntered = () => host.genuine !== genuine || (isNamed() && genuine.epoch === roster.epoch);
     const add = () =>
       this.#ask(host, { add: [{ member, storeId: genuine.storeId }] }, hasEntered, () =>
         roster.retried.delete(genuine),
@@ -59,9 +60,15 @@ export class LearnerOperator {
     const { hosts, timeline } = this.#world;
     timeline.plan(this.#dice.wait(ASK_MEAN_MS), () => {
       if (isDone()) return onDone?.();
-      const { life, process } = this.#dice.pick(hosts.filter((host) => host !== about));
-      life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], ...change }));
+      const { life, process, disk } = this.#dice.pick(hosts.filter((host) => host !== about));
+      // The command waits once the store is named.
+      const isNamed = change.add?.some(({ member, storeId }) => isNamedOn(disk, member, storeId));
+      if (!isNamed) life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], ...change }));
       this.#ask(about, change, isDone, onDone);
     });
   }
+}
+
+function isNamedOn({ members, peers }: Disk, member: string, storeId: string): boolean {
+  return members.includes(member) && peers.get(member)?.storeId === storeId;
 }

@@ -1,4 +1,4 @@
-import { abandonWrite } from './abandoned-write.ts';
+import { abandonWrites } from './abandoned-write.ts';
 import type { Dice } from './dice.ts';
 import type { Disk } from './disk.ts';
 import type { Host } from './host.ts';
@@ -36,7 +36,7 @@ export class Nemesis {
     this.#repeat(faults.replaceMeanMs, () => this.#replaceDisk());
     this.#repeat(faults.resizeMeanMs, () => this.#world.roster.change());
     this.#repeat(faults.retryMeanMs, () => this.#operator.tryAgain());
-    this.#repeat(faults.abandonMeanMs, () => abandonWrite(this.#world, this.#dice));
+    this.#repeat(faults.abandonMeanMs, () => abandonWrites(this.#world, this.#dice));
   }
 
   /** No more faults, and what they left broken is mended. */

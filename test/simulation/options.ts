@@ -58,7 +58,7 @@ export interface Faults {
   readonly wallJumpMeanMs: number;
   /** Of the times that a member reaches a point that this run aims at, those at which it is struck. */
   readonly aimedShare: number;
-  /** One member votes for a write, which nobody finishes or repeats. */
+  /** Some members each vote alone for a write, which no client repeats. */
   readonly abandonMeanMs: number;
   /** An operator loses patience with a learner that the members name, and that has not entered their epoch. */
   readonly retryMeanMs: number;
@@ -149,7 +149,7 @@ export function drawOptions(seed: number): Options {
   const kind = dice.below(3);
   if (kind === 0) return drawn;
   if (kind === 1) return withChanges(drawn, dice);
-  const faults = { aimedShare: logBetween(dice, 0.05, 0.5), abandonMeanMs: 2_000, retryMeanMs: 2_000 };
+  const faults = { aimedShare: logBetween(dice, 0.05, 0.5), abandonMeanMs: 4_000, retryMeanMs: 2_000 };
   return { ...drawn, faults: { ...drawn.faults, ...faults } };
 }
 
@@ -159,13 +159,13 @@ export function withChanges(drawn: Options, dice: Dice): Options {
   const faults = {
     ...{ ...NO_FAULTS, retireMeanMs, oldCopyMeanMs, homeAwayMeanMs, lossShare: lossShare / 10 },
     aimedShare: dice.between(0.3, 0.9),
-    abandonMeanMs: logBetween(dice, 300, 1_000),
-    changeMeanMs: logBetween(dice, 1_500, 5_000),
+    abandonMeanMs: logBetween(dice, 500, 2_000),
+    changeMeanMs: logBetween(dice, 3_000, 20_000),
     replaceMeanMs: logBetween(dice, 300, 2_000),
     resizeMeanMs: logBetween(dice, 1_000, 8_000),
-    retryMeanMs: logBetween(dice, 2_000, 8_000),
+    retryMeanMs: logBetween(dice, 1_000, 6_000),
   };
-  const load = { clients: 2, operations: 120, registers: 30, hotRegisters: 2, pauseMaxMs: 1_500 };
+  const load = { clients: 2, operations: 60, registers: 20, hotRegisters: 2, pauseMaxMs: 1_500 };
   return { ...drawn, ...load, members: dice.chance(0.8) ? 5 : 3, faults };
 }
 

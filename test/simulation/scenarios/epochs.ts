@@ -106,6 +106,27 @@ export const returnWithAnOverruledVote: Scenario = async (scene) => {
   await scene.write('n1', 'a', 'y');
 };
 
+/** The learner n5 adopts the lone vote of n4, and both are killed. n5 returns once a later epoch has dropped that vote. */
+export const interruptedCopy: Scenario = async (scene) => {
+  await scene.start();
+  const added = scene.startLearner('n5');
+  const [n4, n5] = [scene.host('n4'), scene.host('n5')];
+  const fromOthers = scene.lose({ to: 'n5', from: ['n1', 'n2', 'n3'] });
+  const fromDonor = scene.lose({ to: 'n5' });
+  scene.change('n1', { add: [added], home: 'n4' });
+  await scene.untilEpoch(1, 'n1', 'n2', 'n3', 'n4');
+  scene.lose({ from: 'n4', to: ['n1', 'n2', 'n3'] });
+  await scene.write('n4', 'a', 'x');
+  fromDonor.end();
+  await scene.until(() => n5.disk.registers.has('a'));
+  for (const host of [n4, n5]) host.vanish();
+  scene.change('n1', { home: 'n1' });
+  await scene.untilEpoch(2, 'n1', 'n2', 'n3');
+  fromOthers.end();
+  n5.comeBack();
+  await scene.untilEpoch(2, 'n5');
+};
+
 /** n3 misses the first write of an epoch, and restarts before it has read any journal there. */
 export const missedFirstWrite: Scenario = async (scene) => {
   await scene.start();
