@@ -14,7 +14,7 @@ const NOWHERE: readonly Location[] = [];
 /** A commit that may have the latest state of a register. */
 export interface Location {
   readonly commit: number;
-  /** Whether that state was marked as decided after it was saved. */
+  /** Whether that state is marked as decided, when it was saved or later. */
   readonly isDecided: boolean;
 }
 

@@ -1,6 +1,6 @@
 /*
  * An entry is two words of 32 bits: 24 bits of the name's hash (its print), 39 bits of commit, and one bit for
- * "decided since". As objects, ten million entries would take a gigabyte.
+ * "decided". As objects, ten million entries would take a gigabyte.
  */
 const ENTRY_WORDS = 2;
 export const PRINT_BITS = 24;
