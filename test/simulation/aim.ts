@@ -2,6 +2,7 @@ import { BRANCHES, STEPS } from '../../src/points.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
 import type { Host } from './host.ts';
+import type { LearnerOperator } from './learner-operator.ts';
 import type { Life } from './life.ts';
 import type { World } from './world.ts';
 
@@ -28,6 +29,7 @@ export class Aim {
   readonly points = { reached: new Set<AnyPoint>(), struck: new Set<AnyPoint>() };
   readonly #world: World;
   readonly #dice: Dice;
+  readonly #operator: LearnerOperator;
   readonly #targets: ReadonlySet<AnyPoint>;
   /** Ends each fault that still lasts. */
   readonly #mends = new Set<() => void>();
@@ -35,7 +37,8 @@ export class Aim {
   readonly #times = new Map<string, number>();
   #isOver = false;
 
-  constructor(world: World, dice: Dice) {
+  constructor(world: World, dice: Dice, operator: LearnerOperator) {
+    this.#operator = operator;
     this.#world = world;
     this.#dice = dice;
     this.#targets = new Set(AIMED_POINTS.filter(() => dice.chance(TARGETED_SHARE)));
@@ -56,7 +59,7 @@ export class Aim {
     // Faults that pile up leave no majority, and then nothing happens. But a rare point is always worth one.
     const isCalm = this.#mends.size === 0;
     const weight = this.#targets.has(point) && isCalm ? 1 : Math.min(1, RARE_TIMES / times) ** 3;
-    if (this.#mends.size > 1 || !this.#dice.chance(faults.aimedShare * weight)) return;
+    if (this.#mends.size > (times === 1 ? 3 : 1) || !this.#dice.chance(faults.aimedShare * weight)) return;
     const [host, partner] = [life.address, life.partner].map((one) => hosts.find(({ address }) => address === one));
     if (host === undefined) return;
     trace.note(`${life} is struck at "${point}"`);
@@ -67,7 +70,7 @@ export class Aim {
       if (this.#mends.delete(mend)) for (const end of ends) end();
     };
     this.#mends.add(mend);
-    if (this.#dice.chance(0.5)) this.#changeWithout(who, mend);
+    if (this.#dice.chance(life.epoch === NO_EPOCH ? 0.8 : 0.4)) this.#changeWithout(who, mend);
     else this.#world.timeline.plan(this.#dice.wait(this.#dice.pick(DURATIONS_MS)), mend);
   }
 
@@ -85,15 +88,22 @@ export class Aim {
     return () => hosts.includes(host) && host.comeBack();
   }
 
-  /** An operator notices the fault, and makes another member the home. The fault lasts until then, if that is soon. */
+  /**
+   * An operator notices the fault, and tries again with a learner, or makes another member the home. The fault lasts until
+   * the members have changed, if that is soon.
+   */
   #changeWithout(struck: readonly (Host | undefined)[], mend: () => void): void {
     const { hosts, roster, timeline } = this.#world;
     const { epoch } = roster;
+    const isRetried = struck.some(
+      (host) => host !== undefined && this.#dice.chance(0.6) && this.#operator.tryAgain(host),
+    );
     const ask = (left: number) => {
       if (roster.epoch > epoch || left === 0 || this.#isOver) return mend();
       const { life, process, member } = this.#dice.pick(hosts);
       const isSpared = !struck.some((host) => host?.member === member);
-      if (isSpared) life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], home: member }));
+      if (isSpared && !isRetried)
+        life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], home: member }));
       timeline.plan(ASK_DELAY_MS, () => ask(left - 1));
     };
     timeline.plan(ASK_DELAY_MS, () => ask(ASKS_MAX));

@@ -96,7 +96,9 @@ export class Client {
     // Now and then an operation id comes back with other bytes, which makes it another proposal.
     if (!this.#dice.chance(0.03)) this.#operations += 1;
     this.#proposals += 1;
-    const value = this.#dice.chance(0.1) ? this.#dice.pick(['', 'same']) : `v${this.#proposals}`;
+    const value = this.#dice.chance(0.1)
+      ? this.#dice.pick(['', 'same'])
+      : `v${this.#proposals}`.padEnd(this.#world.options.valueBytes ?? 0, '.');
     return { opId: `${this.name}-${this.#operations}`, value };
   }
 

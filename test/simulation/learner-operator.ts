@@ -27,12 +27,12 @@ export class LearnerOperator {
     this.#ask(host, { add: [{ member, storeId: genuine.storeId }] }, isDone);
   }
 
-  /** Picks a learner that is a member by name, and gives it a new store, or removes it and adds it again. */
-  tryAgain(): void {
+  /** Gives a learner that is a member by name a new store, or removes it and adds it again. Returns whether it is one. */
+  tryAgain(host: Host): boolean {
     const { hosts, roster, count, trace } = this.#world;
-    const host = hosts.find(({ member, disk }) => disk.epoch === NO_EPOCH && roster.members.includes(member));
-    if (host === undefined || roster.isAsking || !hosts.every(({ isHealthy }) => isHealthy)) return;
-    const mayRemove = roster.members.length >= MEMBERS_TO_REMOVE_MIN && this.#dice.chance(0.7);
+    const isStuck = host.disk.epoch === NO_EPOCH && roster.members.includes(host.member);
+    if (!isStuck || roster.isAsking || !hosts.every(({ isHealthy }) => isHealthy)) return false;
+    const mayRemove = roster.members.length >= MEMBERS_TO_REMOVE_MIN && this.#dice.chance(0.85);
     const way = mayRemove ? 'removed and added again' : 'given another store';
     count(`learner ${way}`);
     trace.note(`${host.member} is to be ${way}`);
@@ -41,6 +41,7 @@ export class LearnerOperator {
       host.replaceDisk(hosts.filter(({ member }) => roster.members.includes(member)));
       this.admit(host);
     }
+    return true;
   }
 
   #removeAndAdd(host: Host): void {
@@ -61,9 +62,10 @@ export class LearnerOperator {
     timeline.plan(this.#dice.wait(ASK_MEAN_MS), () => {
       if (isDone()) return onDone?.();
       const { life, process, disk } = this.#dice.pick(hosts.filter((host) => host !== about));
-      // The command waits once the store is named.
-      const isNamed = change.add?.some(({ member, storeId }) => isNamedOn(disk, member, storeId));
-      if (!isNamed) life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], ...change }));
+      // The command needs a learner that runs, though it may fail a moment later. Once the store is named, it only waits.
+      const isUp = about.life?.isAlive === true || this.#dice.chance(0.3);
+      const waits = change.add?.some(({ member, storeId }) => !isUp || isNamedOn(disk, member, storeId));
+      if (!waits) life?.enter(() => void process?.change(life.epoch, { remove: [], add: [], ...change }));
       this.#ask(about, change, isDone, onDone);
     });
   }

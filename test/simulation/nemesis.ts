@@ -7,15 +7,15 @@ import type { World } from './world.ts';
 
 /** Brings the faults that strike at times, rather than at messages or commits. */
 export class Nemesis {
+  readonly operator: LearnerOperator;
   readonly #world: World;
   readonly #dice: Dice;
-  readonly #operator: LearnerOperator;
   #isOver = false;
 
   constructor(world: World, dice: Dice) {
     this.#world = world;
     this.#dice = dice;
-    this.#operator = new LearnerOperator(world, dice);
+    this.operator = new LearnerOperator(world, dice);
   }
 
   start(): void {
@@ -35,7 +35,7 @@ export class Nemesis {
     this.#repeat(faults.changeMeanMs, () => this.#changeMembers());
     this.#repeat(faults.replaceMeanMs, () => this.#replaceDisk());
     this.#repeat(faults.resizeMeanMs, () => this.#world.roster.change());
-    this.#repeat(faults.retryMeanMs, () => this.#operator.tryAgain());
+    this.#repeat(faults.retryMeanMs, () => this.operator.tryAgain(this.#dice.pick(this.#world.hosts)));
     this.#repeat(faults.abandonMeanMs, () => abandonWrites(this.#world, this.#dice));
   }
 
@@ -177,7 +177,7 @@ export class Nemesis {
     if (epochs.size > 1 || !isFounded || !this.#mayLoseDisk(host)) return;
     count('replaced disk');
     host.replaceDisk(hosts);
-    this.#operator.admit(host);
+    this.operator.admit(host);
   }
 
   get #home(): Host {

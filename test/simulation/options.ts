@@ -81,6 +81,8 @@ export interface Options {
   readonly registers: number;
   /** How many of the registers are written at any one time. */
   readonly hotRegisters: number;
+  /** The length to which most values are padded, if any. */
+  readonly valueBytes?: number;
   /** Of what clients do, the reads. */
   readonly readShare: number;
   /** The clients that list all registers, again and again. */
@@ -154,7 +156,7 @@ export function drawOptions(seed: number): Options {
 }
 
 /** Procedures get far only while little else fails, and an interrupted one matters only if further changes follow. */
-export function withChanges(drawn: Options, dice: Dice): Options {
+function withChanges(drawn: Options, dice: Dice): Options {
   const { retireMeanMs, lossShare, oldCopyMeanMs, homeAwayMeanMs } = drawn.faults;
   const faults = {
     ...{ ...NO_FAULTS, retireMeanMs, oldCopyMeanMs, homeAwayMeanMs, lossShare: lossShare / 10 },
@@ -166,7 +168,10 @@ export function withChanges(drawn: Options, dice: Dice): Options {
     retryMeanMs: logBetween(dice, 1_000, 6_000),
   };
   const load = { clients: 2, operations: 60, registers: 20, hotRegisters: 2, pauseMaxMs: 1_500 };
-  return { ...drawn, ...load, members: dice.chance(0.8) ? 5 : 3, faults };
+  // A member that misses a few large values holds up a change.
+  const large = { valueBytes: 40_000, payloadBytesMax: 1_048_576, settings: DEFAULT_SETTINGS };
+  const members = dice.chance(0.8) ? 5 : 3;
+  return withFeasibleTimeouts({ ...drawn, ...load, members, faults, ...(dice.chance(0.15) && large) });
 }
 
 /** The options of a seed without aimed faults: every other kind is in about half of the seeds, at a rate of its own. */

@@ -65,7 +65,7 @@ export async function simulate(
   for (const host of hosts) timeline.plan(dice.between(0, 50), () => host.start());
   const nemesis = new Nemesis(world, dice.fork());
   nemesis.start();
-  const aim = new Aim(world, new Dice(options.seed ^ 0xa14));
+  const aim = new Aim(world, new Dice(options.seed ^ 0xa14), nemesis.operator);
   const charges = new Charges(world);
   const ofRetirement = new Dice(options.seed ^ 0x4e7);
   const operator = new Operator(world, ofRetirement.fork());
