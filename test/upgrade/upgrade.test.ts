@@ -6,12 +6,12 @@ import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** The first release whose members take part in a rolling upgrade, the last one without floors, and the last one. */
-const [FIRST, WITHOUT_FLOORS, LAST] = await Promise.all(['60744a5', 'fa7fa9c', 'e8875d7'].map(commitIn));
+const [FIRST, WITHOUT_FLOORS, LAST] = await Promise.all(['60744a5', 'fa7fa9c', '78b7f9b'].map(commitIn));
 
 test.skipIf(FIRST === undefined).each([
   ['0.1.3', FIRST],
   ['0.1.4', WITHOUT_FLOORS],
-  ['0.2.0', LAST],
+  ['0.2.1', LAST],
 ])(
   'members of %s are replaced one at a time, and every write and read is right (needs the history)',
   async (_, commit) => {
