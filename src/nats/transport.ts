@@ -1,8 +1,11 @@
-import type { Msg, NatsConnection, Subscription } from 'nats';
+import type { Msg, MsgHdrs, NatsConnection, Subscription } from 'nats';
 import { BadInputError } from '../contract/errors.ts';
+import { readyHeaders } from '../contract/headers.ts';
 import { problemWithMemberId } from '../contract/names.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
+import type { Pulled } from '../formats/journal.ts';
+import { DIGEST_HEADER, digestOf } from '../formats/page-digest.ts';
 import { after, attempt, listen, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
@@ -64,6 +67,7 @@ interface Manner {
   readonly reply?: string | undefined;
   /** The version to encode it in. By default the one that all members support. */
   readonly version?: number | undefined;
+  readonly headers?: MsgHdrs | undefined;
 }
 
 /** The pause before a denied subscription is tried again. */
@@ -205,7 +209,17 @@ export class NatsTransport implements Transport {
     const { reply = '' } = raw;
     const message = this.#decode(raw);
     if (message?.type !== 'pull' || !this.#subjects.mayAnswerOn(reply)) return;
-    attempt(() => handler(message, (answer) => this.#publish(reply, answer)), this.#onBroken);
+    const wantsDigest = raw.headers?.has(DIGEST_HEADER);
+    const respond: Respond = (answer) => {
+      if (wantsDigest && answer.type === 'pulled') this.#publishDigest(reply, answer).catch(this.#onBroken);
+      else this.#publish(reply, answer);
+    };
+    attempt(() => handler(message, respond), this.#onBroken);
+  }
+
+  async #publishDigest(reply: string, page: Pulled): Promise<void> {
+    const headers = readyHeaders(`${DIGEST_HEADER}: ${await digestOf(page.registers)}\r\n`);
+    this.#publish(reply, { ...page, registers: [] }, { headers });
   }
 
   /** @param to the recipient. All other members by default. */
@@ -222,12 +236,12 @@ export class NatsTransport implements Transport {
     return () => this.#pendingAsks.delete(reply);
   }
 
-  #publish(subject: string, message: Received, { reply, version }: Manner = {}): void {
+  #publish(subject: string, message: Received, { reply, version, headers }: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
     const bytesMax = this.payloadBytesMax;
     // These go to members of unknown versions.
     const isFirst = message.type === 'hello' || message.type === 'presence';
-    const manner = { reply, version: version ?? (isFirst ? WIRE_VERSION : this.#versions.common) };
+    const manner = { reply, headers, version: version ?? (isFirst ? WIRE_VERSION : this.#versions.common) };
     const failure = this.#send(subject, message, manner, bytesMax);
     if (failure === undefined) return;
     // Repeating a part does no harm.
@@ -240,13 +254,17 @@ export class NatsTransport implements Transport {
    * Sends a message in parts of `bytesMax`.
    * @returns the reason why a part was not sent.
    */
-  #send(subject: string, message: Received, { reply, version }: Manner, bytesMax: number): Error | undefined {
+  #send(subject: string, message: Received, { reply, version, headers }: Manner, bytesMax: number): Error | undefined {
     let failure: Error | undefined;
     try {
       for (const payload of this.#codec.encode(message, bytesMax, version)) {
         if (payload.length > this.payloadBytesMax) {
           this.#reportUnsent(subject, tooLarge(payload.length, this.payloadBytesMax));
-        } else failure ??= send(this.#connection, subject, payload, reply === undefined ? {} : { reply });
+        } else
+          failure ??= send(this.#connection, subject, payload, {
+            ...(reply && { reply }),
+            ...(headers && { headers }),
+          });
       }
     } catch (error) {
       return asError(error);

@@ -1,8 +1,9 @@
-import { type NatsConnection, RequestStrategy } from 'nats';
+import { type Msg, type NatsConnection, RequestStrategy } from 'nats';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { readyHeaders } from '../../contract/headers.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import type { Source } from '../../follow/source.ts';
 import { decodePulled, encodePull, type Pull, type Pulled } from '../../formats/journal.ts';
+import { DIGEST_HEADER } from '../../formats/page-digest.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
@@ -14,6 +15,18 @@ const ATTEMPTS = 5;
 
 type Sender = Pulled['sender'];
 
+interface ToolPull extends Pull {
+  /** Asks for the digest of the page instead of its registers: see `page-digest.ts`. */
+  readonly wantsDigest?: boolean;
+}
+
+interface ToolPage extends Pulled {
+  readonly digest?: string | undefined;
+}
+
+/** A `Source` that can also ask for digests. */
+export type MemberSource = (pull: ToolPull) => Promise<ToolPage>;
+
 /**
  * Creates a source for the journal of a member. All pages are from one store, which votes in `epoch` or later: a store
  * that was replaced, or a learner of an earlier release, may run under the same id. It throws an UnavailableError if
@@ -24,7 +37,7 @@ export function memberSource(
   subjects: Subjects,
   { member, epoch }: { readonly member: MemberId; readonly epoch: number },
   timeoutMs = 2_000,
-): Source {
+): MemberSource {
   const subject = subjects.pullOf(member);
   let isWanted = (sender: Sender) => sender.epoch >= epoch;
   return async (pull) => {
@@ -36,7 +49,7 @@ export function memberSource(
   };
 }
 
-async function persist(subject: string, attempt: () => Promise<Pulled>): Promise<Pulled> {
+async function persist(subject: string, attempt: () => Promise<ToolPage>): Promise<ToolPage> {
   for (let attempts = 1; ; attempts += 1) {
     try {
       return await attempt();
@@ -61,21 +74,27 @@ async function persist(subject: string, attempt: () => Promise<Pulled>): Promise
 async function askForPage(
   connection: NatsConnection,
   subject: string,
-  pull: Pull,
+  pull: ToolPull,
   timeoutMs: number,
   isWanted: (sender: Sender) => boolean,
-): Promise<Pulled> {
+): Promise<ToolPage> {
   const payload = encodePull(pull);
-  const request = () => connection.request(subject, payload, { timeout: timeoutMs });
-  const first = decodePulled((await ask(connection, request)).data);
+  const options = () => (pull.wantsDigest ? { headers: readyHeaders(`${DIGEST_HEADER}: wanted\r\n`) } : {});
+  const request = () => connection.request(subject, payload, { timeout: timeoutMs, ...options() });
+  const first = pageIn(await ask(connection, request));
   if (isWanted(first.sender)) return first;
-  const all = { strategy: RequestStrategy.Timer, maxWait: timeoutMs };
+  const all = { strategy: RequestStrategy.Timer, maxWait: timeoutMs, ...options() };
   const answers = await ask(connection, () => connection.requestMany(subject, payload, all));
-  for await (const { data } of answers) {
-    const page = decodePulled(data);
+  for await (const answer of answers) {
+    const page = pageIn(answer);
     if (isWanted(page.sender)) return page;
   }
   // An observer has no vote, and is alone under its name.
   if (pull.after.commit === 0 && first.sender.epoch === NO_EPOCH) return first;
   throw new BadInputError(`Another store now answers on ${subject}.`);
+}
+
+function pageIn({ data, headers }: Msg): ToolPage {
+  const digest = headers?.get(DIGEST_HEADER);
+  return { ...decodePulled(data), ...(digest && { digest }) };
 }
