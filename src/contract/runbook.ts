@@ -29,6 +29,7 @@ export const RUNBOOK = {
   'no-quorum': 'RUNBOOK.md#no-quorum',
   'peer-down': 'RUNBOOK.md#one-member-is-down',
   'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',
+  'members-differ': 'RUNBOOK.md#members-hold-different-decisions',
   'mark-stuck': 'RUNBOOK.md#a-mark-is-stuck',
   'nats-lost': 'RUNBOOK.md#a-member-has-lost-nats',
   'nats-denies': 'RUNBOOK.md#nats-refuses-a-user',

@@ -75,6 +75,7 @@ async function useCommands({ connect, operate, admin }: Entrances): Promise<void
   expect(await operate('stele watch orders.eu.2 --from start')).toContain('bob');
   expect(await operate(`stele export orders.eu.2 | sed s/orders.eu/users/ | ${admin} import -`)).toMatch(/\b1\b/);
   expect(await operate('stele read users.2')).toContain('bob');
+  expect(await operate('stele members verify')).toMatch(/^agree/m);
   expect(await operate('stele retire users.2 --yes')).toMatch(/covers 1 register.*^retired/ms);
   await until(() => operate('stele retired')).toMatch(/^users\.2 +all$/m);
   const deletion = await (await connect('admin')).request('$JS.API.STREAM.DELETE.register_decided', '', {

@@ -66,6 +66,7 @@ test('every entry of the runbook says what to do, step by step, and first of all
   expect(atRisk.toSorted()).toEqual([
     'A rule is broken',
     'All members come from snapshots',
+    'Members hold different decisions',
     'Most members are lost',
     'Two clusters on one prefix',
   ]);

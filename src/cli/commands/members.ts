@@ -9,6 +9,8 @@ import { Progress } from '../progress.ts';
 
 /** The time for the members to vote in the new epoch, after a learner has copied the registers. */
 const CHANGE_TIMEOUT_MS = 60_000;
+/** The time for a member to send a page of its journal. A page is asked for several times. */
+const PAGE_TIMEOUT_MS = 2_000;
 
 const ABOUT = `
 The members change while the cluster serves. Writes pause for about a second, and nothing is lost.
@@ -43,6 +45,25 @@ Exit codes:
   0  done
   2  bad usage or input
   3  no member answered, or NATS cannot be reached or trusted, or rejected this user`;
+
+const VERIFY = `
+This only reads, while the members serve. It compares the operation id and value of every register
+that a member or an observer holds when it begins, and prints no values. It also reports how many
+decisions each one lacks, and undecided votes that not all members share. Neither is a failure: a
+member can be behind, and an abandoned write leaves such a vote.
+
+Learners are left out until they vote. With groups, run it for the prefix of each group.
+
+Examples:
+  stele members verify
+  stele members verify --json | jq -r '.differences.registers[].name'
+
+Exit codes:
+  0  all members were compared, and no register has two decisions
+  2  bad usage or input
+  3  no difference was found, but a member or an observer was not compared; or NATS cannot be
+     reached or trusted, rejected this user, or does not permit it
+  7  members hold different decisions, which are printed: see docs/RUNBOOK.md`;
 
 /** The help of each change. */
 const CHANGES: Readonly<Record<ChangeKind, readonly [description: string, more: string]>> = {
@@ -86,7 +107,7 @@ interface MembersFlags extends ServiceFlags {
 export function addMembersCommand(program: Command): void {
   const members = program
     .command('members')
-    .description('Show or change the members of a running cluster')
+    .description('Show, compare or change the members of a running cluster')
     .addHelpText('after', ABOUT);
   const list = members
     .command('list')
@@ -95,6 +116,14 @@ export function addMembersCommand(program: Command): void {
     .addHelpText('after', LIST)
     .action(action(EXIT.unavailable, listMembers));
   addServiceFlags(list);
+  const verify = members
+    .command('verify')
+    .description('Compare the decisions of all members')
+    .addOption(timeoutOption('each answer of a member', PAGE_TIMEOUT_MS))
+    .option('--json', 'print the result as JSON')
+    .addHelpText('after', VERIFY)
+    .action(action(EXIT.unavailable, runVerify));
+  addServiceFlags(verify);
   for (const [change, [description, more]] of Object.entries(CHANGES)) {
     const command = members
       .command(change)
@@ -118,6 +147,19 @@ async function listMembers(flags: ServiceFlags): Promise<number> {
     const present = await lookAt(connection, flags);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
     return EXIT.ok;
+  });
+}
+
+async function runVerify(flags: MembersFlags): Promise<number> {
+  const { withConnection } = await import('../connect/connection.ts');
+  const { verifyMembers } = await import('../members/verify/verify.ts');
+  const { describeVerified } = await import('../members/verify/report.ts');
+  return await withConnection(flags, async (connection) => {
+    const progress = new Progress();
+    const options = { ...flags, timeoutMs: flags.timeout, onProgress: progress.show.bind(progress) };
+    const verified = await verifyMembers(connection, options).finally(() => progress.end());
+    await printLine(flags.json ? JSON.stringify(verified) : describeVerified(verified));
+    return { agree: EXIT.ok, incomplete: EXIT.unavailable, differ: EXIT.differ }[verified.outcome];
   });
 }
 

@@ -1,7 +1,8 @@
 import { UnavailableError } from '../../contract/errors.ts';
+import type { Retirements } from '../../contract/retirement.ts';
 import type { Source } from '../../follow/source.ts';
 import { JOURNAL_START, type Pulled } from '../../formats/journal.ts';
-import { entriesAfter } from '../../protocol/retirement-log.ts';
+import { applyAmong, entriesAfter } from '../../protocol/retirement-log.ts';
 
 /**
  * Pulls the entries of the log of retirement after a number, up to `last`, which the member has applied.
@@ -21,4 +22,15 @@ export async function* pullEntries(source: Source, after: number, last: number):
     pulled += registers.length;
     yield page;
   }
+}
+
+/** Makes a source add the rules of its member to a table, before it returns a page that they have left holes in. */
+export function withRules(source: Source, rules: Retirements): Source {
+  return async (pull) => {
+    const page = await source(pull);
+    for await (const { registers } of pullEntries(source, rules.entries, page.retirements ?? 0)) {
+      applyAmong(rules, new Map(registers.map((entry) => [entry.name, entry])));
+    }
+    return page;
+  };
 }

@@ -11,9 +11,8 @@ import { countsIn, type Source } from '../../follow/source.ts';
 import { JOURNAL_END } from '../../formats/journal.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { isOfSystem } from '../../protocol/register.ts';
-import { applyAmong } from '../../protocol/retirement-log.ts';
 import { isServingMember, votersAmong } from '../status/report.ts';
-import { pullEntries } from './entries.ts';
+import { withRules } from './entries.ts';
 import type { ExportedRegister } from './parse-line.ts';
 import { memberSource } from './pull.ts';
 
@@ -70,17 +69,6 @@ export async function copyDecided(
 interface Journals {
   readonly sources: readonly Source[];
   readonly needed: number;
-}
-
-/** Makes a source add the rules of its member to a table, before it returns a page that they have left holes in. */
-function withRules(source: Source, rules: Retirements): Source {
-  return async (pull) => {
-    const page = await source(pull);
-    for await (const { registers } of pullEntries(source, rules.entries, page.retirements ?? 0)) {
-      applyAmong(rules, new Map(registers.map((entry) => [entry.name, entry])));
-    }
-    return page;
-  };
 }
 
 /**
