@@ -12,6 +12,7 @@ import { measureResizing } from './growth/resizing.ts';
 import { measureErasing, measureRules } from './growth/retiring.ts';
 import { measureMembers, measureValues, measureWriters } from './growth/shapes.ts';
 import type { Burden } from './growth/steady-load.ts';
+import { measureVerifying } from './growth/verifying.ts';
 import { measureWindow } from './growth/window.ts';
 import { machineWords, versionOf } from './machine.ts';
 import { type CommonOptions, commonOptions, extentOf, programPath, wholeNumbers, words } from './options.ts';
@@ -31,6 +32,7 @@ const PARTS = [
   'resized',
   'returning',
   'laggard',
+  'verify',
   'writers',
   'window',
   'erasing',
@@ -74,6 +76,7 @@ The parts (--only):
   resized    three members become five, one by one, and three again, under the same load
   returning  a member with a million registers restarts, and returns after a change of members
   laggard    the members change while one of five is 1 GB behind; takes 5 GB of disk, and more with --before
+  verify     stele members verify with a million registers and 1,000 writes a second, beside a backup of one member
   writers    1,000 writers at once on one register, and each on its own
   window     ten million writes through a window of one million: what a member and the stream need at the end
   erasing    writes while the stores erase 150,000 retired registers
@@ -124,6 +127,10 @@ const measure: Record<(typeof PARTS)[number], Measure> = {
   laggard: async (setting, report) => {
     const bytes = options.quick ? QUICK_LAGGARD_BYTES : LAGGARD_BYTES;
     report.laggard = await eachBuild(setting, (own, build) => measureLaggard(own, build, bytes));
+  },
+  verify: async (setting, report) => {
+    const { replaced } = options.quick ? QUICK_CHANGED : CHANGED;
+    report.verify = await aside(setting, (own) => measureVerifying(own, replaced));
   },
   writers: async (setting, report) => {
     report.writers = await aside(setting, measureWriters);

@@ -9,13 +9,14 @@ import type { GrowthReport } from './growth-report.ts';
 import { figure, table, times } from './markdown.ts';
 import { erasingSection, rulesSection, windowSection } from './retire-report.ts';
 import { batchTable, busiestTable, counts, failureLines, operationTable, ratios } from './tables.ts';
+import { verifyingSection } from './verify-report.ts';
 
 const MIB_BYTES = 1_048_576;
 
 /** Writes the report in words and tables. */
 export function growthMarkdown(report: GrowthReport): string {
   const { startedAt, machine, extent, natsServer, registers, members, observers, values, writers } = report;
-  const { failover, failoverBefore, replaced, resized, returning, laggard, window, erasing, rules } = report;
+  const { failover, failoverBefore, replaced, resized, returning, laggard, verify, window, erasing, rules } = report;
   const cells = [registers, members, observers, values, writers, rules].flatMap((part) => part?.cells ?? []);
   return [
     '# How stele grows',
@@ -32,6 +33,7 @@ export function growthMarkdown(report: GrowthReport): string {
     ...(resized ? resizingSection(resized) : []),
     ...(returning ? returnSection(returning) : []),
     ...(laggard ? laggardSection(laggard) : []),
+    ...(verify ? verifyingSection(verify) : []),
     ...(writers ? writersSection(writers) : []),
     ...(window ? windowSection(window) : []),
     ...(erasing ? erasingSection(erasing) : []),

@@ -5,6 +5,7 @@ import type { Replacement } from '../growth/replacement.ts';
 import type { Resizing } from '../growth/resizing.ts';
 import type { ErasingRound, ManyRules } from '../growth/retiring.ts';
 import type { Part } from '../growth/shapes.ts';
+import type { Verifying } from '../growth/verifying.ts';
 import type { MovingWindow } from '../growth/window.ts';
 import type { Extent } from '../options.ts';
 
@@ -25,6 +26,7 @@ export interface GrowthReport {
   resized?: Resizing;
   returning?: readonly Return[];
   laggard?: readonly Laggard[];
+  verify?: Verifying;
   writers?: Part;
   window?: MovingWindow;
   erasing?: readonly ErasingRound[];
