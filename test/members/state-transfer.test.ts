@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { JOURNAL_END } from '../../src/formats/journal.ts';
+import { UNTOUCHED } from '../../src/protocol/register.ts';
+import { accepted, state } from '../support/paxos.ts';
 import { Changes } from './changes-world.ts';
 
 const voteOn = async (world: Changes, member: string, name: string) =>
@@ -51,6 +53,20 @@ describe('a learner that has adopted a lone vote, and was killed before it enter
     await untilEpoch(world, 3, 'n5');
     expect(await voteOn(world, 'n5', 'a')).toBeNull();
   });
+});
+
+test('a store replaces more votes than fit into one step', async () => {
+  const world = await Changes.start(3);
+  world.kill('n3');
+  const { store } = world.host('n3');
+  const after = state('7/n3/1', accepted('7/n3/1', 'lone'));
+  await store.save(Array.from({ length: 2_500 }, (_, at) => ({ name: `lone.${at}`, before: UNTOUCHED, after })));
+  world.change('n1', {});
+  await world.until(() => world.host('n1').servesIn === 1);
+  expect(await store.listUndecided()).toHaveLength(2_500);
+  world.run('n3');
+  await world.until(() => store.identity.epoch === 1);
+  expect(await store.listUndecided()).toEqual([]);
 });
 
 test('a member of 0.2.1 that asks where to look for its votes is told to read its whole journal', async () => {

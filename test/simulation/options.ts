@@ -168,10 +168,10 @@ function withChanges(drawn: Options, dice: Dice): Options {
     retryMeanMs: logBetween(dice, 1_000, 6_000),
   };
   const load = { clients: 2, operations: 60, registers: 20, hotRegisters: 2, pauseMaxMs: 1_500 };
-  // A member that misses a few large values holds up a change.
-  const large = { valueBytes: 40_000, payloadBytesMax: 1_048_576, settings: DEFAULT_SETTINGS };
+  // A member that misses a large value holds up a change.
+  const large = { valueBytes: 65_536, registers: 60, payloadBytesMax: 1_048_576, settings: DEFAULT_SETTINGS };
   const members = dice.chance(0.8) ? 5 : 3;
-  return withFeasibleTimeouts({ ...drawn, ...load, members, faults, ...(dice.chance(0.15) && large) });
+  return withFeasibleTimeouts({ ...drawn, ...load, members, faults, ...(dice.chance(0.2) && large) });
 }
 
 /** The options of a seed without aimed faults: every other kind is in about half of the seeds, at a rate of its own. */

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { drawOptions, drawUnaimed, NO_FAULTS, withoutRetirement } from './options.ts';
-import { explain } from './report.ts';
+import { explain, Tally } from './report.ts';
 import { type Run, simulate } from './simulate.ts';
 
 const SEEDS = 24;
@@ -24,6 +24,16 @@ describe('simulated clusters keep every promise', () => {
     const run = await simulate(seed <= SEEDS ? drawOptions(seed) : withoutRetirement(drawUnaimed(seed)));
     expect([...explain(run)]).toEqual([]);
     expect(run.calls.length).toBeGreaterThan(100);
+  });
+
+  it('a run that changes members strikes at their steps, and reports what it has not reached', async () => {
+    const run = await simulate(drawOptions(8));
+    const tally = new Tally(0);
+    tally.add(run);
+    const [neverReached = ''] = [...tally.text(1)].filter((line) => line.includes('never reached'));
+    expect(run.points?.struck.size).toBeGreaterThan(10);
+    expect(neverReached).toContain('collecting: member lags');
+    expect(neverReached).not.toContain('entering: saved');
   });
 
   it('without faults no operation is left unknown', async () => {

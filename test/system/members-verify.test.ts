@@ -5,7 +5,7 @@ import type { Listed, Verified } from '../../src/cli/members/verify/verify.ts';
 import { createRegisters } from '../../src/index.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { run } from '../cli/support.ts';
-import { type Cluster, startCluster } from '../support/cluster.ts';
+import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { type Planted, plant } from '../support/planted.ts';
 import { undo } from '../support/undo.ts';
 
@@ -155,4 +155,16 @@ test('without a member the result is incomplete, unless the others differ; repla
   const verified = await verify(cluster);
   expect(verified).toMatchObject({ code: 0, epoch: 1, undecided: NONE });
   expect(verified.compared).toMatchObject(ALL.map((member) => ({ member, registers: 1, lacking: { count: 0 } })));
+});
+
+test('a stale vote of an earlier release is listed, and gone after the steps of UPGRADES.md', async () => {
+  const cluster = await clusterWith([{ name: 'a', at: ['n3'], value: 'x', ballot: LATER, decided: false }]);
+  expect((await verify(cluster)).undecided.registers).toMatchObject([{ name: 'a', versions: [{ members: ['n3'] }] }]);
+
+  cluster.process('n3').signal('SIGTERM');
+  await exitOf(cluster.process('n3'));
+  expect((await stele(cluster, 'members', 'home', 'n2')).code).toBe(0);
+  cluster.start('n3');
+  await expect.poll(() => verify(cluster)).toMatchObject({ code: 0, epoch: 1, undecided: NONE, contradicted: NONE });
+  expect((await stele(cluster, 'read', 'a')).code).toBe(1);
 });
