@@ -12,6 +12,8 @@ export interface Subscriber {
   readonly subject: string;
   /** A message reaches one subscriber of each queue group. */
   readonly queue?: string | undefined;
+  /** The connection that it belongs to. The server's own subscribers have none. */
+  readonly client?: object;
   readonly receive: (message: Published) => void;
 }
 
@@ -58,9 +60,11 @@ export class Broker {
   }
 
   /** Publishes a message. If nobody listens to a request, its sender is told so. */
-  publish(message: Published): void {
-    const isHeard = this.sendTo(message.subject, message);
-    if (!isHeard && message.reply) this.publish(statusMessage(message.reply, NO_RESPONDERS));
+  publish(message: Published, sender?: object): void {
+    const { subject, reply } = message;
+    if (this.sendTo(subject, message) || !reply) return;
+    const inbox = this.#subscribersOf(reply).find(({ client, queue }) => client === sender && !queue);
+    if (inbox !== undefined) this.#deliver(() => inbox.receive(statusMessage(reply, NO_RESPONDERS)));
   }
 
   /**
@@ -71,8 +75,8 @@ export class Broker {
     const subscribers = this.#subscribersOf(subject);
     const queues = new Set<string>();
     for (const { queue, receive } of subscribers) {
-      if (queue !== undefined && queues.has(queue)) continue;
-      if (queue !== undefined) queues.add(queue);
+      if (queue && queues.has(queue)) continue;
+      if (queue) queues.add(queue);
       // Senders reuse their buffers, and receivers may change what they get.
       const copy = { ...message, data: new Uint8Array(message.data) };
       this.#deliver(() => receive(copy));

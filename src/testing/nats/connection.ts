@@ -20,7 +20,7 @@ interface Waiter {
 }
 
 /** Builds an error as the package `nats` throws it. */
-function natsError(code: '503' | 'TIMEOUT' | 'CONNECTION_CLOSED' | 'MAX_PAYLOAD_EXCEEDED'): Error {
+function natsError(code: '503' | 'TIMEOUT' | 'CONNECTION_CLOSED' | 'SUB_CLOSED' | 'MAX_PAYLOAD_EXCEEDED'): Error {
   return Object.assign(new Error(code), { name: 'NatsError', code });
 }
 
@@ -50,8 +50,9 @@ export class MemoryConnection implements Connection {
   publish(subject: string, payload: Payload = '', { reply, headers }: PublishOptions = {}): void {
     if (this.#isClosed) throw natsError('CONNECTION_CLOSED');
     const data = typeof payload === 'string' ? new TextEncoder().encode(payload) : payload;
-    if (data.length > this.info.max_payload) throw natsError('MAX_PAYLOAD_EXCEEDED');
-    this.#broker.publish({ subject, data, reply, headers });
+    const headerBytes = headers === undefined ? 0 : Buffer.byteLength(String(headers));
+    if (headerBytes + data.length > this.info.max_payload) throw natsError('MAX_PAYLOAD_EXCEEDED');
+    this.#broker.publish({ subject, data, reply, headers }, this);
   }
 
   subscribe(subject: string, { queue, callback }: { queue?: string | undefined; callback?: Callback } = {}) {
@@ -60,7 +61,7 @@ export class MemoryConnection implements Connection {
       if (this.#held !== undefined) this.#held.push(() => receive(message));
       else if (this.#endings.has(unsubscribe)) callback?.(null, this.#received(message));
     };
-    const remove = this.#broker.subscribe({ subject, queue, receive });
+    const remove = this.#broker.subscribe({ subject, queue, client: this, receive });
     let onEnded: () => void;
     const closed = new Promise<void>((resolve) => {
       onEnded = resolve;
@@ -72,6 +73,7 @@ export class MemoryConnection implements Connection {
     };
     this.#endings.add(unsubscribe);
     const drain = async () => {
+      if (!this.#endings.has(unsubscribe)) throw natsError(this.#isClosed ? 'CONNECTION_CLOSED' : 'SUB_CLOSED');
       remove();
       await this.flush().finally(unsubscribe);
     };
@@ -104,6 +106,7 @@ export class MemoryConnection implements Connection {
       try {
         for await (const [reply] of replies) {
           if (reply === undefined) return;
+          if (reply.headers?.code === NO_RESPONDERS) throw natsError('503');
           yield reply;
         }
       } finally {

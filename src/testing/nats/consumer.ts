@@ -7,6 +7,8 @@ export interface StoredMessage extends Published {
   readonly storedMs: number;
 }
 
+export type ConsumerSettings = ConsumerConfig & { readonly max_ack_pending?: number };
+
 export interface PullRequest {
   readonly batch: number;
   /** In nanoseconds. */
@@ -18,19 +20,31 @@ interface ConsumerParts {
   readonly clock: Clock;
   readonly stream: string;
   readonly name: string;
-  readonly config: ConsumerConfig;
+  readonly config: ConsumerSettings;
 }
 
 /** A message that was delivered and not acknowledged yet. */
 interface Unacknowledged {
   readonly message: StoredMessage;
-  /** The time from which it is delivered again. */
-  dueMs: number;
+  /** The number of its deliveries. */
+  times: number;
+  /** Makes it due again. */
+  timer?: unknown;
+}
+
+interface Pull {
+  readonly batch: number;
+  readonly timer: unknown;
+  delivered: number;
 }
 
 const PULL_ENDED = 408;
+const CONSUMER_DELETED = 409;
+/** The defaults of JetStream. */
+const UNACKNOWLEDGED_MAX = 1_000;
+const ACK_WAIT_NS = 30_000 * NANOSECONDS_PER_MS;
 
-/** A pull consumer of a `MemoryStream`. A pull ends as soon as it has got some messages. */
+/** A pull consumer of a `MemoryStream`. A pull ends once it has got some messages, and no more are waiting. */
 export class MemoryConsumer {
   readonly #parts: ConsumerParts;
   readonly #filter: RegExp;
@@ -38,8 +52,10 @@ export class MemoryConsumer {
   /** The messages that were never delivered. */
   readonly #new: StoredMessage[];
   readonly #unacknowledged = new Map<number, Unacknowledged>();
+  /** Those of them to deliver again, in that order. */
+  readonly #due = new Set<Unacknowledged>();
   /** The pulls that wait for a message, by their inbox. */
-  readonly #pulls = new Map<string, { readonly batch: number; readonly timer: unknown }>();
+  readonly #pulls = new Map<string, Pull>();
   #lastSequence: number;
   #deliveries = 0;
 
@@ -52,7 +68,7 @@ export class MemoryConsumer {
     this.#new = messages.slice(this.#lastSequence).filter(({ subject }) => this.#filter.test(subject));
   }
 
-  get info(): ConsumerInfo {
+  get info(): ConsumerInfo & { readonly num_waiting: number } {
     const [firstOpen = this.#lastSequence + 1] = this.#unacknowledged.keys();
     return {
       name: this.#parts.name,
@@ -61,6 +77,7 @@ export class MemoryConsumer {
       delivered: { stream_seq: this.#lastSequence },
       ack_floor: { stream_seq: firstOpen - 1 },
       num_pending: this.#new.length,
+      num_waiting: this.#pulls.size,
     };
   }
 
@@ -72,50 +89,78 @@ export class MemoryConsumer {
   }
 
   pull(inbox: string, { batch, expires }: PullRequest): void {
-    const timer = this.#parts.clock.setTimeout(() => this.#endPull(inbox), expires / NANOSECONDS_PER_MS);
-    this.#pulls.set(inbox, { batch, timer });
+    const timer = this.#parts.clock.setTimeout(() => this.#endPull(inbox, PULL_ENDED), expires / NANOSECONDS_PER_MS);
+    this.#pulls.set(inbox, { batch, timer, delivered: 0 });
     this.#servePulls();
   }
 
   acknowledge(sequence: number, kind: string): void {
     const open = this.#unacknowledged.get(sequence);
     if (open === undefined) return;
-    if (kind === '+WPI') open.dueMs = this.#dueMs();
-    else if (kind === '-NAK') open.dueMs = 0;
-    else this.#unacknowledged.delete(sequence);
-    if (kind === '-NAK') this.#servePulls();
+    if (kind === '+WPI') this.#awaitAcknowledgement(open);
+    else if (kind === '-NAK') this.#due.add(open);
+    else this.#finish(open);
+    this.#servePulls();
+  }
+
+  /** Tells the waiting pulls that the consumer is deleted. */
+  end(): void {
+    for (const inbox of this.#pulls.keys()) this.#endPull(inbox, CONSUMER_DELETED);
+    for (const { timer } of this.#unacknowledged.values()) this.#parts.clock.clearTimeout(timer);
   }
 
   #servePulls(): void {
-    for (const [inbox, { batch }] of this.#pulls) {
-      if (!this.#parts.broker.hasSubscribers(inbox) || this.#deliver(inbox, batch) > 0) this.#endPull(inbox);
+    for (const [inbox, pull] of this.#pulls) {
+      const isHeard = this.#parts.broker.hasSubscribers(inbox);
+      if (isHeard) pull.delivered += this.#deliver(inbox, pull.batch - pull.delivered);
+      const isServed = pull.delivered === pull.batch || (pull.delivered > 0 && this.#new.length === 0);
+      if (isServed || !isHeard) this.#endPull(inbox, PULL_ENDED);
     }
   }
 
-  /** Delivers the messages that are due again, then new ones. Returns their number. */
+  /** Delivers up to a batch of messages. Returns their number. */
   #deliver(inbox: string, batch: number): number {
-    const { broker, clock, stream, name, config } = this.#parts;
-    const due = [...this.#unacknowledged.values()].filter(({ dueMs }) => dueMs <= clock.now());
+    const { broker, stream, name, config } = this.#parts;
     for (let count = 0; count < batch; count += 1) {
-      const message = due[count]?.message ?? this.#new.shift();
-      if (message === undefined) return count;
-      const { sequence, storedMs } = message;
-      if (config.ack_policy === 'explicit') this.#unacknowledged.set(sequence, { message, dueMs: this.#dueMs() });
+      const open = this.#takeNext();
+      if (open === undefined) return count;
+      const { sequence, storedMs } = open.message;
+      open.times += 1;
       this.#lastSequence = Math.max(this.#lastSequence, sequence);
       this.#deliveries += 1;
-      const place = `${sequence}.${this.#deliveries}.${storedMs}000000.${this.#new.length}`;
-      broker.sendTo(inbox, { ...message, reply: `$JS.ACK.${stream}.${name}.1.${place}` });
+      if (config.ack_policy === 'explicit') this.#awaitAcknowledgement(open);
+      const place = `${open.times}.${sequence}.${this.#deliveries}.${storedMs}000000.${this.#new.length}`;
+      broker.sendTo(inbox, { ...open.message, reply: `$JS.ACK.${stream}.${name}.${place}` });
     }
     return batch;
   }
 
-  #endPull(inbox: string): void {
-    this.#parts.clock.clearTimeout(this.#pulls.get(inbox)?.timer);
-    this.#pulls.delete(inbox);
-    this.#parts.broker.publish(statusMessage(inbox, PULL_ENDED));
+  /** Takes a message that is due again, or else a new one, unless too many are unacknowledged. */
+  #takeNext(): Unacknowledged | undefined {
+    const [due] = this.#due;
+    if (due !== undefined && this.#due.delete(due)) return due;
+    const { max_ack_pending: limit = UNACKNOWLEDGED_MAX } = this.#parts.config;
+    const message = this.#unacknowledged.size < limit ? this.#new.shift() : undefined;
+    return message && { message, times: 0 };
   }
 
-  #dueMs(): number {
-    return this.#parts.clock.now() + (this.#parts.config.ack_wait ?? 0) / NANOSECONDS_PER_MS;
+  #awaitAcknowledgement(open: Unacknowledged): void {
+    const { clock, config } = this.#parts;
+    const onTimeUp = () => this.acknowledge(open.message.sequence, '-NAK');
+    this.#unacknowledged.set(open.message.sequence, open);
+    clock.clearTimeout(open.timer);
+    open.timer = clock.setTimeout(onTimeUp, (config.ack_wait ?? ACK_WAIT_NS) / NANOSECONDS_PER_MS);
+  }
+
+  #finish(open: Unacknowledged): void {
+    this.#parts.clock.clearTimeout(open.timer);
+    this.#due.delete(open);
+    this.#unacknowledged.delete(open.message.sequence);
+  }
+
+  #endPull(inbox: string, status: number): void {
+    this.#parts.clock.clearTimeout(this.#pulls.get(inbox)?.timer);
+    this.#pulls.delete(inbox);
+    this.#parts.broker.publish(statusMessage(inbox, status));
   }
 }

@@ -127,7 +127,7 @@ export class SimulatedNats {
       if (!isLost) this.#deliver(message, recipient);
     }
     if (recipients.length > 0 || reply === undefined) return;
-    const inbox = this.#subscribersOf(reply, sender).find(({ socket }) => socket === sender);
+    const inbox = this.#subscribersOf(reply, sender).find(({ socket, queue }) => socket === sender && !queue);
     if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
   }
 

@@ -1,0 +1,82 @@
+import { connect, type NatsConnection } from 'nats';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
+import { Broker } from '../../../src/testing/nats/broker.ts';
+import { MemoryStream } from '../../../src/testing/nats/stream.ts';
+import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
+import { askJetStream, createDecisionsStream, jetStreamConfig } from '../../support/decisions-stream.ts';
+import { startNatsServer } from '../../support/nats-server.ts';
+import { undoAfterFile } from '../../support/undo.ts';
+import { Comparison } from '../comparison.ts';
+import { seedsOf } from '../seeds.ts';
+import { memoryNetwork } from './networks.ts';
+import { StreamCalls } from './stream-calls.ts';
+import { StreamPair } from './stream-pair.ts';
+import { STREAM, StreamSide, SUBJECTS } from './stream-side.ts';
+
+const DURABLE = { durable_name: 'd', ack_policy: 'explicit', deliver_policy: 'new' } as const;
+let nats: NatsConnection;
+
+beforeAll(async () => {
+  const { config, remove } = await jetStreamConfig();
+  undoAfterFile.add(remove);
+  const server = await startNatsServer({ config });
+  undoAfterFile.add(server.stop);
+  nats = await connect({ servers: server.url });
+  undoAfterFile.add(() => nats.close());
+});
+
+/** Creates an empty stream of each kind. */
+async function newPair(comparison = new Comparison('stream in memory')): Promise<StreamPair> {
+  await askJetStream(nats, `STREAM.DELETE.${STREAM.name}`).catch(() => undefined);
+  await createDecisionsStream(nats);
+  const [broker, clock] = [new Broker(inLaterTurn), new StoppableClock({ keepsAlive: false })];
+  onTestFinished(() => clock.stop());
+  new MemoryStream(broker, clock, STREAM.name, SUBJECTS.decidedOf('>'));
+  const inMemory = await memoryNetwork(broker)((connectToIt) => connectToIt());
+  return new StreamPair(new StreamSide(nats), new StreamSide(inMemory), comparison);
+}
+
+test.each(seedsOf(10))('the stream in memory answers the calls of seed %i as JetStream does', async (seed) => {
+  await new StreamCalls(await newPair(), seed).run();
+});
+
+test('both stop at 1,000 unacknowledged messages, and go on after an acknowledgement', async () => {
+  const pair = await newPair();
+  await pair.call('creating', '', async (side) => typeof (await side.create('d', { ...DURABLE, ack_wait: 1e13 })));
+  const names = Array.from({ length: 1_010 }, (_, index) => `a.${index}`);
+  await pair.call('publishing', '', (side) => Promise.all(names.map((name) => side.publish(name, '', true))));
+  await pair.read('the state', async (side) => (await side.find('d'))?.num_pending);
+  await pair.call('pulling', '', (side) => side.pull('d', 999));
+  const { messages } = await pair.call('pulling across the limit', '', async (side) => {
+    const pulling = side.pull('d', 2);
+    await expect.poll(() => side.find('d')).toMatchObject({ num_pending: 10, num_waiting: 1 });
+    await side.acknowledge('d', 500, '+ACK');
+    return await pulling;
+  });
+  expect(messages).toMatchObject([{ sequence: 1_000 }, { sequence: 1_001 }]);
+  expect(await pair.call('pulling in vain', '', (side) => side.pullBriefly('d'))).toBe(408);
+});
+
+test('both deliver a message again to a waiting pull once its time is up', async () => {
+  const pair = await newPair();
+  const { messages } = await pair.call('pulling', '', async (side) => {
+    await side.create('d', { ...DURABLE, ack_wait: 100 * NANOSECONDS_PER_MS });
+    await side.publish('a', 'one', true);
+    await side.pull('d', 1);
+    return await side.pull('d', 1);
+  });
+  expect(messages).toMatchObject([{ sequence: 1, times: 2 }]);
+});
+
+test('the listed differences still occur', async () => {
+  const comparison = new Comparison('stream in memory');
+  const pair = await newPair(comparison);
+  await pair.call('the state of the stream', '', (side) => side.answers('STREAM.INFO', {}));
+  await pair.call('a direct get', '', (side) => side.answers('DIRECT.GET', { seq: 1 }));
+  await pair.call('purging', '', (side) => side.answers('STREAM.PURGE', { filter: SUBJECTS.decidedOf('a') }));
+  const idle = { ack_policy: 'none', deliver_policy: 'new', inactive_threshold: NANOSECONDS_PER_MS } as const;
+  await pair.call('creating', '', async (side) => typeof (await side.create('idle', idle)));
+  await expect.poll(() => pair.call('an idle consumer', '', async (side) => !(await side.find('idle')))).toBe(true);
+  expect(comparison.unseen).toEqual([]);
+});

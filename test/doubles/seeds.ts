@@ -1,0 +1,5 @@
+/** Lists the seeds of a suite. `DOUBLES_SEEDS=500` runs that many instead, if they are more. */
+export function seedsOf(usual: number): number[] {
+  const length = Math.max(usual, Number(process.env.DOUBLES_SEEDS ?? 0));
+  return Array.from({ length }, (_, index) => index + 1);
+}
