@@ -3,11 +3,13 @@ import type { Followed, JournalPage, NamePage, NameRange, Store } from '../ports
 import { type Epoch, NO_EPOCH, peersIn } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../protocol/register.ts';
-import { isOfSystem } from '../protocol/register.ts';
+import { isOfSystem, isRetirementEntry } from '../protocol/register.ts';
 import { Retirements } from '../protocol/retirement.ts';
 import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
+import { succession } from '../protocol/round-zero.ts';
+import { isErasable } from './erasable.ts';
 
-/** The store of a member, in memory. A save completes at once. */
+/** The store of a member, in memory. A save completes at once. `test/doubles/` compares it with the one on SQLite. */
 export class MemoryStore implements Store {
   identity: Store['identity'];
   peers = new Map<string, PeerRecord>();
@@ -21,13 +23,16 @@ export class MemoryStore implements Store {
   isSealed = false;
   commits = 0;
   readonly #journal: (readonly string[])[] = [];
+  /** The names of the system's own registers, which `registers` does not count. */
+  readonly #ofSystem = new Set<string>();
 
   constructor(member: string, members: readonly string[]) {
-    this.identity = { cluster: 'c', member, members, storeId: `disk-of-${member}`, incarnation: 1, epoch: 0 };
+    const storeId = `disk-of-${member}`;
+    this.identity = { cluster: 'c', member, members: succession(members), storeId, incarnation: 1, epoch: 0 };
   }
 
   get registers(): number {
-    return this.registersHeld.size;
+    return this.registersHeld.size - this.#ofSystem.size;
   }
 
   async enrol(): Promise<void> {
@@ -42,13 +47,13 @@ export class MemoryStore implements Store {
     const { identity } = this;
     const members = replicas.map(({ member }) => member);
     this.identity = { ...identity, members, epoch: number, incarnation: identity.incarnation + 1 };
-    this.peers = new Map(peersIn({ replicas }, identity.member, this.peers));
+    this.peers = new Map([...this.peers, ...peersIn({ replicas }, identity.member, this.peers)]);
     this.isSealed = number === NO_EPOCH;
     this.enrolled = true;
   }
 
   recall(name: string): Decision | undefined {
-    const state = this.registersHeld.get(name);
+    const state = this.#stateOf(name);
     return state?.decided ? (state.accepted ?? undefined) : undefined;
   }
 
@@ -60,7 +65,7 @@ export class MemoryStore implements Store {
   async load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
     const states = new Map<string, RegisterState>();
     for (const name of names) {
-      const state = this.registersHeld.get(name);
+      const state = this.#stateOf(name);
       if (state !== undefined) states.set(name, state);
     }
     return states;
@@ -82,17 +87,23 @@ export class MemoryStore implements Store {
   }
 
   async listUndecided(): Promise<readonly string[]> {
-    return [...this.registersHeld].flatMap(([name, { accepted, decided }]) => (accepted && !decided ? [name] : []));
+    const states = await this.load([...this.registersHeld.keys()]);
+    return [...states].flatMap(([name, { accepted, decided }]) => (accepted && !decided ? [name] : []));
   }
 
   noteFollowed(member: string, followed: Followed): void {
     this.followed.set(member, followed);
   }
 
-  async save(changes: readonly Change[]): Promise<void> {
+  async save(all: readonly Change[]): Promise<void> {
+    const changes = all.filter(({ name }) => !this.retired.covers(name));
+    if (changes.length === 0) return;
     this.commits += 1;
     this.#journal.push(changes.map(({ name }) => name));
-    for (const { name, after } of changes) this.registersHeld.set(name, after);
+    for (const { name, after } of changes) {
+      this.registersHeld.set(name, after);
+      if (isOfSystem(name)) this.#ofSystem.add(name);
+    }
     if (!decidesEntry(changes)) return;
     await applySaved(this.retired, (names) => this.load(names));
     const erased = [...this.registersHeld.keys()].filter((name) => this.retired.covers(name));
@@ -104,7 +115,8 @@ export class MemoryStore implements Store {
   markDecided(names: readonly string[]): void {
     for (const name of names) {
       const state = this.registersHeld.get(name);
-      if (state === undefined) continue;
+      // No rule of retirement may rest on a mark.
+      if (state === undefined || isRetirementEntry(name)) continue;
       this.registersHeld.set(name, { ...state, decided: true });
       this.noted.push(name);
     }
@@ -113,7 +125,16 @@ export class MemoryStore implements Store {
   async savePeer(member: string, record: PeerRecord): Promise<void> {
     this.peers.set(member, record);
   }
-  notePeerCommits(_member: string, _commits: number): void {}
+
+  notePeerCommits(member: string, commits: number): void {
+    const record = this.peers.get(member);
+    if (record !== undefined && commits > record.commits) this.peers.set(member, { ...record, commits });
+  }
+
   async flushPeers(): Promise<void> {}
   async close(): Promise<void> {}
+
+  #stateOf(name: string): RegisterState | undefined {
+    return isErasable(name, this.retired, this.identity.epoch) ? undefined : this.registersHeld.get(name);
+  }
 }

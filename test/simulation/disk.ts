@@ -20,6 +20,8 @@ export interface Disk {
   readonly journal: (readonly string[])[];
   enrolled: boolean;
   readonly registers: Map<string, RegisterState>;
+  /** The registers among them that are decided by a mark alone. */
+  readonly marks: Set<string>;
   /** The last states of the registers that were erased. Only judges look at them. */
   readonly erased: Map<string, RegisterState>;
   peers: Map<MemberId, PeerRecord>;
@@ -44,6 +46,7 @@ export function emptyDisk({ cluster, member, members }: Owner, storeId: string, 
     journal: [],
     enrolled: false,
     registers,
+    marks: new Set(),
     erased: new Map(),
     peers: new Map(),
     followed: new Map(),
@@ -56,10 +59,18 @@ export function copyOf(disk: Disk): Disk {
     isGenuine: false,
     journal: [...disk.journal],
     registers: new Map(disk.registers),
+    marks: new Set(disk.marks),
     erased: new Map(disk.erased),
     peers: new Map(disk.peers),
     followed: new Map(disk.followed),
   };
+}
+
+/** Takes away all that the real store keeps in its index alone: the marks, and the positions in other journals. */
+export function loseIndex({ registers, marks, followed }: Disk): void {
+  for (const [name, state] of registers) if (marks.has(name)) registers.set(name, { ...state, decided: false });
+  marks.clear();
+  followed.clear();
 }
 
 /** Removes registers from a disk and from its journal. The commits keep their numbers. */

@@ -4,11 +4,13 @@ import type { MemberId } from '../../src/protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../../src/protocol/epochs.ts';
 import type { PeerRecord } from '../../src/protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../../src/protocol/register.ts';
-import { isOfSystem } from '../../src/protocol/register.ts';
+import { isOfSystem, isRetirementEntry } from '../../src/protocol/register.ts';
 import { Retirements } from '../../src/protocol/retirement.ts';
 import { applyAmong } from '../../src/protocol/retirement-log.ts';
+import { succession } from '../../src/protocol/round-zero.ts';
+import { isErasable } from '../../src/testing/erasable.ts';
 import type { Dice } from './dice.ts';
-import type { Disk } from './disk.ts';
+import { type Disk, loseIndex } from './disk.ts';
 import type { Life } from './life.ts';
 import { Eraser } from './retirement/eraser.ts';
 import type { World } from './world.ts';
@@ -19,10 +21,13 @@ const CLOSED = 'The simulated store is closed.';
 
 /** Between a commit and its answer no more than this passes. */
 const ANSWER_MAX_MS = 0.3;
+/** The share of the starts that find the index lost or damaged. */
+const LOST_INDEX_SHARE = 0.1;
 
 /**
  * One life's store over its disk. A save is in memory at first, where a crash loses it; at its commit it is on the disk,
- * where a crash keeps it, though nobody may have been told; then its promise resolves.
+ * where a crash keeps it, though nobody may have been told; then its promise resolves. `test/doubles/` checks that it can
+ * give every unkind answer of the store on SQLite.
  */
 export class SimulatedStore implements Store {
   identity: Identity;
@@ -48,6 +53,7 @@ export class SimulatedStore implements Store {
     this.#disk = disk;
     this.#dice = dice;
     this.identity = identityOf(disk);
+    if (dice.chance(LOST_INDEX_SHARE)) loseIndex(disk);
     this.followed = new Map(disk.followed);
     this.#book = new Map(disk.peers);
     this.#eraser = new Eraser(life, disk, this.retired, dice);
@@ -91,7 +97,7 @@ export class SimulatedStore implements Store {
       disk.incarnation += 1;
       disk.isSealed = number === NO_EPOCH;
       disk.enrolled = true;
-      disk.peers = new Map(peersIn({ replicas }, disk.member, disk.peers));
+      disk.peers = new Map(peersIn({ replicas }, disk.member, new Map([...this.#book, ...disk.peers])));
       if (number !== NO_EPOCH) {
         this.#life.votes.onEntered(disk);
         if (this.#life.cluster === '') this.#world.witness?.onEntered(number, disk.members);
@@ -112,7 +118,8 @@ export class SimulatedStore implements Store {
 
   /** Now and then it knows at once that it holds nothing of them. */
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined {
-    if (this.#dice.chance(0.5) || names.some((name) => this.#disk.registers.has(name))) return undefined;
+    if (this.#isClosed || this.#dice.chance(0.5)) return undefined;
+    if (names.some((name) => this.#disk.registers.has(name))) return undefined;
     this.#world.conduct.onLoad(this.#life, this.#disk, names)();
     return new Map();
   }
@@ -122,8 +129,8 @@ export class SimulatedStore implements Store {
     const found = () => {
       const states = new Map<string, RegisterState>();
       for (const name of names) {
-        const state = this.#disk.registers.get(name);
-        if (state !== undefined) states.set(name, this.#marked.has(name) ? { ...state, decided: true } : state);
+        const state = this.#stateOf(name);
+        if (state !== undefined) states.set(name, state);
       }
       return states;
     };
@@ -145,16 +152,16 @@ export class SimulatedStore implements Store {
 
   /** Now and then it has it no more at hand. */
   recall(name: string): Decision | undefined {
-    const state = this.#disk.registers.get(name);
-    if (!this.#life.isAlive || state === undefined || this.#dice.chance(0.3)) return undefined;
-    return state.decided || this.#marked.has(name) ? (state.accepted ?? undefined) : undefined;
+    const state = this.#stateOf(name);
+    if (!this.#life.isAlive || this.#isClosed || state === undefined || this.#dice.chance(0.3)) return undefined;
+    return state.decided ? (state.accepted ?? undefined) : undefined;
   }
 
   /** Gives far fewer commits than the real store, so that short journals have many pages: more where each takes longer. */
   savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
     const most = 5 * (1 + Math.max(...this.#world.options.wayMs));
-    const upTo = Math.min(this.commits, Math.max(commit, last), commit + Math.ceil(this.#dice.between(0, most)));
+    const upTo = Math.max(commit, Math.min(this.commits, last, commit + Math.ceil(this.#dice.between(0, most))));
     const page = { upTo, names: this.#disk.journal.slice(commit, upTo).flat() };
     return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
   }
@@ -175,9 +182,10 @@ export class SimulatedStore implements Store {
   listUndecided(): Promise<readonly string[]> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
     const list = () =>
-      [...this.#disk.registers].flatMap(([name, { accepted, decided }]) =>
-        accepted === null || decided || this.#marked.has(name) || this.retired.covers(name) ? [] : [name],
-      );
+      [...this.#disk.registers.keys()].filter((name) => {
+        const state = this.#stateOf(name);
+        return state !== undefined && state.accepted !== null && !state.decided && !this.retired.covers(name);
+      });
     const afterSavesMs = Math.max(0, this.#lastCommitMs - this.#world.timeline.nowMs);
     return new Promise((resolve) => this.#life.plan(afterSavesMs + this.#loadMs(), () => resolve(list())));
   }
@@ -188,16 +196,21 @@ export class SimulatedStore implements Store {
     if (this.#life.isAlive && this.#dice.chance(0.5)) this.#disk.followed.set(member, followed);
   }
 
-  save(changes: readonly Change[]): Promise<void> {
-    const noted = this.#takeNoted();
+  /** Ignores retired registers, and removes the marks of the others. */
+  save(all: readonly Change[]): Promise<void> {
+    const changes = all.filter(({ name }) => !this.retired.covers(name));
+    for (const { name } of changes) this.#marked.delete(name);
+    const noted = changes.length === 0 ? [] : this.#takeNoted();
     this.#world.tampering.beforeSave?.(this.#disk, changes);
     return this.#commit(changes, () => {
-      this.#life.votes.onCommit(this.#disk, changes);
-      this.#disk.journal.push(changes.map(({ name }) => name));
+      this.#life.votes.onCommit(this.#disk, all);
+      if (changes.length > 0) this.#disk.journal.push(changes.map(({ name }) => name));
       for (const change of changes) {
         this.#life.votes.onSaved(this.#disk, change);
         this.#disk.registers.set(change.name, change.after);
+        this.#disk.marks.delete(change.name);
       }
+      if (changes.length > 1 && this.#dice.chance(0.2)) this.#splitLastCommit();
       this.#applyRules();
       this.#keepPeers(noted);
       this.#world.conduct.onSaved(this.#life);
@@ -216,7 +229,8 @@ export class SimulatedStore implements Store {
       trace.note(`${this.#life} marks as decided`, { name });
     }
     if (this.#dice.chance(0.3)) return;
-    for (const name of names) this.#marked.add(name);
+    // No rule of retirement may rest on a mark.
+    for (const name of names) if (!isRetirementEntry(name)) this.#marked.add(name);
     if (this.#dice.chance(0.5)) this.#life.plan(this.#dice.between(0, 500), () => this.#keepMarks(names));
   }
 
@@ -240,17 +254,33 @@ export class SimulatedStore implements Store {
   }
 
   async flushPeers(): Promise<void> {
+    if (this.#isClosed) throw new Error(CLOSED);
     const noted = this.#takeNoted();
     if (noted.length > 0) await this.#commitOnly(() => this.#keepPeers(noted));
   }
 
   async close(): Promise<void> {
-    const flushing = this.#world.tampering.forgetsPeersAtClose ? undefined : this.flushPeers();
+    const flushing = this.#isClosed || this.#world.tampering.forgetsPeersAtClose ? undefined : this.flushPeers();
     this.#isClosed = true;
     await flushing;
     // As in the real store, whoever waits for a commit hears of it first, also that it failed.
     const endMs = this.#lastCommitMs + ANSWER_MAX_MS;
     await new Promise<void>((resolve) => this.#life.plan(endMs - this.#world.timeline.nowMs, resolve));
+  }
+
+  /** Returns the state of a register with its mark. A retired one is there until the eraser has taken it. */
+  #stateOf(name: string): RegisterState | undefined {
+    if (isOfSystem(name) && isErasable(name, this.retired, this.#disk.epoch)) return undefined;
+    const state = this.#disk.registers.get(name);
+    return state !== undefined && this.#marked.has(name) ? { ...state, decided: true } : state;
+  }
+
+  /** The real store splits a large save into commits, so a page of its journal can end within a save. */
+  #splitLastCommit(): void {
+    const { journal } = this.#disk;
+    const names = journal.pop() ?? [];
+    const at = 1 + this.#dice.below(names.length - 1);
+    journal.push(names.slice(0, at), names.slice(at));
   }
 
   #applyRules(): void {
@@ -274,7 +304,9 @@ export class SimulatedStore implements Store {
   #keepMarks(names: readonly string[]): void {
     for (const name of names) {
       const state = this.#disk.registers.get(name);
-      if (state !== undefined && this.#marked.has(name)) this.#disk.registers.set(name, { ...state, decided: true });
+      if (state === undefined || state.decided || !this.#marked.has(name)) continue;
+      this.#disk.registers.set(name, { ...state, decided: true });
+      this.#disk.marks.add(name);
     }
   }
 
@@ -322,5 +354,5 @@ export class SimulatedStore implements Store {
 }
 
 function identityOf({ cluster, member, members, storeId, incarnation, epoch }: Disk): Identity {
-  return { cluster, member, members, storeId, incarnation, epoch };
+  return { cluster, member, members: epoch === 0 ? succession(members) : members, storeId, incarnation, epoch };
 }

@@ -1,40 +1,11 @@
 import { assemble, type Machine } from '../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../src/node/index.ts';
-import type { Epoch } from '../../../src/protocol/epochs.ts';
-import type { Change } from '../../../src/protocol/register.ts';
+import type { Store } from '../../../src/ports.ts';
 import type { Settings } from '../../../src/settings.ts';
-import { MemoryStore } from '../../../src/testing/memory-store.ts';
-import { sleep } from './clients/sleep.ts';
+import { type Disk, emptyDisk } from '../disk.ts';
 import type { ServiceWorld } from './service-world.ts';
+import { openUnjudged } from './unjudged-store.ts';
 import type { VirtualProcess } from './virtual-process.ts';
-
-/** A store whose commits take time, and happen in order. A crash loses those that are not complete. */
-class SlowStore extends MemoryStore {
-  #last: Promise<void> = Promise.resolve();
-
-  /** Opens the store for a new process. */
-  reopen(): void {
-    this.#last = Promise.resolve();
-    this.identity = { ...this.identity, incarnation: this.identity.incarnation + 1 };
-  }
-
-  override save(changes: readonly Change[]): Promise<void> {
-    return this.#commit(() => super.save(changes));
-  }
-
-  override seal(): Promise<void> {
-    return this.#commit(() => super.seal());
-  }
-
-  override enter(epoch: Epoch): Promise<void> {
-    return this.#commit(() => super.enter(epoch));
-  }
-
-  #commit(write: () => Promise<void>): Promise<void> {
-    this.#last = this.#last.then(() => sleep(1 + 4 * Math.random())).then(write);
-    return this.#last;
-  }
-}
 
 const MACHINE: Machine = {
   random: () => Math.random(),
@@ -42,18 +13,18 @@ const MACHINE: Machine = {
   watchDeletion: () => () => undefined,
 };
 
-/** Runs a member as `createNode` does, with its transport and its service, but on a store in memory. */
+/** Runs a member as `createNode` does, with its transport and its service, but on a simulated store. */
 export class MemberHost {
   readonly name: string;
   readonly #world: ServiceWorld;
-  readonly #store: SlowStore;
+  readonly #disk: Disk;
   #process: VirtualProcess | undefined;
   #node: SteleNode | undefined;
 
   constructor(world: ServiceWorld, name: string, members: readonly string[]) {
     this.name = name;
     this.#world = world;
-    this.#store = new SlowStore(name, members);
+    this.#disk = emptyDisk({ cluster: 'c', member: name, members }, `disk-of-${name}`);
   }
 
   /** Whether its process is neither down nor frozen. */
@@ -72,9 +43,9 @@ export class MemberHost {
     if (this.#process?.isAlive) return;
     const process = this.#world.spawn(this.name);
     this.#process = process;
-    this.#store.reopen();
+    const store = openUnjudged(this.#disk, process);
     process.enter(() => {
-      this.#run({ ...this.#world.settings, ...changed })
+      this.#run(store, { ...this.#world.settings, ...changed })
         .catch((error: unknown) => this.#world.recorder.flag('a healthy member goes on', `${this.name}: ${error}`))
         .finally(() => this.kill());
     });
@@ -94,10 +65,10 @@ export class MemberHost {
     this.#process?.enter(() => void this.#node?.drain());
   }
 
-  async #run(settings: Settings): Promise<void> {
+  async #run(store: Store, settings: Settings): Promise<void> {
     const connection = await this.#world.nats.connect();
     const options = { prefix: 'register', dataDir: '', isObserver: false, jetstreamDomain: undefined };
-    const node = await assemble({ ...options, connection, settings, store: this.#store }, [], MACHINE);
+    const node = await assemble({ ...options, connection, settings, store }, [], MACHINE);
     this.#node = node;
     node.subscribe((event) => {
       if (['state', 'charge', 'trouble'].includes(event.type))
