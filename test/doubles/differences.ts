@@ -1,4 +1,11 @@
-export type Double = 'NATS in memory' | 'simulated NATS' | 'stream in memory' | 'store in memory' | 'simulated store';
+export type Double =
+  | 'NATS in memory'
+  | 'simulated NATS'
+  | 'stream in memory'
+  | 'fake streams of members'
+  | 'simulated network'
+  | 'store in memory'
+  | 'simulated store';
 
 const NO_DISK = 'It has no disk, and `stele/testing` never restarts it. The simulated store covers restarts.';
 const AT_ONCE = 'It does everything at once, so that the tests of users wait for nothing.';
@@ -24,6 +31,11 @@ export const DIFFERENCES: Readonly<Record<Double, Readonly<Record<string, string
     'a direct get': 'Only members ask, to repair a stream or to purge it.',
     purging: 'It keeps the decisions of retired names, as docs/TESTING.md says.',
     'an idle consumer': 'It is never forgotten. A loop deletes its consumer, and no process dies before it can.',
+  },
+  'fake streams of members': {},
+  'simulated network': {
+    'a broadcast of the only member': 'The real transport sends none. Every simulated cluster has several members.',
+    'asking a member that no process has ever been': 'It never says that nobody is there, as the port allows.',
   },
   'store in memory': {
     'never: a crash loses a save under way': NO_DISK,

@@ -1,27 +1,21 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { matcherOf } from '../../src/contract/patterns.ts';
 import { StreamEraser } from '../../src/follow/stream-eraser.ts';
-import type { ErasableStream } from '../../src/ports.ts';
 import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
+import { FakeErasableStream } from './fake-erasable-stream.ts';
 
 /** A stream in memory, a store with rules, and the eraser of both. */
-class World implements ErasableStream {
+class World extends FakeErasableStream {
   readonly clock = new ManualClock();
   readonly store = new MemoryStore('n1', ['n1']);
-  messages: { name: string; sequence: number }[] = [];
   /** The live decisions that were purged. */
   readonly wronged: string[] = [];
   readonly counts = { reads: 0, purges: 0, gaps: 0 };
-  created = 0;
-  lastSequence = 0;
-  /** The number of last sequences that the answering replica lacks. */
-  lag = 0;
   readonly eraser = new StreamEraser({
     store: this.store,
     stream: this,
@@ -33,31 +27,24 @@ class World implements ErasableStream {
   });
 
   constructor() {
+    super();
     void this.eraser.run();
   }
 
-  async inspect() {
-    const { lastSequence } = this;
-    return { created: `${this.created}`, lastSequence, holes: lastSequence - this.messages.length, deniesPurge: false };
-  }
-
-  async nextFrom(from: number) {
+  override nextFrom(from: number) {
     this.counts.reads += 1;
-    return this.messages.find(({ sequence }) => sequence >= from && sequence <= this.lastSequence - this.lag);
+    return super.nextFrom(from);
   }
 
-  async purge(pattern: string, before = Number.POSITIVE_INFINITY) {
+  override async purge(pattern: string, before?: number) {
     this.counts.purges += 1;
-    const matches = matcherOf(pattern);
-    const gone = new Set(this.messages.filter(({ name, sequence }) => matches(name) && sequence < before));
-    for (const { name } of gone) if (!this.store.retired.covers(name)) this.wronged.push(name);
-    this.messages = this.messages.filter((message) => !gone.has(message));
-    return gone.size;
+    const gone = this.remove(pattern, before);
+    this.wronged.push(...gone.filter((name) => !this.store.retired.covers(name)));
+    return gone.length;
   }
 
   publish(name: string, isAcknowledged = true): void {
-    this.lastSequence += 1;
-    this.messages.push({ name, sequence: this.lastSequence });
+    this.append(name);
     if (isAcknowledged) this.eraser.onStored(name, this.lastSequence);
   }
 

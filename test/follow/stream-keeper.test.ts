@@ -5,71 +5,20 @@ import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';
 import { StreamKeeper } from '../../src/follow/stream-keeper.ts';
 import type { StreamPosition } from '../../src/follow/stream-position.ts';
-import type { DecisionsStream, StreamFault } from '../../src/ports.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
+import { FakeStream, HOLE } from './fake-stream.ts';
 
 const MINUTE_MS = 60_000;
-/** Stand for a message that JetStream knows to be lost, and for one that it still counts. */
-const HOLE = '(hole)';
+/** Stands for a lost message that JetStream still counts. */
 const GARBLED = '(garbled)';
 const decisionOf = (bytes: number): Decision => ({
   ballot: { round: 0, member: 'n1', incarnation: 1 },
   proposal: { opId: 'op', value: new Uint8Array(bytes) },
 });
-
-/** A stream in memory that can lose messages, acknowledgements and its tail, and be away. */
-class FakeStream implements DecisionsStream {
-  payloadBytesMax = 100;
-  created = 'first';
-  messages: string[] = [];
-  readonly asked = new Set<string>();
-  readonly #stamps = new Map<string, number>();
-  /** The registers that it rejects as duplicates, although it has lost their messages. */
-  readonly blocked = new Set<string>();
-  readonly faults: StreamFault[] = [];
-  publications = 0;
-  looks = 0;
-  isAway = false;
-  loses: 'nothing' | 'messages' | 'acknowledgements' = 'nothing';
-  onStored: (name: string, sequence: number) => void = () => undefined;
-
-  async look() {
-    this.looks += 1;
-    if (this.isAway) throw new Error('no answer');
-    const holes = this.messages.filter((name) => name === HOLE).length;
-    return { created: this.created, lastSequence: this.messages.length, holes };
-  }
-
-  wasDuplicate(name: string): boolean {
-    return this.blocked.has(name);
-  }
-
-  report(fault: StreamFault): void {
-    this.faults.push(fault);
-  }
-
-  async placeOf(name: string) {
-    if (this.isAway) throw new Error('no answer');
-    this.asked.add(name);
-    const sequence = this.messages.indexOf(name) + 1;
-    return sequence === 0 ? undefined : { sequence, stamp: `${this.#stamps.get(name)}` };
-  }
-
-  publish(name: string, { proposal }: Decision): boolean {
-    if (proposal.value.length > this.payloadBytesMax) return false;
-    this.publications += 1;
-    if (this.isAway || this.loses === 'messages' || this.messages.includes(name)) return true;
-    if (this.blocked.has(name)) return true;
-    this.messages.push(name);
-    this.#stamps.set(name, this.publications);
-    if (this.loses !== 'acknowledgements') this.onStored(name, this.messages.length);
-    return true;
-  }
-}
 
 /** A home that writes, and the keeper of its stream, which can be started again. */
 class World {

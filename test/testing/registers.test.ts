@@ -92,6 +92,14 @@ describe.each([
     expect(namesOf(await take(registers.decisions({ pattern: 'feed.>', from }), 2))).toEqual(['feed.2', 'feed.3']);
   });
 
+  test('the stream can begin now, without the old decisions', async () => {
+    await registers.write('news.old', 1);
+    await take(registers.decisions({ pattern: 'news.>' }), 1);
+    const news = registers.decisions({ pattern: 'news.>', from: 'now' });
+    await registers.write('news.new', 2);
+    expect(namesOf(await take(news, 1))).toEqual(['news.new']);
+  });
+
   test('a durable loop continues with the decision that the last one did not finish', async () => {
     for (const number of [1, 2, 3]) await registers.write(`bills.${number}`, number);
     const options = { pattern: 'bills.>', durable: 'billing' };

@@ -1,8 +1,8 @@
 import { type ConsumerInfo, NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
 import { matcherOf } from '../../../src/contract/patterns.ts';
 import { Dice } from '../../simulation/dice.ts';
-import type { StreamPair } from './stream-pair.ts';
-import { SUBJECTS } from './stream-side.ts';
+import type { Pair } from '../pair.ts';
+import { type StreamSide, SUBJECTS } from './stream-side.ts';
 
 const STEPS = 80;
 const HOUR_NS = 3_600_000 * NANOSECONDS_PER_MS;
@@ -26,13 +26,13 @@ interface Progress {
 
 /** Makes the random calls of a seed to a stream of decisions and its consumers. */
 export class StreamCalls {
-  readonly #pair: StreamPair;
+  readonly #pair: Pair<StreamSide>;
   readonly #dice: Dice;
   /** The names in the stream, in order. */
   readonly #names: string[] = [];
   readonly #open = new Map<Reader, Progress>();
 
-  constructor(pair: StreamPair, seed: number) {
+  constructor(pair: Pair<StreamSide>, seed: number) {
     this.#pair = pair;
     this.#dice = new Dice(seed);
   }

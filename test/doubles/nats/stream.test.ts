@@ -1,40 +1,32 @@
-import { connect, type NatsConnection } from 'nats';
+import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
 import { Broker } from '../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
-import { askJetStream, createDecisionsStream, jetStreamConfig } from '../../support/decisions-stream.ts';
-import { startNatsServer } from '../../support/nats-server.ts';
-import { undoAfterFile } from '../../support/undo.ts';
 import { Comparison } from '../comparison.ts';
+import { Pair } from '../pair.ts';
 import { seedsOf } from '../seeds.ts';
 import { memoryNetwork } from './networks.ts';
+import { connectToJetStream, renewStream } from './real-stream.ts';
 import { StreamCalls } from './stream-calls.ts';
-import { StreamPair } from './stream-pair.ts';
 import { STREAM, StreamSide, SUBJECTS } from './stream-side.ts';
 
 const DURABLE = { durable_name: 'd', ack_policy: 'explicit', deliver_policy: 'new' } as const;
 let nats: NatsConnection;
 
 beforeAll(async () => {
-  const { config, remove } = await jetStreamConfig();
-  undoAfterFile.add(remove);
-  const server = await startNatsServer({ config });
-  undoAfterFile.add(server.stop);
-  nats = await connect({ servers: server.url });
-  undoAfterFile.add(() => nats.close());
+  nats = await connectToJetStream();
 });
 
 /** Creates an empty stream of each kind. */
-async function newPair(comparison = new Comparison('stream in memory')): Promise<StreamPair> {
-  await askJetStream(nats, `STREAM.DELETE.${STREAM.name}`).catch(() => undefined);
-  await createDecisionsStream(nats);
+async function newPair(comparison = new Comparison('stream in memory')): Promise<Pair<StreamSide>> {
+  await renewStream(nats);
   const [broker, clock] = [new Broker(inLaterTurn), new StoppableClock({ keepsAlive: false })];
   onTestFinished(() => clock.stop());
   new MemoryStream(broker, clock, STREAM.name, SUBJECTS.decidedOf('>'));
-  const inMemory = await memoryNetwork(broker)((connectToIt) => connectToIt());
-  return new StreamPair(new StreamSide(nats), new StreamSide(inMemory), comparison);
+  const inMemory = await memoryNetwork(broker)((connect) => connect());
+  return new Pair(new StreamSide(nats), new StreamSide(inMemory), comparison);
 }
 
 test.each(seedsOf(10))('the stream in memory answers the calls of seed %i as JetStream does', async (seed) => {

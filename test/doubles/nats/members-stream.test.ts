@@ -1,0 +1,85 @@
+import type { NatsConnection } from 'nats';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { NatsDecisionsStream } from '../../../src/nats/decisions-stream.ts';
+import type { DecisionsStream, ErasableStream } from '../../../src/ports.ts';
+import type { Decision } from '../../../src/protocol/register.ts';
+import { FakeErasableStream } from '../../follow/fake-erasable-stream.ts';
+import { FakeStream } from '../../follow/fake-stream.ts';
+import { Dice } from '../../simulation/dice.ts';
+import { Comparison } from '../comparison.ts';
+import { Pair } from '../pair.ts';
+import { seedsOf } from '../seeds.ts';
+import { connectToJetStream, renewStream } from './real-stream.ts';
+
+/* The tests of the keeper and of the eraser have their own streams. These are compared with the shipped adapter. */
+
+const DECISION: Decision = {
+  ballot: { round: 0, member: 'n1', incarnation: 1 },
+  proposal: { opId: 'op', value: new Uint8Array(1) },
+};
+const STEPS = 40;
+let nats: NatsConnection;
+
+beforeAll(async () => {
+  nats = await connectToJetStream();
+});
+
+async function realStream(onStored: FakeStream['onStored'] = () => undefined): Promise<NatsDecisionsStream> {
+  await renewStream(nats);
+  const counts = { published: 0, unpublished: 0, refusedByStream: 0 };
+  const ignored = { onGarbage: () => undefined, onTrouble: () => undefined };
+  const stream = new NatsDecisionsStream({ connection: nats, member: 'n1', isDenied: () => false, counts, ...ignored });
+  const unused = () => Promise.reject(new Error('No tool asks.'));
+  onTestFinished(stream.serve({ onStored, check: unused, erasure: unused }));
+  await stream.look();
+  return stream;
+}
+
+test.each(seedsOf(3))("the keeper's stream answers the calls of seed %i as JetStream does", async (seed) => {
+  const [dice, fake] = [new Dice(seed), new FakeStream()];
+  const [ofReal, ofFake]: [unknown[], unknown[]] = [[], []];
+  fake.onStored = (...stored) => void ofFake.push(stored);
+  const real = await realStream((...stored) => void ofReal.push(stored));
+  const pair = new Pair<{ stream: DecisionsStream; stored: unknown[] }>(
+    { stream: real, stored: ofReal },
+    { stream: fake, stored: ofFake },
+    new Comparison('fake streams of members'),
+  );
+  for (let step = 0; step < STEPS; step += 1) {
+    const [name, other] = [`a.${dice.below(30)}`, `a.${dice.below(30)}`];
+    await pair.call('publishing', name, async ({ stream }) => stream.publish(name, DECISION));
+    await pair.read('the acknowledgements', async ({ stored }) => [...stored]);
+    await pair.read('the extent', async ({ stream }) => ({ ...(await stream.look()), created: undefined }));
+    await pair.call('the place', other, async ({ stream }) => (await stream.placeOf(other))?.sequence);
+  }
+  // Just after the original, JetStream drops a duplicate by its id, and reports no rejection.
+  const isRejected = await pair.read('a duplicate', async ({ stream }) => {
+    stream.publish(fake.messages[0] ?? '', DECISION);
+    await stream.look();
+    return stream.wasDuplicate(fake.messages[0] ?? '');
+  });
+  expect(isRejected).toBe(true);
+});
+
+test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetStream does", async (seed) => {
+  const [dice, fake, real] = [new Dice(seed), new FakeErasableStream(), await realStream()];
+  const pair = new Pair<ErasableStream>(real, fake, new Comparison('fake streams of members'));
+  const inspect = () =>
+    pair.read('the extent', async (stream) => ({ ...(await stream.inspect()), created: undefined }));
+  const drawName = () => `${dice.pick(['a', 'b', 'a.b'])}.${fake.lastSequence}`;
+  for (let step = 0; step < STEPS; step += 1) {
+    for (let count = dice.below(4); count >= 0; count -= 1) {
+      const name = drawName();
+      real.publish(name, DECISION);
+      fake.append(name);
+    }
+    await inspect();
+    const pattern = dice.pick(['a.*', 'a.b.>', '*.*', 'c.>', dice.pick(fake.messages).name]);
+    const before = dice.chance(0.3) ? undefined : 2 + dice.below(fake.lastSequence);
+    await pair.call('purging', `${pattern} before ${before}`, (stream) => stream.purge(pattern, before));
+    await inspect();
+    const from = 1 + dice.below(fake.lastSequence + 1);
+    await pair.call('the next message', `from ${from}`, (stream) => stream.nextFrom(from));
+  }
+  expect(fake.messages.length).toBeLessThan(fake.lastSequence);
+});
