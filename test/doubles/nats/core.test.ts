@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
 import { Comparison } from '../comparison.ts';
-import { seedsOf } from '../seeds.ts';
+import { ALL_SEEDS_MS, seedsOf } from '../seeds.ts';
 import { type Answered, callCore } from './core-calls.ts';
 import { memoryNetwork, type Network, realNetwork, simulatedNetwork } from './networks.ts';
 
@@ -12,7 +12,7 @@ let server: NatsServer;
 beforeAll(async () => {
   server = await startNatsServer();
   for (const seed of SEEDS) ofReal.set(seed, await realNetwork(server.url)((connect) => callCore(connect, seed)));
-});
+}, ALL_SEEDS_MS);
 
 afterAll(() => server.stop());
 
@@ -30,8 +30,12 @@ async function compare(comparison: Comparison, networkOf: (seed: number) => Netw
 test.each([
   ['NATS in memory', () => memoryNetwork()],
   ['simulated NATS', simulatedNetwork],
-] as const)('the %s answers as nats-server does, except for the listed differences', async (double, networkOf) => {
-  const comparison = new Comparison(double);
-  await compare(comparison, networkOf);
-  expect(comparison.unseen).toEqual([]);
-});
+] as const)(
+  'the %s answers as nats-server does, except for the listed differences',
+  async (double, networkOf) => {
+    const comparison = new Comparison(double);
+    await compare(comparison, networkOf);
+    expect(comparison.unseen).toEqual([]);
+  },
+  ALL_SEEDS_MS,
+);

@@ -7,7 +7,7 @@ import { startNatsServer } from '../../support/nats-server.ts';
 import { undoAfterFile } from '../../support/undo.ts';
 import { Comparison } from '../comparison.ts';
 import { Pair } from '../pair.ts';
-import { seedsOf } from '../seeds.ts';
+import { ALL_SEEDS_MS, seedsOf } from '../seeds.ts';
 import { realTransports, type Seat, simulatedTransports, type Transports } from './transports.ts';
 
 const CLUSTER = ['n1', 'n2', 'n3'];
@@ -80,24 +80,28 @@ function senderOf({ member, address }: Seat) {
   return processOf(member, { session: address });
 }
 
-test('the simulated network reaches the processes that NATS reaches, except for the listed differences', async () => {
-  const comparison = new Comparison('simulated network');
-  for (const seed of seedsOf(4)) {
-    const dice = new Dice(seed);
-    const real = new Processes(realTransports(nats, `seed-${seed}`));
-    const pair = new Pair(real, new Processes(simulatedTransports(seed)), comparison);
-    const running = dice.shuffle(SEATS);
-    for (let step = 1; running.length > 0; step += 1) {
-      const [from, way, to] = [dice.pick(running), dice.pick(WAYS), dice.pick([...CLUSTER, 'n4', 'n5'])];
-      const listens = dice.chance(0.8);
-      const what = `${from.address}: ${way}, ${to}, listens: ${listens}`;
-      await pair.call(topicOf(from, way, to), what, (side) => side.send(from, way, to, listens));
-      const ended = step % 15 === 0 ? running.pop() : undefined;
-      if (ended !== undefined) await pair.call('ending', ended.address, (side) => side.end(ended));
+test(
+  'the simulated network reaches the processes that NATS reaches, except for the listed differences',
+  async () => {
+    const comparison = new Comparison('simulated network');
+    for (const seed of seedsOf(4)) {
+      const dice = new Dice(seed);
+      const real = new Processes(realTransports(nats, `seed-${seed}`));
+      const pair = new Pair(real, new Processes(simulatedTransports(seed)), comparison);
+      const running = dice.shuffle(SEATS);
+      for (let step = 1; running.length > 0; step += 1) {
+        const [from, way, to] = [dice.pick(running), dice.pick(WAYS), dice.pick([...CLUSTER, 'n4', 'n5'])];
+        const listens = dice.chance(0.8);
+        const what = `${from.address}: ${way}, ${to}, listens: ${listens}`;
+        await pair.call(topicOf(from, way, to), what, (side) => side.send(from, way, to, listens));
+        const ended = step % 15 === 0 ? running.pop() : undefined;
+        if (ended !== undefined) await pair.call('ending', ended.address, (side) => side.end(ended));
+      }
     }
-  }
-  expect(comparison.unseen).toEqual([]);
-});
+    expect(comparison.unseen).toEqual([]);
+  },
+  ALL_SEEDS_MS,
+);
 
 function topicOf(from: Seat, way: string, to: string): string {
   if (from === ALONE && (way === 'tell' || way === 'ask')) return 'a broadcast of the only member';

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { SimulatedStore } from '../../simulation/store.ts';
 import { Comparison } from '../comparison.ts';
 import { DIFFERENCES, type Double } from '../differences.ts';
-import { seedsOf } from '../seeds.ts';
+import { ALL_SEEDS_MS, seedsOf } from '../seeds.ts';
 import { type Bench, memoryBench, simulatedBench, sqliteBench } from './benches.ts';
 import { COMMON_LIBERTIES, RARE_LIBERTIES } from './liberties.ts';
 import { callStore } from './store-calls.ts';
@@ -22,21 +22,25 @@ async function compare(name: Double, benchOf: (seed: number) => Promise<Bench>):
   expect(comparison.unseen).toEqual([]);
 }
 
-test('the store on SQLite keeps to the port, and takes the listed liberties and no others', async () => {
-  const taken = new Set<string>();
-  const unseen = () => COMMON_LIBERTIES.filter((liberty) => !taken.has(liberty));
-  const seeds = seedsOf(4).length;
-  for (let seed = 1; seed <= seeds || (unseen().length > 0 && seed <= SQLITE_SEEDS_MAX); seed += 1) {
-    await callStore(await sqliteBench(seed), seed, taken);
-  }
-  expect(unseen()).toEqual([]);
-  expect([...taken].filter((liberty) => !OF_SQLITE.has(liberty))).toEqual([]);
-});
+test(
+  'the store on SQLite keeps to the port, and takes the listed liberties and no others',
+  async () => {
+    const taken = new Set<string>();
+    const unseen = () => COMMON_LIBERTIES.filter((liberty) => !taken.has(liberty));
+    const seeds = seedsOf(4).length;
+    for (let seed = 1; seed <= seeds || (unseen().length > 0 && seed <= SQLITE_SEEDS_MAX); seed += 1) {
+      await callStore(await sqliteBench(seed), seed, taken);
+    }
+    expect(unseen()).toEqual([]);
+    expect([...taken].filter((liberty) => !OF_SQLITE.has(liberty))).toEqual([]);
+  },
+  ALL_SEEDS_MS,
+);
 
 test.each([
   ['store in memory', memoryBench],
   ['simulated store', simulatedBench],
-] as const)('the %s keeps to the port, and takes the liberties of SQLite but for those listed', compare);
+] as const)('the %s keeps to the port, and takes the liberties of SQLite but for those listed', compare, ALL_SEEDS_MS);
 
 test('the simulated store may not be kinder than SQLite', () => {
   expect(Object.keys(DIFFERENCES['simulated store']).filter((topic) => topic.startsWith('never'))).toEqual([]);
@@ -95,10 +99,14 @@ const PLANTED: readonly (readonly [name: string, finding: RegExp, planted: Plant
   ['does not write the counts of peers', /^the commits of n/, { flushPeers: async () => undefined }],
 ];
 
-test.each(PLANTED)('the suite finds a simulated store that %s', async (_, finding, planted) => {
-  onTestFinished(() => void vi.restoreAllMocks());
-  for (const [method, mistaken] of Object.entries(planted)) {
-    vi.spyOn(SimulatedStore.prototype, method as 'save').mockImplementation(mistaken as SimulatedStore['save']);
-  }
-  await expect(compare('simulated store', simulatedBench)).rejects.toThrow(finding);
-});
+test.each(PLANTED)(
+  'the suite finds a simulated store that %s',
+  async (_, finding, planted) => {
+    onTestFinished(() => void vi.restoreAllMocks());
+    for (const [method, mistaken] of Object.entries(planted)) {
+      vi.spyOn(SimulatedStore.prototype, method as 'save').mockImplementation(mistaken as SimulatedStore['save']);
+    }
+    await expect(compare('simulated store', simulatedBench)).rejects.toThrow(finding);
+  },
+  ALL_SEEDS_MS,
+);
