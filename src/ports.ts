@@ -185,8 +185,8 @@ export interface Store {
   /** Seals the store. Resolves once that is on disk, and all that was saved before it. */
   seal(): Promise<void>;
   /**
-   * Moves the store to a later epoch, in which it votes from then on, and begins a new incarnation. `identity`, `peers`
-   * and `isSealed` are those of the epoch once this resolves. With `NO_EPOCH` a store without a vote meets other
+   * Moves the store to a later epoch, in which it votes from then on, and begins a new incarnation. `identity` and
+   * `isSealed` are those of the epoch once this resolves, and `peers` has its members. With `NO_EPOCH` a store without a vote meets other
    * members, and stays without one.
    */
   enter(epoch: Epoch): Promise<void>;
