@@ -16,8 +16,8 @@ export interface Points {
   readonly struck: ReadonlySet<AnyPoint>;
 }
 
-/** The share of the points that one run aims at. With all of them, no procedure would get beyond its first step. */
-const TARGETED_SHARE = 0.2;
+/** The share of its candidates that one run aims at. With all of them, no procedure would get beyond its first step. */
+const TARGETED_SHARE = 0.3;
 /** A point counts as rare until a run has reached it this often. */
 const RARE_TIMES = 1.5;
 const DURATIONS_MS = [100, 1_000, 3_000];
@@ -41,7 +41,8 @@ export class Aim {
     this.#operator = operator;
     this.#world = world;
     this.#dice = dice;
-    this.#targets = new Set(AIMED_POINTS.filter(() => dice.chance(TARGETED_SHARE)));
+    const candidates = AIMED_POINTS.filter((point) => !this.#isFocused || /^(copying|entering)/.test(point));
+    this.#targets = new Set(candidates.filter(() => dice.chance(TARGETED_SHARE)));
   }
 
   stop(): void {
@@ -51,15 +52,8 @@ export class Aim {
 
   onReached(life: Life, point: AnyPoint): void {
     const { hosts, faults, trace } = this.#world;
-    const key = `${point} ${life.epoch === NO_EPOCH}`;
-    const times = (this.#times.get(key) ?? 0) + 1;
-    this.#times.set(key, times);
     this.points.reached.add(point);
-    if (this.#isOver || !isAimed(point)) return;
-    // Faults that pile up leave no majority, and then nothing happens. But a rare point is always worth one.
-    const isCalm = this.#mends.size === 0;
-    const weight = this.#targets.has(point) && isCalm ? 1 : Math.min(1, RARE_TIMES / times) ** 3;
-    if (this.#mends.size > (times === 1 ? 3 : 1) || !this.#dice.chance(faults.aimedShare * weight)) return;
+    if (this.#isOver || !isAimed(point) || !this.#dice.chance(faults.aimedShare * this.#weightOf(life, point))) return;
     const [host, partner] = [life.address, life.partner].map((one) => hosts.find(({ address }) => address === one));
     if (host === undefined) return;
     trace.note(`${life} is struck at "${point}"`);
@@ -72,6 +66,21 @@ export class Aim {
     this.#mends.add(mend);
     if (this.#dice.chance(life.epoch === NO_EPOCH ? 0.8 : 0.4)) this.#changeWithout(who, mend);
     else this.#world.timeline.plan(this.#dice.wait(this.#dice.pick(DURATIONS_MS)), mend);
+  }
+
+  get #isFocused(): boolean {
+    return this.#world.options.aimsAtLearners === true;
+  }
+
+  /** Counts a visit of a point, and returns how much a fault there is worth, from 0 to 1. */
+  #weightOf(life: Life, point: AnyPoint): number {
+    const isLearner = life.epoch === NO_EPOCH;
+    if (this.#isFocused) return isLearner && this.#targets.has(point) && this.#mends.size === 0 ? 1 : 0;
+    const times = (this.#times.get(`${point} ${isLearner}`) ?? 0) + 1;
+    this.#times.set(`${point} ${isLearner}`, times);
+    // Faults that pile up leave no majority, and then nothing happens. But a rare point is worth one.
+    if (this.#mends.size > (times === 1 ? 3 : 1)) return 0;
+    return this.#targets.has(point) && this.#mends.size === 0 ? 1 : Math.min(1, RARE_TIMES / times) ** 3;
   }
 
   /** @returns a function that ends the fault. */

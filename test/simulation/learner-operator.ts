@@ -33,6 +33,9 @@ export class LearnerOperator {
     const isStuck = host.disk.epoch === NO_EPOCH && roster.members.includes(host.member);
     if (!isStuck || roster.isAsking || !hosts.every(({ isHealthy }) => isHealthy)) return false;
     const mayRemove = roster.members.length >= MEMBERS_TO_REMOVE_MIN && this.#dice.chance(0.85);
+    // The stores of two learners may be all that keeps a majority.
+    const isOnlyLearner = hosts.every((other) => other === host || other.genuine.epoch !== NO_EPOCH);
+    if (!mayRemove && !isOnlyLearner) return false;
     const way = mayRemove ? 'removed and added again' : 'given another store';
     count(`learner ${way}`);
     trace.note(`${host.member} is to be ${way}`);

@@ -97,6 +97,8 @@ export interface Options {
   /** What the network carries in one message. */
   readonly payloadBytesMax: number;
   readonly faults: Faults;
+  /** Whether aimed faults spare the voters, so that the run gets through many additions of learners. */
+  readonly aimsAtLearners?: boolean;
   readonly strangers: StrangersOptions;
   readonly settings: Settings;
 }
@@ -171,7 +173,16 @@ function withChanges(drawn: Options, dice: Dice): Options {
   // A member that misses a large value holds up a change.
   const large = { valueBytes: 65_536, registers: 60, payloadBytesMax: 1_048_576, settings: DEFAULT_SETTINGS };
   const members = dice.chance(0.8) ? 5 : 3;
-  return withFeasibleTimeouts({ ...drawn, ...load, members, faults, ...(dice.chance(0.2) && large) });
+  const changing = { ...drawn, ...load, members, faults, ...(dice.chance(0.2) && large) };
+  const ofLearners = {
+    ...faults,
+    homeAwayMeanMs: 0,
+    oldCopyMeanMs: 0,
+    replaceMeanMs: 200,
+    abandonMeanMs: 500,
+    retryMeanMs: 0,
+  };
+  return withFeasibleTimeouts(dice.chance(0.5) ? changing : { ...changing, aimsAtLearners: true, faults: ofLearners });
 }
 
 /** The options of a seed without aimed faults: every other kind is in about half of the seeds, at a rate of its own. */
