@@ -1,0 +1,3 @@
+import type { Reasons } from './judge.ts';
+
+export const HARMLESS: Reasons = {};

@@ -1,0 +1,163 @@
+/** A directory of `src/`. Its mutants are run against its own unit tests, which keeps each run short. */
+export interface Part {
+  /** The test files, as patterns below `test/`. */
+  readonly tests: readonly string[];
+  /** For each file, the functions and methods to mutate. Without it, all files are mutated as a whole. */
+  readonly files?: Readonly<Record<string, readonly string[]>>;
+}
+
+/**
+ * The code that is mutated: `protocol/`, and the functions elsewhere on which the argument of docs/PROTOCOL.md rests.
+ * Code that affects only speed or wording is left out.
+ */
+export const PARTS: Readonly<Record<string, Part>> = {
+  protocol: { tests: ['protocol/*', 'contract/retirement'] },
+  core: {
+    tests: ['core/!(backlog|in-charge*|batch-*|distance|deadlines)'],
+    files: {
+      'acceptor.ts': [
+        'Acceptor.askOpening',
+        'Acceptor.raiseFloor',
+        'Acceptor.floor',
+        'Acceptor.seal',
+        'Acceptor.#seal',
+        'Acceptor.stopVoting',
+        'Acceptor.take',
+        'Acceptor.maySend',
+        'Acceptor.load',
+        'Acceptor.save',
+        'Acceptor.reply',
+        'Acceptor.#respond',
+        'Acceptor.#decide',
+        'Acceptor.#apply',
+        'namesIn',
+      ],
+      'learner.ts': ['Learner.learn', 'Learner.onSaved', 'Learner.onChosenNotice', 'Learner.onOwnChosen'],
+      'messenger.ts': ['Messenger.askOpening', 'Messenger.#askOthers'],
+      'opening-series.ts': ['OpeningSeries.next'],
+      'proposer.ts': [
+        'Proposer.open',
+        'Proposer.floor',
+        'Proposer.noteFloor',
+        'Proposer.newFloor',
+        'Proposer.openAt',
+        'Proposer.stopOpening',
+        'Proposer.#liveSeries',
+        'Proposer.#mayPropose',
+        'Proposer.stop',
+        'Proposer.#openBatch',
+        'Proposer.#selectOpenable',
+        'Proposer.#continueFrom',
+        'Proposer.#runOpening',
+        'Proposer.#proposeBatch',
+      ],
+      'reader.ts': [
+        'QuorumReader.read',
+        'QuorumReader.#startRead',
+        'QuorumReader.#runBatch',
+        'QuorumReader.#answerFromStore',
+        'QuorumReader.#onFindings',
+        'resultOf',
+      ],
+      'requests.ts': ['Requests.#ifRetired', 'Requests.#outcomeOf', 'Requests.#resultWithoutDecision'],
+      'round-batch.ts': ['RoundBatch.accept', 'RoundBatch.#count', 'RoundBatch.#takesVotes'],
+      'tasks.ts': ['Tasks.#join', 'Tasks.#onUndecided', 'Tasks.#answerEmpty'],
+    },
+  },
+  follow: {
+    tests: ['follow/!(stream-*)'],
+    files: {
+      'copy.ts': ['copyMarked', 'copyByReads'],
+      'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
+      'follower.ts': [
+        'Follower.settledCommit',
+        'Follower.pages',
+        'Follower.step',
+        'Follower.recheckUndecided',
+        'Follower.#readSome',
+        'Follower.#settle',
+      ],
+      'journal-pages.ts': [
+        'JournalPages.read',
+        'JournalPages.#answer',
+        'JournalPages.#fill',
+        'JournalPages.#followed',
+        'JournalPages.#load',
+      ],
+      'list-barrier.ts': ['ListBarrier.#readMajority', 'ListBarrier.#namesOf'],
+      'lister.ts': ['Lister.#readUnknown', 'isAnswered', 'withUndecided'],
+      'peer-journal.ts': ['PeerJournal.constructor', 'PeerJournal.follow'],
+      'peer-names.ts': [
+        'PeerNames.readToEnd',
+        'PeerNames.#pass',
+        'PeerNames.#skipFollowed',
+        'PeerNames.#moveTo',
+        'PeerNames.#lacking',
+      ],
+      'retired-source.ts': ['withRulesFirst', 'unretired'],
+      'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
+      'source.ts': ['heldAt', 'countsIn', 'followedBy', 'followsOf'],
+    },
+  },
+  members: {
+    tests: ['members/!(behind|changes|slow-member|presence)'],
+    files: {
+      'admission.ts': [
+        'Admission.consider',
+        'Admission.#admit',
+        'Admission.#remember',
+        'Admission.#judge',
+        'Admission.#judgeEarlier',
+      ],
+      'carryover.ts': [
+        'Comparison.run',
+        'Comparison.#readJournal',
+        'Comparison.#examine',
+        'Comparison.#add',
+        'EpochRegisters.#writePart',
+        'EpochRegisters.takeCarryover',
+      ],
+      'coordinator.ts': ['Coordinator.choose', 'Coordinator.#isEnough'],
+      'known-peers.ts': ['KnownPeers.trusts'],
+      'peers.ts': ['Peers.#join', 'Peers.#listenersNeeded', 'Peers.#hello'],
+      'reconfiguration.ts': [
+        'Reconfiguration.onSeal',
+        'Reconfiguration.takeOver',
+        'Reconfiguration.#enter',
+        'Reconfiguration.#skipHeldJournals',
+      ],
+      'seals.ts': ['Seals.ask', 'Seals.#note'],
+      'state-transfer.ts': [
+        'StateTransfer.isFrom',
+        'StateTransfer.step',
+        'StateTransfer.choice',
+        'StateTransfer.#makePlan',
+        'StateTransfer.#undecided',
+        'StateTransfer.#adopt',
+      ],
+      'takeover.ts': [
+        'Takeover.raise',
+        'Takeover.open',
+        'Takeover.abandon',
+        'Takeover.#ask',
+        'Takeover.#onReport',
+        'Takeover.#read',
+      ],
+    },
+  },
+  retire: {
+    tests: ['retire/*'],
+    files: {
+      'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#changes'],
+      'mark-mover.ts': ['MarkMover.#marks'],
+      'retirer.ts': ['Retirer.#decideSome', 'Retirer.#settle'],
+      'rule-log.ts': [
+        'RuleLog.earlierMember',
+        'RuleLog.catchUp',
+        'RuleLog.isApplied',
+        'RuleLog.append',
+        'RuleLog.#ask',
+      ],
+    },
+  },
+};

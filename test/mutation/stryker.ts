@@ -1,0 +1,73 @@
+import { readFileSync } from 'node:fs';
+import { Stryker } from '@stryker-mutator/core';
+import type { Mutant } from './judge.ts';
+import { oneLine, type Position, selectedIn } from './source-file.ts';
+
+export interface RunOptions {
+  readonly workers: number;
+  /** Whether to run the mutants again whose code and tests have not changed. */
+  readonly isFresh: boolean;
+}
+
+/** Holds the results of earlier runs. */
+const DIRECTORY = 'node_modules/.cache/mutation';
+
+/** Runs the mutants of some files of one part. The paths are below `src/`. */
+export async function runMutants(part: string, paths: readonly string[], options: RunOptions): Promise<Mutant[]> {
+  const selected = paths.flatMap((path) => selectedIn(path).map((declaration) => ({ path, ...declaration })));
+  process.env.MUTATED_PART = part;
+  const results = await new Stryker({
+    mutate: selected.map(({ path, start, end }) => `src/${path}:${placeOf(start)}-${placeOf(end)}`),
+    plugins: ['@stryker-mutator/vitest-runner', './test/mutation/ignorer.mjs'],
+    ignorers: ['without-effect'],
+    testRunner: 'vitest',
+    vitest: { configFile: 'test/mutation/vitest.config.ts' },
+    coverageAnalysis: 'perTest',
+    ignorePatterns: ['/*', '!/src', '!/test', '!/package.json'],
+    disableTypeChecks: false,
+    tempDirName: '.stryker',
+    cleanTempDir: 'always',
+    incremental: true,
+    incrementalFile: `${DIRECTORY}/${part}.json`,
+    force: options.isFresh,
+    concurrency: options.workers,
+    // Stryker ends an endless loop by counting, and `runner.ts` ends a test that waits in vain. This is the last resort.
+    timeoutMS: 60_000,
+    reporters: ['progress'],
+  }).runMutationTest();
+  return results.flatMap(({ fileName, location, replacement, status, statusReason }) => {
+    const isAround = (one: (typeof selected)[number]) =>
+      fileName.endsWith(`/src/${one.path}`) && !isBefore(location.start, one.start) && !isBefore(one.end, location.end);
+    const around = selected.find(isAround);
+    // The results also have what earlier runs found elsewhere.
+    if (around === undefined || status === 'Ignored') return [];
+    const { path, name } = around;
+    const change = `${oneLine(codeAt(fileName, location))} ⟶ ${oneLine(replacement)}`;
+    return [{ path, name, line: location.start.line, change, outcome: outcomeOf(status, statusReason) }];
+  });
+}
+
+function outcomeOf(status: string, reason = ''): Mutant['outcome'] {
+  if (status === 'Timeout' || (status === 'Killed' && /^Test timed out|^The test waits/.test(reason)))
+    return 'timed out';
+  // An error outside the tests, such as an unhandled rejection, fails a run of Vitest too.
+  if (status === 'Killed' || (status === 'RuntimeError' && reason.includes('outside of a test run'))) return 'killed';
+  return status === 'NoCoverage' ? 'not covered' : 'survived';
+}
+
+/** The columns of a range start at 0. */
+function placeOf({ line, column }: Position): string {
+  return `${line}:${column - 1}`;
+}
+
+function isBefore(a: Position, b: Position): boolean {
+  return a.line < b.line || (a.line === b.line && a.column < b.column);
+}
+
+function codeAt(fileName: string, { start, end }: { readonly start: Position; readonly end: Position }): string {
+  const lines = readFileSync(fileName, 'utf8')
+    .split('\n')
+    .slice(start.line - 1, end.line);
+  const last = lines.pop() ?? '';
+  return [...lines, last.slice(0, end.column - 1)].join('\n').slice(start.column - 1);
+}

@@ -1,0 +1,31 @@
+import { basename } from 'node:path';
+import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { PARTS } from './parts.ts';
+
+const part = process.env.MUTATED_PART ?? '';
+
+/** The first failure ends a run. So the tests named after the mutated file go first, and those with many inputs last. */
+class NearestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const mutated = basename(this.ctx.config.related?.[0] ?? '', '.ts');
+    const placeOf = ({ moduleId }: TestSpecification) => {
+      const name = basename(moduleId, '.test.ts');
+      if (/properties|schedule/.test(name)) return 2;
+      return name.startsWith(mutated) ? 0 : 1;
+    };
+    return files.toSorted((a, b) => placeOf(a) - placeOf(b) || a.moduleId.localeCompare(b.moduleId));
+  }
+}
+
+export default defineConfig({
+  test: {
+    include: (PARTS[part]?.tests ?? []).map((pattern) => `test/${pattern}.test.ts`),
+    // Only property tests of `protocol/` are among them, and loading fast-check takes longer than most runs.
+    setupFiles: part === 'protocol' ? ['test/mutation/setup.ts'] : [],
+    runner: 'test/mutation/runner.ts',
+    testTimeout: 180_000,
+    isolate: false,
+    sequence: { sequencer: NearestFirst },
+  },
+});
