@@ -36,7 +36,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
   const noted: string[] = [];
   const learned: string[] = [];
   const wentOn: Undecided[] = [];
-  const { context, clock, events, failures } = contextOf({
+  const { context, store, clock, events, failures } = contextOf({
     self,
     settings: { batchRegistersMax: 10, batchBytesMax, openingsInFlightMax: 2, ...settings },
     store: {
@@ -111,6 +111,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     ...{
       proposer,
       acceptor,
+      store,
       clock,
       stored,
       loads,

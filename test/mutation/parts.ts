@@ -77,13 +77,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Follower.#readSome',
         'Follower.#settle',
       ],
-      'journal-pages.ts': [
-        'JournalPages.read',
-        'JournalPages.#answer',
-        'JournalPages.#fill',
-        'JournalPages.#followed',
-        'JournalPages.#load',
-      ],
+      'journal-pages.ts': ['JournalPages.read', 'JournalPages.#answer', 'JournalPages.#fill', 'JournalPages.#load'],
       'list-barrier.ts': ['ListBarrier.#readMajority', 'ListBarrier.#namesOf'],
       'lister.ts': ['Lister.#readUnknown', 'isAnswered', 'withUndecided'],
       'peer-journal.ts': ['PeerJournal.constructor', 'PeerJournal.follow'],
@@ -100,7 +94,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   members: {
-    tests: ['members/!(behind|changes|slow-member|presence)'],
+    tests: ['members/!(behind|changes|slow-member|state-transfer|presence)'],
     files: {
       'admission.ts': [
         'Admission.consider',
@@ -117,12 +111,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'EpochRegisters.#writePart',
         'EpochRegisters.takeCarryover',
       ],
-      'coordinator.ts': ['Coordinator.choose', 'Coordinator.#isEnough'],
+      'coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
       'known-peers.ts': ['KnownPeers.trusts'],
       'peers.ts': ['Peers.#join', 'Peers.#listenersNeeded', 'Peers.#hello'],
       'reconfiguration.ts': [
         'Reconfiguration.onSeal',
+        'Reconfiguration.onDecided',
         'Reconfiguration.takeOver',
+        'Reconfiguration.copy',
+        'Reconfiguration.enter',
+        'Reconfiguration.#copyPage',
         'Reconfiguration.#enter',
         'Reconfiguration.#skipHeldJournals',
       ],
@@ -131,7 +129,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'StateTransfer.isFrom',
         'StateTransfer.step',
         'StateTransfer.choice',
-        'StateTransfer.#makePlan',
         'StateTransfer.#undecided',
         'StateTransfer.#adopt',
       ],
@@ -145,8 +142,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
     },
   },
+  node: {
+    tests: ['node/router*'],
+    files: { 'router.ts': ['Router.#mayAnswer', 'Router.#onRaise', 'Router.#onOpening'] },
+  },
   retire: {
-    tests: ['retire/*'],
+    tests: ['retire/!(retirer)'],
     files: {
       'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#changes'],
       'mark-mover.ts': ['MarkMover.#marks'],

@@ -1,0 +1,53 @@
+import { describe, expect, test } from 'vitest';
+import { DecisionCache } from '../../src/core/decision-cache.ts';
+import type { QuorumReader } from '../../src/core/reader.ts';
+import { Requests } from '../../src/core/requests.ts';
+import type { TaskResult } from '../../src/core/task.ts';
+import type { Tasks } from '../../src/core/tasks.ts';
+import { contextOf } from '../support/member/context.ts';
+import { accepted, proposal } from '../support/paxos.ts';
+
+const DECISION = accepted('1/n1/1', 'v');
+const RETIRED = { outcome: 'refused', code: 410 };
+
+/** The requests of a member, whose tasks all end with one result. */
+function world(result: TaskResult, hearsMajority = true) {
+  const { context, store } = contextOf();
+  const tasks: Pick<Tasks, 'write'> = { write: (_, __, settle) => settle(result) };
+  const around = { prefix: { clash: null }, peers: { hearsMajority } };
+  const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
+  const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
+  const read = () => new Promise((done) => requests.read('a', done));
+  return { store, write, read };
+}
+
+test('a write wins only if the decision is its own proposal', async () => {
+  const { write } = world({ type: 'decided', decision: DECISION });
+  expect([await write('v'), await write('w')]).toEqual([
+    { outcome: 'won', decision: DECISION },
+    { outcome: 'lost', decision: DECISION },
+  ]);
+});
+
+test('a retired name is refused even if its decision is in memory', async () => {
+  const { store, write, read } = world({ type: 'decided', decision: DECISION });
+  await write('w');
+  store.retired.apply([{ kind: 'name', name: 'a' }]);
+  expect([await write(), await read()]).toMatchObject([RETIRED, RETIRED]);
+});
+
+describe('a write without a decision', () => {
+  test.each(['timeout', 'retired'] as const)('is never refused once it was proposed (%s)', async (type) => {
+    expect(await world({ type, isProposed: true }).write()).toEqual({ outcome: 'unknown' });
+  });
+
+  test('is refused if it never was, unless the cause is a missing majority', async () => {
+    expect(await world({ type: 'retired', isProposed: false }).write()).toMatchObject(RETIRED);
+    expect(await world({ type: 'timeout', isProposed: false }).write()).toMatchObject({ code: 429 });
+    expect(await world({ type: 'timeout', isProposed: false }, false).write()).toEqual({ outcome: 'unknown' });
+  });
+
+  test('is never told that its register is empty', async () => {
+    expect(await world({ type: 'empty' }).write()).toEqual({ outcome: 'unknown' });
+  });
+});

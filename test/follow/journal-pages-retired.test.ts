@@ -1,0 +1,78 @@
+import { describe, expect, test } from 'vitest';
+import { JournalPages } from '../../src/follow/journal-pages.ts';
+import { JOURNAL_START, type Pull } from '../../src/formats/journal.ts';
+import type { PeerMessage } from '../../src/ports.ts';
+import { UNTOUCHED } from '../../src/protocol/register.ts';
+import { contextOf } from '../support/member/context.ts';
+import { settled } from '../support/member/manual-clock.ts';
+import { DECIDED, decidedWith, TestStore } from '../support/member/test-store.ts';
+
+const PULL: Pull = { type: 'pull', after: JOURNAL_START, withProposals: true };
+const END = { commit: 0, openingsAfter: 0, incarnation: 0, opening: 0 };
+
+test('a page leaves out a retired register that is not erased yet', async () => {
+  const store = new TestStore('n1');
+  await store.put(DECIDED, 'a', 'b');
+  store.retired.apply([{ kind: 'name', name: 'a' }]);
+  expect(await store.source({ ...PULL, names: ['a', 'b'] })).toMatchObject({ registers: [{ name: 'b' }] });
+});
+
+test('a page counts a rule that was applied while it was read', async () => {
+  const store = new TestStore('n1');
+  await store.put(DECIDED, 'a');
+  const load = store.load.bind(store);
+  store.load = (names) => {
+    store.retired.apply([{ kind: 'name', name: 'a' }]);
+    return load(names);
+  };
+  expect(await store.source(PULL)).toMatchObject({ registers: [], retirements: 1 });
+});
+
+test('commits whose registers are all erased are not the end of the journal', async () => {
+  const store = new TestStore('n1');
+  store.savedAfter = async (commit) => ({ upTo: Math.max(commit, 4), names: [] });
+  const page = await store.source(PULL);
+  expect([page.next, page.end]).toEqual([{ commit: 4, skip: 0 }, undefined]);
+  expect((await store.source({ ...PULL, after: page.next })).end).toBeDefined();
+});
+
+describe('a page that continues within a commit', () => {
+  /** A store with rules, whose one commit takes a page for each register. */
+  async function world() {
+    const store = new TestStore('n1');
+    store.payloadBytesMax = 8_192;
+    const after = decidedWith(new Uint8Array(5_000));
+    await store.save(['a', 'b', 'c'].map((name) => ({ name, before: UNTOUCHED, after })));
+    store.retired.apply([{ kind: 'name', name: 'other' }]);
+    const { next } = await store.source(PULL);
+    const namesAfterErasing = async (...left: string[]) => {
+      store.savedAfter = async () => ({ upTo: 1, names: left });
+      return (await store.source({ ...PULL, after: next })).registers.map(({ name }) => name);
+    };
+    return { namesAfterErasing };
+  }
+
+  test('skips the registers that were sent', async () => {
+    expect(await (await world()).namesAfterErasing('a', 'b')).toEqual(['b']);
+  });
+
+  test('skips none that has moved into the place of an erased one', async () => {
+    expect(await (await world()).namesAfterErasing('b', 'c')).toEqual(['b']);
+  });
+});
+
+test('a release that knows no retirement gets pages only while the store has no rules', async () => {
+  const { context, store, events } = contextOf();
+  const pages = new JournalPages(context, { journalEnd: END });
+  const answersTo = async (pull: Pull) => {
+    const answers: PeerMessage[] = [];
+    pages.pull(pull, (answer) => answers.push(answer));
+    await settled();
+    return answers.length;
+  };
+  const earlier: Pull = { ...PULL, overlooksRetirement: true };
+  expect(await answersTo(earlier)).toBe(1);
+  store.retired.apply([{ kind: 'name', name: 'a' }]);
+  expect([await answersTo(earlier), await answersTo(earlier), await answersTo(PULL)]).toEqual([0, 0, 1]);
+  expect(events).toMatchObject([{ type: 'trouble', what: expect.stringContaining('before 0.2.0') }]);
+});

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { countsIn, heldAt } from '../../src/follow/source.ts';
+import { DECIDED, DECISION, decidedWith, PROMISED, TestStore, VOTED } from '../support/member/test-store.ts';
+
+test('a store shows the states of the registers for which it has accepted something', async () => {
+  const peer = new TestStore('n2');
+  await peer.put(PROMISED, 'promised');
+  await peer.put(VOTED, 'voted');
+  await peer.put(DECIDED, 'decided', 'not-asked');
+  expect(Object.fromEntries(await heldAt(peer.source, ['unknown', 'promised', 'voted', 'decided']))).toEqual({
+    voted: { accepted: DECISION, decided: false },
+    decided: { accepted: DECISION, decided: true },
+  });
+});
+
+test('states that do not fit into one page all arrive, and the next request is twice the last answer', async () => {
+  const peer = new TestStore('n2');
+  peer.payloadBytesMax = 8_192;
+  const names = ['a', 'b', 'c', 'd'];
+  await peer.put(decidedWith(new Uint8Array(5_000)), ...names);
+  expect([...(await heldAt(peer.source, names)).keys()]).toEqual(names);
+  expect(peer.pulls.map(({ names }) => names?.join(''))).toEqual(['abcd', 'bc', 'cd', 'd']);
+});
+
+test('a journal counts in its own epoch, until it has a vote on the next one', async () => {
+  const peer = new TestStore('n2');
+  peer.moveToEpoch(3);
+  await peer.put(DECIDED, '_epoch.2', '_epoch.3');
+  await peer.put(PROMISED, '_epoch.4');
+  expect([await countsIn(2, peer.source), await countsIn(3, peer.source)]).toEqual([false, true]);
+  await peer.put(VOTED, '_epoch.4');
+  expect(await countsIn(3, peer.source)).toBe(false);
+});
