@@ -1,7 +1,32 @@
 import { type RunnerTask, TestRunner } from 'vitest';
 
+/*
+ * A mutant can make a test wait or loop for ever. Both are detected without the wall clock, so that a busy machine does
+ * not turn a survivor into a timeout.
+ */
+
 /** How long the process may have nothing to do during one test. Unit tests move their own clocks. */
 const IDLE_MS_MAX = 1_000;
+/** How many places with a mutant a test may pass after its first `await`. Stryker counts the active mutant only. */
+const STEPS_MAX = 300_000;
+
+let stepsLeft = Number.POSITIVE_INFINITY;
+
+/** Counts steps: at each place with a mutant, Stryker's code asks which one is active. */
+function countSteps(): void {
+  const stryker: { activeMutant?: string } = Reflect.get(globalThis, '__stryker__');
+  let active = stryker.activeMutant;
+  Object.defineProperty(stryker, 'activeMutant', {
+    get: () => {
+      stepsLeft -= 1;
+      if (stepsLeft < 0) throw new Error('Test timed out: it loops.');
+      return active;
+    },
+    set: (id: string | undefined) => {
+      active = id;
+    },
+  });
+}
 
 /** Runs the tests for one mutant, and spends no time on it once it is killed. */
 export default class MutantRunner extends TestRunner {
@@ -17,19 +42,23 @@ export default class MutantRunner extends TestRunner {
     super.onAfterRunTask(task);
   }
 
-  /** Fails a test that waits in vain. It measures idle time, which does not grow on a busy machine. */
   async runTask(test: Parameters<typeof TestRunner.getTestFn>[0]): Promise<void> {
     const start = performance.eventLoopUtilization();
     let timer: NodeJS.Timeout | undefined;
     const stalled = new Promise<never>((_, reject) => {
-      timer = setInterval(() => {
-        if (performance.eventLoopUtilization(start).idle > IDLE_MS_MAX) reject(new Error('The test waits in vain.'));
-      }, IDLE_MS_MAX / 4);
+      const isStalled = () => performance.eventLoopUtilization(start).idle > IDLE_MS_MAX;
+      timer = setInterval(() => isStalled() && reject(new Error('Test timed out: it waits.')), IDLE_MS_MAX / 4);
     });
     try {
-      await Promise.race([TestRunner.getTestFn(test)(), stalled]);
+      stepsLeft = Number.POSITIVE_INFINITY;
+      countSteps();
+      const result = TestRunner.getTestFn(test)();
+      stepsLeft = STEPS_MAX;
+      await Promise.race([result, stalled]);
     } finally {
       clearInterval(timer);
+      // A loop that has outlived its test must end too.
+      if (stepsLeft >= 0) stepsLeft = STEPS_MAX;
     }
   }
 }

@@ -31,8 +31,8 @@ export async function runMutants(part: string, paths: readonly string[], options
     incrementalFile: `${DIRECTORY}/${part}.json`,
     force: options.isFresh,
     concurrency: options.workers,
-    // Stryker ends an endless loop by counting, and `runner.ts` ends a test that waits in vain. This is the last resort.
-    timeoutMS: 60_000,
+    // The last resort: `runner.ts` ends the tests that wait or loop for ever.
+    timeoutMS: 30_000,
     reporters: ['progress'],
   }).runMutationTest();
   return results.flatMap(({ fileName, location, replacement, status, statusReason }) => {
@@ -48,7 +48,7 @@ export async function runMutants(part: string, paths: readonly string[], options
 }
 
 function outcomeOf(status: string, reason = ''): Mutant['outcome'] {
-  if (status === 'Timeout' || (status === 'Killed' && /^Test timed out|^The test waits/.test(reason)))
+  if (status === 'Timeout' || (status === 'Killed' && reason.includes('Test timed out')))
     return 'timed out';
   // An error outside the tests, such as an unhandled rejection, fails a run of Vitest too.
   if (status === 'Killed' || (status === 'RuntimeError' && reason.includes('outside of a test run'))) return 'killed';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Ballot, BallotSource, compareBallots, NO_BALLOT } from '../../src/protocol/ballot.ts';
+import { type Ballot, BallotSource, compareBallots, NO_BALLOT, nextIncarnation } from '../../src/protocol/ballot.ts';
 import { ballotOf } from '../support/paxos.ts';
 
 test('the first round of a register is round 1', () => {
@@ -26,4 +26,21 @@ test('no ballot is handed out twice for one register, and they only rise, howeve
       }
     }),
   );
+});
+
+test('rounds are counted for each register, until one more register comes than is remembered', () => {
+  const source = new BallotSource('n1', 1, 2);
+  expect(['a', 'a', 'b', 'b', 'a', 'c'].map((name) => source.next(name, NO_BALLOT).round)).toEqual([1, 2, 1, 2, 3, 4]);
+});
+
+test('the first floor is of round 1', () => {
+  expect(new BallotSource('n1', 1).nextFloor(NO_BALLOT)).toEqual(ballotOf(1));
+});
+
+test('each start has a higher incarnation, and so the ballots of no earlier one', () => {
+  expect(nextIncarnation(7)).toBe(8);
+});
+
+test('no member has a ballot below the one that stands for no promise', () => {
+  expect(compareBallots(NO_BALLOT, ballotOf(0, '-'))).toBeLessThan(0);
 });

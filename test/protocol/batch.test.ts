@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { onBatch, onRequest } from '../../src/protocol/acceptor.ts';
+import { maySend, onBatch, onRequest } from '../../src/protocol/acceptor.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
-import { ballotOf, proposal } from '../support/paxos.ts';
+import { accepted, ballotOf, proposal, state } from '../support/paxos.ts';
 
 const name = fc.constantFrom('a', 'b');
 const someBallot = fc
@@ -43,4 +43,14 @@ test('a batch gives the states and replies of its requests one by one', () => {
 
 test('a batch that changes nothing has nothing to save', () => {
   expect(onBatch<Request>(new Map(), [[{ type: 'query', name: 'a' }]], onRequest).save).toEqual([]);
+});
+
+test('a decide in a batch gets no reply', () => {
+  const decide = { type: 'decide', name: 'a', decision: accepted('1/n1/1', 'v') } as const;
+  expect(onBatch(new Map(), [[decide]], onRequest).answer).toEqual([[]]);
+});
+
+test('the replies of a batch are sent once its changes are saved, or at once if there are none', () => {
+  const save = [{ name: 'a', before: UNTOUCHED, after: state('1/n1/1') }];
+  expect([maySend({ save }, false), maySend({ save }, true), maySend({ save: [] }, false)]).toEqual([false, true, true]);
 });

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { excusesIn, judge, type Mutant } from './judge.ts';
+
+const EXCUSE = { path: 'core/a.ts', name: 'A.b', change: 'x < y ⟶ x <= y' };
+const EXCUSES = excusesIn({ 'core/a.ts': { 'A.b': [['They are never equal.', 'x < y ⟶ x <= y']] } });
+const mutant = (outcome: Mutant['outcome'], over = {}): Mutant => ({ ...EXCUSE, line: 1, outcome, ...over });
+
+test('a reason excuses one mutant, and not a second one that looks the same', () => {
+  const [first, second] = [mutant('survived'), mutant('not covered')];
+  expect(judge([first, second], EXCUSES)).toEqual({ harmless: [first], unexplained: [second], unused: [] });
+});
+
+test.each([{ path: 'core/b.ts' }, { name: 'A.c' }, { change: 'x < y ⟶ true' }])(
+  'a reason does not excuse a mutant with %o',
+  (over) => {
+    expect(judge([mutant('survived', over)], EXCUSES).unexplained).toHaveLength(1);
+  },
+);
+
+test('a reason for a mutant that the tests notice is left over', () => {
+  const noticed = [mutant('killed'), mutant('timed out')];
+  expect(judge(noticed, EXCUSES)).toEqual({ harmless: [], unexplained: [], unused: [EXCUSE] });
+});

@@ -1,0 +1,68 @@
+import { describe, expect, test } from 'vitest';
+import { onReply, startRound } from '../../src/protocol/proposer.ts';
+import { findingOf, onAnswer, startInquiry } from '../../src/protocol/reader.ts';
+import { UNTOUCHED } from '../../src/protocol/register.ts';
+import { isClosed, mustTakeRules, onRetiredRequest, type Retirement, Retirements } from '../../src/protocol/retirement.ts';
+import { accept, ballot, decide, heldReply, NAME, prepare, QUERY } from '../support/paxos.ts';
+
+const RETIRED = { type: 'retired', name: NAME } as const;
+
+function tableOf(...rules: Retirement[]): Retirements {
+  const retired = new Retirements();
+  retired.apply(rules);
+  return retired;
+}
+
+describe('a retired name', () => {
+  test('is answered "retired" by an acceptor, which saves nothing', () => {
+    for (const request of [prepare('1/n1/1'), accept('1/n1/1', 'v'), QUERY])
+      expect(onRetiredRequest(UNTOUCHED, request)).toEqual({ state: UNTOUCHED, reply: RETIRED });
+    expect(onRetiredRequest(UNTOUCHED, decide('1/n1/1', 'v'))).toEqual({ state: UNTOUCHED, reply: null });
+  });
+
+  test('ends a round with the first such answer', () => {
+    const round = startRound(NAME, ballot('1/n1/1'), null);
+    expect(onReply(round, 'n2', RETIRED, 3)).toEqual({ phase: 'retired', name: NAME });
+  });
+
+  test('does not read as empty after such an answer, whatever the others say', () => {
+    const answered = onAnswer(onAnswer(startInquiry(NAME), 'n1', heldReply(null)), 'n2', RETIRED);
+    expect(findingOf(onAnswer(answered, 'n3', heldReply(null)), 3)).toEqual({ type: 'retired' });
+  });
+
+  test('is closed to openings and carryovers', () => {
+    expect(['a', 'b'].map((name) => isClosed(tableOf({ kind: 'name', name: 'a' }), name))).toEqual([true, false]);
+  });
+});
+
+test('a member takes the rules of a store that has applied more before it uses its page', () => {
+  expect([1, 2, 3].map((own) => mustTakeRules(own, 2))).toEqual([true, false, false]);
+});
+
+describe('the table of rules', () => {
+  const NUMBER: Retirement = { kind: 'number', name: 'n', stem: 'e', before: 7 };
+  const TIME: Retirement = { kind: 'time', name: 't', before: 9 };
+  const KEEP: Retirement = { kind: 'keep', name: 't', keepMs: 1_000 };
+  const WHOLE: Retirement = { kind: 'name', name: 't' };
+
+  test('keeps marks of times and of numbers apart', () => {
+    const retired = tableOf(NUMBER, TIME);
+    const marks = ['n', 't', 'other'].map((name) => [retired.markOf(name), retired.markOf(name, 'e'), retired.hasMarks(name)]);
+    expect(marks).toEqual([
+      [undefined, 7, true],
+      [9, undefined, true],
+      [undefined, undefined, false],
+    ]);
+    expect([...retired.rules()]).toEqual([NUMBER, TIME]);
+  });
+
+  test('holds a keep while its mark moves, until the keep ends or its name is retired', () => {
+    expect([...tableOf(KEEP, TIME).rules()]).toEqual([TIME, KEEP]);
+    expect([...tableOf(KEEP, { ...KEEP, keepMs: null }).rules()]).toEqual([]);
+    expect([...tableOf(KEEP, WHOLE).rules()]).toEqual([WHOLE]);
+  });
+
+  test('never opens a retired name again for a later mark', () => {
+    expect([...tableOf(WHOLE, TIME, KEEP).rules()]).toEqual([WHOLE]);
+  });
+});

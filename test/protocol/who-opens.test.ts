@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { journalsToOpen, rejectionByFloor, speaksVersion6 } from '../../src/protocol/floor.ts';
+import { UNTOUCHED } from '../../src/protocol/register.ts';
+import {
+  isFar,
+  isFromHome,
+  isHome,
+  isWhole,
+  mayOpen,
+  mayTakeWrites,
+  mustStandIn,
+  OpenedNames,
+} from '../../src/protocol/round-zero.ts';
+import { accepted, ballot, proposal, state } from '../support/paxos.ts';
+
+test('the home is the first member', () => {
+  expect(['n2', 'n1'].map((member) => isHome(member, ['n2', 'n1']))).toEqual([true, false]);
+});
+
+test('an opening of round 0 counts only from the home, at the ballot of its present incarnation', () => {
+  const isFrom = (at: string, member: string) => isFromHome({ ballot: ballot(at) }, { member, incarnation: 3 }, 'n1');
+  expect(isFrom('0/n1/3', 'n1')).toBe(true);
+  expect([isFrom('0/n2/3', 'n2'), isFrom('0/n2/3', 'n1'), isFrom('0/n1/2', 'n1')]).toEqual([false, false, false]);
+});
+
+test('a register is opened only if the store holds nothing of it, and no opening of it is unsaved', () => {
+  expect([mayOpen(undefined, false), mayOpen(undefined, true), mayOpen(state('1/n2/1'), false)]).toEqual([true, false, false]);
+});
+
+test('an opened name is remembered until the own vote on it is saved', () => {
+  const opening = (name: string) => ({ writes: [{ name, proposal: proposal('v') }] });
+  const names = new OpenedNames();
+  for (const name of ['a', 'b']) names.add(opening(name));
+  names.onSaved(opening('a'));
+  expect(['a', 'b', 'c'].map((name) => names.has(name))).toEqual([false, true, false]);
+});
+
+test('an opening is reported by its number only if it got all of its own writes chosen', () => {
+  const chosen = { phase: 'chosen', name: 'a', decision: accepted('0/n1/1', 'v'), isCounted: true } as const;
+  const beaten = { phase: 'beaten', name: 'b', ballot: ballot('0/n1/1'), highest: ballot('1/n2/1') } as const;
+  const wholes = [chosen, { ...chosen, isCounted: false }, beaten].map((other) => isWhole([chosen, other]));
+  expect(wholes).toEqual([true, false, false]);
+});
+
+test('a member stands in if all ahead of it are gone, and keeps the writes while it hears a majority', () => {
+  expect([mustStandIn([true, true], false), mustStandIn([true, false], false)]).toEqual([true, false]);
+  expect([2, 3].map((heard) => mayTakeWrites(heard, 5))).toEqual([false, true]);
+});
+
+test('members are far from a round trip of 2 ms on', () => {
+  expect([1.9, 2].map(isFar)).toEqual([false, true]);
+});
+
+test('a member opens at its floor after the journals of a majority', () => {
+  expect([3, 4, 5].map(journalsToOpen)).toEqual([2, 3, 3]);
+});
+
+test('a member knows floors if its session starts with the mark of version 6', () => {
+  expect(['6-abc', 'abc6-'].map(speaksVersion6)).toEqual([true, false]);
+});
+
+test('a floor forbids neither a query nor a decision', () => {
+  const requests = [
+    { type: 'query', name: 'a' },
+    { type: 'decide', name: 'a', decision: accepted('0/n1/1', 'v') },
+  ] as const;
+  for (const request of requests) expect(rejectionByFloor(ballot('2/n2/1'), UNTOUCHED, request)).toBeUndefined();
+});
