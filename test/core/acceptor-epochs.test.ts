@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import type { Adopt } from '../../src/protocol/epochs.ts';
 import { accepted, state } from '../support/paxos.ts';
 import { accept, decide, prepare, settle, world } from './acceptor-world.ts';
 
@@ -51,6 +52,31 @@ test('an adopted state replaces the own vote', async () => {
   void acceptor.take([{ type: 'adopt', name: 'a', held: undefined }]);
   await settle();
   expect(saves[0]?.changes).toMatchObject([{ name: 'a', after: state('1/n1/1') }]);
+});
+
+test('a commit extends the part of the journal that has only openings, unless the store is sealed', async () => {
+  const { acceptor, store, saves } = world();
+  const vote = accepted('0/n1/1', 'v');
+  const open = (number: number) => {
+    const writes = [{ name: `r${number}`, proposal: vote.proposal }];
+    acceptor.askOpening('n1', { ballot: vote.ballot, number, writes, chosen: [] }, () => undefined, true);
+  };
+  const commit = async (requests: readonly Adopt[] = []) => {
+    void acceptor.take(requests);
+    await settle();
+    store.commits += 1;
+    saves.at(-1)?.finish();
+    await settle();
+    return acceptor.journalEnd;
+  };
+  open(1);
+  await commit();
+  open(2);
+  expect(await commit()).toEqual({ commit: 2, openingsAfter: 1, incarnation: 1, opening: 2 });
+  await acceptor.seal();
+  open(3);
+  const adopt: Adopt = { type: 'adopt', name: 'a', held: { accepted: vote, decided: false } };
+  expect(await commit([adopt])).toEqual({ commit: 3, openingsAfter: 3, incarnation: 1, opening: 2 });
 });
 
 test('an acceptor that has stopped voting saves and answers nothing more', async () => {

@@ -37,27 +37,24 @@ test('commits whose registers are all erased are not the end of the journal', as
 });
 
 describe('a page that continues within a commit', () => {
-  /** A store with rules, whose one commit takes a page for each register. */
-  async function world() {
+  /** Pulls the first two registers of a commit of a store with rules. Returns the next page if only some are left. */
+  async function nextPageWith(...left: string[]) {
     const store = new TestStore('n1');
     store.payloadBytesMax = 8_192;
-    const after = decidedWith(new Uint8Array(5_000));
-    await store.save(['a', 'b', 'c'].map((name) => ({ name, before: UNTOUCHED, after })));
+    const after = decidedWith(new Uint8Array(2_500));
+    await store.save(['a', 'bc', 'ab', 'c'].map((name) => ({ name, before: UNTOUCHED, after })));
     store.retired.apply([{ kind: 'name', name: 'other' }]);
     const { next } = await store.source(PULL);
-    const namesAfterErasing = async (...left: string[]) => {
-      store.savedAfter = async () => ({ upTo: 1, names: left });
-      return (await store.source({ ...PULL, after: next })).registers.map(({ name }) => name);
-    };
-    return { namesAfterErasing };
+    store.savedAfter = async () => ({ upTo: 1, names: left });
+    return (await store.source({ ...PULL, after: next })).registers.map(({ name }) => name);
   }
 
   test('skips the registers that were sent', async () => {
-    expect(await (await world()).namesAfterErasing('a', 'b')).toEqual(['b']);
+    expect(await nextPageWith('a', 'bc', 'c')).toEqual(['c']);
   });
 
   test('skips none that has moved into the place of an erased one', async () => {
-    expect(await (await world()).namesAfterErasing('b', 'c')).toEqual(['b']);
+    expect(await nextPageWith('ab', 'c')).toEqual(['ab', 'c']);
   });
 });
 

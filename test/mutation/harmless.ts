@@ -6,6 +6,9 @@ const NARROWS = 'The check only narrows a type: the one beside it has the same r
 const EXHAUSTIVE = 'The compiler has shown that no other case exists.';
 const SHORTCUT = 'It is a shortcut: the code after it gives the same result.';
 const UNMATCHED = 'The added element matches no name and no member.';
+const TYPE_ERROR = 'The compiler rejects it.';
+const NOTHING_TO_DO = 'The check only saves a step that does nothing for an empty list.';
+const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
 
 export const HARMLESS: Reasons = {
   'protocol/acceptor.ts': {
@@ -51,5 +54,80 @@ export const HARMLESS: Reasons = {
   },
   'protocol/round-zero.ts': {
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
+  },
+  'follow/floor-journals.ts': {
+    'FloorJournals.#read': [
+      [TYPE_ERROR, `'pull' ⟶ ""`],
+      [WITH_VALUES, 'false ⟶ true'],
+      [
+        'The page after the end does not advance, so this second comparison is always false.',
+        'after.commit >= end ⟶ false',
+        'after.commit >= end ⟶ after.commit > end',
+      ],
+      [
+        'It only decides whether to pause between two pages.',
+        '2 * lacking > names.length ⟶ true',
+        '2 * lacking > names.length ⟶ false',
+        '2 * lacking > names.length ⟶ 2 * lacking >= names.length',
+        '2 * lacking > names.length ⟶ 2 * lacking <= names.length',
+        '2 * lacking ⟶ 2 / lacking',
+      ],
+    ],
+    'FloorJournals.#giveStates': [[NOTHING_TO_DO, 'unmarked.length > 0 ⟶ true', 'unmarked.length > 0 ⟶ unmarked.length >= 0']],
+  },
+  'follow/follower.ts': {
+    'Follower.recheckUndecided': [
+      [NOTHING_TO_DO, 'this.#undecided.size === 0 ⟶ false'],
+      [
+        'It only limits how many registers are checked at a time. The others stay undecided.',
+        '[...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#window.size) ⟶ [...this.#undecided]',
+        'read === undefined ⟶ true',
+        'read === undefined ⟶ false',
+        'read === undefined ⟶ read !== undefined',
+      ],
+    ],
+    'Follower.#readSome': [['The same registers would take more steps.', 'this.#options.read === undefined ⟶ false']],
+    'Follower.#settle': [['Reading nothing would only widen the window of reads.', 'names.length === 0 ⟶ false']],
+  },
+  'follow/journal-pages.ts': {
+    'JournalPages.#fill': [
+      ['A pull by names always starts at the first one, so a checksum changes nothing for it.', 'asked === undefined ⟶ true'],
+      ['The further round has no names.', 'skip < names.length ⟶ skip <= names.length'],
+    ],
+  },
+  'follow/lister.ts': {
+    'Lister.#readUnknown': [['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome']],
+    withUndecided: [
+      [SHORTCUT, 'added.size === 0 ⟶ false'],
+      ['No name occurs twice.', 'a.name < b.name ⟶ a.name <= b.name'],
+    ],
+  },
+  'follow/peer-journal.ts': {
+    'PeerJournal.follow': [
+      [TYPE_ERROR, `'pull' ⟶ ""`],
+      ['The page after the end has no registers, and so no values.', 'false ⟶ true'],
+      ['Members always report the end in the page after it.', 'next === undefined ⟶ false', 'false ⟶ true'],
+    ],
+  },
+  'follow/peer-names.ts': {
+    'PeerNames.#skipFollowed': [
+      ['Without a position the commit is 0, and the list is not used.', '[] ⟶ ["Stryker was here"]'],
+      [
+        'At the same commit it would read a part of a page again, and check some names again.',
+        'commit > this.#position.commit ⟶ commit >= this.#position.commit',
+      ],
+      [NOTHING_TO_DO, 'this.#undecided.length > 0 ⟶ true', 'this.#undecided.length > 0 ⟶ this.#undecided.length >= 0'],
+    ],
+    'PeerNames.#moveTo': [[NOTHING_TO_DO, 'undecided.length > 0 ⟶ true', 'undecided.length > 0 ⟶ undecided.length >= 0']],
+  },
+  'follow/retired-source.ts': {
+    unretired: [[SHORTCUT, 'retired.size === 0 ⟶ false']],
+  },
+  'follow/source.ts': {
+    heldAt: [[TYPE_ERROR, `'pull' ⟶ ""`]],
+    countsIn: [
+      [TYPE_ERROR, `'pull' ⟶ ""`],
+      ['The page has no other register than the one that was asked for.', 'name === choice ⟶ true'],
+    ],
   },
 };

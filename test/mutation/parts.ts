@@ -90,7 +90,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
-      'source.ts': ['heldAt', 'countsIn', 'followedBy', 'followsOf'],
+      'source.ts': ['heldAt', 'countsIn', 'since', 'followedBy', 'followsOf'],
     },
   },
   members: {
@@ -112,6 +112,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'EpochRegisters.takeCarryover',
       ],
       'coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
+      'entering.ts': ['enterEpoch'],
       'known-peers.ts': ['KnownPeers.trusts'],
       'peers.ts': ['Peers.#join', 'Peers.#listenersNeeded', 'Peers.#hello'],
       'reconfiguration.ts': [
@@ -122,7 +123,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Reconfiguration.enter',
         'Reconfiguration.#copyPage',
         'Reconfiguration.#enter',
-        'Reconfiguration.#skipHeldJournals',
       ],
       'seals.ts': ['Seals.ask', 'Seals.#note'],
       'state-transfer.ts': [

@@ -9,6 +9,7 @@ import {
   hasContinuing,
   heldJournals,
   isOver,
+  isRecent,
   NO_EPOCH,
   onSealedRequest,
   patienceMs,
@@ -106,4 +107,8 @@ test('a new store takes the place of the old one of its member', () => {
   ];
   const next = replicasAfter({ number: 0, replicas: replicasOf('abc') }, { remove: [], add });
   expect(next.map(({ storeId }) => storeId)).toEqual(['a', 'new', 'c', 'd']);
+});
+
+test('a page is of an old copy if it has fewer commits than its store has reported', () => {
+  expect([4, 5, 6].map((commits) => isRecent({ commits }, sealOf('a', 5)))).toEqual([false, true, true]);
 });

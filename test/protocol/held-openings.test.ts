@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { extended, HeldOpenings, type JournalEnd, mayPassOver, OpeningLearner, seriesOf } from '../../src/protocol/learner.ts';
+import { extended, HeldOpenings, isHeld, type JournalEnd, mayPassOver, OpeningLearner, seriesOf } from '../../src/protocol/learner.ts';
 import type { Opening } from '../../src/protocol/messages.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accepted, ballotOf, proposal, state } from '../support/paxos.ts';
@@ -15,6 +15,10 @@ function holding(...numbers: number[]): HeldOpenings {
 test('the series of openings rises with the incarnation of the home, and then with the floor', () => {
   const series = [HOME, ballotOf(0, 'n1', 4), ballotOf(1, 'n2'), ballotOf(2, 'n1')].map(seriesOf);
   expect(series).toEqual([3, 4, 2 ** 32 + 1, 2 ** 32 + 2]);
+});
+
+test('an opening is held only if it has writes, and all of them are marked as decided', () => {
+  expect([isHeld(2, 2), isHeld(2, 1), isHeld(0, 0)]).toEqual([true, false, false]);
 });
 
 describe('a member holds a range of openings', () => {
