@@ -130,4 +130,15 @@ export const HARMLESS: Reasons = {
       ['The page has no other register than the one that was asked for.', 'name === choice ⟶ true'],
     ],
   },
+  'retire/entry-draft.ts': {
+    'EntryDraft.#rulesOf': [['The compiler rejects it, and the added mark would be NaN, which changes nothing.', `request.kind !== 'keep' ⟶ false`]],
+  },
+  'retire/rule-log.ts': {
+    'RuleLog.catchUp': [
+      ['A voter of this epoch always reports the end of its journal, with the time.', 'end?.timeMs ⟶ end.timeMs', '[] ⟶ ["Stryker was here"]'],
+    ],
+    'RuleLog.#ask': [
+      ['A member whose store is unknown would be asked, and count as gone.', 'storeId === undefined ⟶ false', '[] ⟶ ["Stryker was here"]'],
+    ],
+  },
 };

@@ -2,6 +2,8 @@
 export interface Part {
   /** The test files, as patterns below `test/`. */
   readonly tests: readonly string[];
+  /** Those among them that are left out: they are slow, or about other code. */
+  readonly without?: readonly string[];
   /** For each file, the functions and methods to mutate. Without it, all files are mutated as a whole. */
   readonly files?: Readonly<Record<string, readonly string[]>>;
 }
@@ -13,7 +15,8 @@ export interface Part {
 export const PARTS: Readonly<Record<string, Part>> = {
   protocol: { tests: ['protocol/*', 'contract/retirement'] },
   core: {
-    tests: ['core/!(backlog|in-charge*|batch-*|distance|deadlines)'],
+    tests: ['core/*'],
+    without: ['core/{backlog,in-charge*,batch-*,distance,deadlines}'],
     files: {
       'acceptor.ts': [
         'Acceptor.askOpening',
@@ -65,7 +68,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   follow: {
-    tests: ['follow/!(stream-*)'],
+    tests: ['follow/*'],
+    without: ['follow/stream-*'],
     files: {
       'copy.ts': ['copyMarked', 'copyByReads'],
       'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
@@ -94,7 +98,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   members: {
-    tests: ['members/!(behind|changes|slow-member|state-transfer|presence)'],
+    tests: ['members/*'],
+    without: ['members/{behind,changes,slow-member,state-transfer,presence}'],
     files: {
       'admission.ts': [
         'Admission.consider',
@@ -147,7 +152,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     files: { 'router.ts': ['Router.#mayAnswer', 'Router.#onRaise', 'Router.#onOpening'] },
   },
   retire: {
-    tests: ['retire/!(retirer)'],
+    tests: ['retire/*'],
+    without: ['retire/retirer'],
     files: {
       'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#changes'],
       'mark-mover.ts': ['MarkMover.#marks'],

@@ -4,6 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { PARTS } from './parts.ts';
 
 const part = process.env.MUTATED_PART ?? '';
+const filesOf = (patterns: readonly string[] = []) => patterns.map((pattern) => `test/${pattern}.test.ts`);
 
 /** The first failure ends a run. So the tests named after the mutated file go first, and those with many inputs last. */
 class NearestFirst extends BaseSequencer {
@@ -20,8 +21,9 @@ class NearestFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
-    include: (PARTS[part]?.tests ?? []).map((pattern) => `test/${pattern}.test.ts`),
-    // Only property tests of `protocol/` are among them, and loading fast-check takes longer than most runs.
+    include: filesOf(PARTS[part]?.tests),
+    exclude: filesOf(PARTS[part]?.without),
+    // Only `protocol/` has property tests among these, and loading fast-check would slow the others down.
     setupFiles: part === 'protocol' ? ['test/mutation/setup.ts'] : [],
     runner: 'test/mutation/runner.ts',
     testTimeout: 180_000,

@@ -43,6 +43,11 @@ test.each<[string, Retirement, Retirement]>([
   expect(drafted(tableOf(applied), request)).toEqual([false, []]);
 });
 
+test('a name that is not retired yet becomes a rule, and no mark comes with it', () => {
+  const rule: Retirement = { kind: 'name', name: 'a' };
+  expect(drafted(tableOf(time(5)), rule)).toEqual([true, [rule]]);
+});
+
 describe('a keep', () => {
   test('that is new sets the mark by the agreed time', () => {
     expect(drafted(tableOf(), keep(1_000))).toEqual([true, [keep(1_000), time(99_000)]]);
