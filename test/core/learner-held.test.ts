@@ -23,8 +23,14 @@ function world() {
 }
 
 describe.each<[string, (learner: Learner, replies: readonly Reply[]) => unknown]>([
-  ['saves it and then hears that it was chosen', (one, replies) => [one.onSaved(OPENING, replies), one.onChosenNotice(NOTICE)]],
-  ['hears that it was chosen and then saves it', (one, replies) => [one.onChosenNotice(NOTICE), one.onSaved(OPENING, replies)]],
+  [
+    'saves it and then hears that it was chosen',
+    (one, replies) => [one.onSaved(OPENING, replies), one.onChosenNotice(NOTICE)],
+  ],
+  [
+    'hears that it was chosen and then saves it',
+    (one, replies) => [one.onChosenNotice(NOTICE), one.onSaved(OPENING, replies)],
+  ],
   ['saves it and gets it chosen itself', (one, replies) => [one.onSaved(OPENING, replies), one.onOwnChosen(OPENING)]],
 ])('a member holds an opening if it %s', (_, learn) => {
   test.each([
@@ -32,7 +38,10 @@ describe.each<[string, (learner: Learner, replies: readonly Reply[]) => unknown]
     ['but not if it has rejected a write', ['a'], false],
   ])('%s', (_, names, isHeld) => {
     const { store, learner } = world();
-    learn(learner, names.map((name) => ({ type: 'accepted', name, ballot: FLOOR })));
+    learn(
+      learner,
+      names.map((name) => ({ type: 'accepted', name, ballot: FLOOR })),
+    );
     expect([learner.held.has(seriesOf(FLOOR), 1, 1), store.noted]).toEqual([isHeld, names]);
   });
 });

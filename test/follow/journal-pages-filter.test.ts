@@ -9,6 +9,9 @@ test('a filter leaves the unwanted registers out of a page, which still passes t
   const { context, store } = contextOf();
   await store.save(['a', 'b'].map((name) => ({ name, before: UNTOUCHED, after: DECIDED })));
   const pages = new JournalPages(context, { journalEnd: { commit: 1, openingsAfter: 1, incarnation: 0, opening: 0 } });
-  const page = await pages.read({ type: 'pull', after: JOURNAL_START, withProposals: true }, { isWanted: (name) => name === 'b' });
+  const page = await pages.read(
+    { type: 'pull', after: JOURNAL_START, withProposals: true },
+    { isWanted: (name) => name === 'b' },
+  );
   expect(page).toMatchObject({ type: 'pulled', registers: [{ name: 'b' }], next: { commit: 1, skip: 0 } });
 });

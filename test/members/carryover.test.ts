@@ -61,6 +61,16 @@ describe('the carryover', () => {
     expect((await compare()).names).toEqual(['followed-by-one', 'found-undecided', 'not-followed']);
   });
 
+  test('has what was found undecided in this journal, among those that a store has followed', async () => {
+    const { stores, follows, compare } = sealedStores();
+    await stores[0].put(VOTED, 'a');
+    follows.n2 = [
+      { storeId: 'disk-of-n3', commit: 0, undecided: [] },
+      { storeId: 'disk-of-n1', commit: 1, undecided: ['a'] },
+    ];
+    expect((await compare(stores.slice(0, 2))).names).toEqual(['a']);
+  });
+
   test('leaves out a name that this member has retired, although another store has a vote for it', async () => {
     const { stores, compare } = sealedStores();
     await stores[0].retire('gone');

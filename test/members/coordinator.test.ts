@@ -39,7 +39,7 @@ function world(...next: string[]) {
     await clock.pass(200);
     return sealing.result;
   };
-  return { stores, coordinator, step, written, seal };
+  return { stores, clock, coordinator, step, written, seal };
 }
 
 describe('the seals are enough', () => {
@@ -122,4 +122,18 @@ describe('an incomplete comparison is not the carryover', () => {
     step.isOver = true;
     expect(await coordinator.collect(step)).toBe(result);
   });
+});
+
+test('a comparison waits for a slow store, unless that takes long and the others are enough', async () => {
+  const { stores, clock, coordinator, step, seal } = world('n1', 'n2', 'n3');
+  await seal(stores[1], stores[2]);
+  stores[1].onPull = settled;
+  stores[2].onPull = () => new Promise(() => undefined);
+  const results: string[] = [];
+  void coordinator.collect(step).then((result) => results.push(result));
+  for (let turn = 0; turn < 3; turn += 1) await settled();
+  expect(results).toEqual([]);
+  clock.step(10_000);
+  for (let turn = 0; turn < 3; turn += 1) await settled();
+  expect([results, await coordinator.collect(step)]).toEqual([['LEFT_OUT'], 'COLLECTED']);
 });

@@ -50,7 +50,7 @@ function world() {
       pause: vi.fn(),
     },
     sourceOf: () => donor.source,
-    linkTo: () => ({ slowness: 0 }),
+    linkTo: (member: string) => ({ slowness: member === 'n2' ? 4 : 0 }),
     reader: {
       handBack: vi.fn(),
       setLeftBehind: vi.fn(),
@@ -69,9 +69,9 @@ function world() {
     reconfiguration.onDecided('_epoch.1', decisionOf(encodeChoice(choice)));
     return clock.pass(1_000);
   };
-  /** The donor says that it votes in epoch 1. */
-  const hearDonor = () => {
-    reconfiguration.onMoved({ number: 1, replicas: REPLICAS }, donor.credentials());
+  /** The donor says that it votes in a later epoch. */
+  const hearDonor = (number = 1, over = {}) => {
+    reconfiguration.onMoved({ number, replicas: REPLICAS }, { ...donor.credentials(), ...over });
     return settled();
   };
   const state = () => states().reconfiguration;
@@ -166,6 +166,7 @@ test('only the register of the next epoch chooses the members', async () => {
 describe('a store that copies from a member of a later epoch', () => {
   test('is sealed before it pulls anything, and enters once it has the whole journal', async () => {
     const { store, donor, around, parts, hearDonor } = world();
+    await store.put(VOTED, 'a');
     await donor.put(VOTED, 'a', 'b');
     await hearDonor();
     expect([donor.pulls, parts.catchUp.pause.mock.calls]).toEqual([[], [[true]]]);
@@ -192,6 +193,33 @@ describe('a store that copies from a member of a later epoch', () => {
     expect([store.identity.epoch, state()]).toEqual([0, { endingEpoch: 'sealing' }]);
     expect(parts.catchUp.pause).toHaveBeenLastCalledWith(false);
     expect(events).toMatchObject([{ type: 'trouble', what: expect.stringContaining('n2 does not answer') }]);
+  });
+
+  test('turns to a much faster donor in the middle of a page, and still copies that page', async () => {
+    const { store, donor, around, hearDonor } = world();
+    await donor.put(DECIDED, 'a');
+    donor.onPull = () => void hearDonor(1, { member: 'n3', storeId: 'disk-of-n3' });
+    around.finishSealing();
+    await hearDonor();
+    expect([store.identity.epoch, store.states]).toEqual([1, { a: DECIDED }]);
+  });
+
+  test('enters that epoch, whenever its read of an earlier carryover ends', async () => {
+    for (let ticks = 0; ticks < 20; ticks += 1) {
+      const { store, donor, around, parts, learn, hearDonor } = world();
+      const read = new Promise<(result: unknown) => void>((resolve) => {
+        parts.reader.read = (_, settle) => resolve(settle);
+      });
+      await learn(CHOICE);
+      const endRead = async () => {
+        for (let tick = 0; tick < ticks; tick += 1) await undefined;
+        (await read)({ outcome: 'decided', decision: PART });
+      };
+      donor.onPull = () => void endRead();
+      around.finishSealing();
+      await hearDonor(2);
+      expect(store.identity.epoch).toBe(2);
+    }
   });
 
   test('stops its member if the disk fails', async () => {

@@ -7,7 +7,7 @@ import { processOf } from '../support/member/process.ts';
 
 const FOLLOWS = [{ storeId: 'disk-of-n3', commit: 4, undecided: ['a'] }];
 
-/** Member n1, which has begun to ask for seals. Two are enough. Its disk and its peers are the test. */
+/** Member n1, which has begun to ask for seals. A majority is enough. Its disk and its peers are the test. */
 function world(members = ['n1', 'n2', 'n3']) {
   const own = { commits: 5, finishSealing: () => undefined as unknown, isDone: false };
   const { context, clock, asked } = contextOf({
@@ -23,7 +23,7 @@ function world(members = ['n1', 'n2', 'n3']) {
     catchUp: { follows: FOLLOWS },
   });
   const ask = async () => {
-    await seals.ask((sealed) => sealed.length >= 2);
+    await seals.ask((sealed) => 2 * sealed.length > members.length);
     own.isDone = true;
   };
   void ask();
@@ -68,6 +68,14 @@ describe('a request for seals ends', () => {
     expect(own.isDone).toBe(false);
     await clock.pass(1);
     expect(own.isDone).toBe(true);
+  });
+
+  test('not shortly after too few have', async () => {
+    const { own, clock, sealOwn, answer } = world(['n1', 'n2', 'n3', 'n4', 'n5']);
+    await sealOwn();
+    answer('n2');
+    await clock.pass(100);
+    expect(own.isDone).toBe(false);
   });
 
   test('without a message for a lone member', async () => {

@@ -6,6 +6,7 @@ const NARROWS = 'The check only narrows a type: the one beside it has the same r
 const EXHAUSTIVE = 'The compiler has shown that no other case exists.';
 const SHORTCUT = 'It is a shortcut: the code after it gives the same result.';
 const UNMATCHED = 'The added element matches no name and no member.';
+const BY_MACHINE = 'The machine takes this step only after the one that sets the value.';
 const TYPE_ERROR = 'The compiler rejects it.';
 const NOTHING_TO_DO = 'The check only saves a step that does nothing for an empty list.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
@@ -42,7 +43,9 @@ export const HARMLESS: Reasons = {
     'OpeningLearner.onOwnChosen': [[NARROWS, 'series === undefined ⟶ false']],
   },
   'protocol/proposer.ts': {
-    higherAccepted: [['At one ballot the two proposals are the same, as the line before asserts.', 'order < 0 ⟶ order <= 0']],
+    higherAccepted: [
+      ['At one ballot the two proposals are the same, as the line before asserts.', 'order < 0 ⟶ order <= 0'],
+    ],
   },
   'protocol/register.ts': {
     sameProposal: [[SHORTCUT, 'a === b ⟶ false']],
@@ -73,7 +76,9 @@ export const HARMLESS: Reasons = {
         '2 * lacking ⟶ 2 / lacking',
       ],
     ],
-    'FloorJournals.#giveStates': [[NOTHING_TO_DO, 'unmarked.length > 0 ⟶ true', 'unmarked.length > 0 ⟶ unmarked.length >= 0']],
+    'FloorJournals.#giveStates': [
+      [NOTHING_TO_DO, 'unmarked.length > 0 ⟶ true', 'unmarked.length > 0 ⟶ unmarked.length >= 0'],
+    ],
   },
   'follow/follower.ts': {
     'Follower.recheckUndecided': [
@@ -91,12 +96,17 @@ export const HARMLESS: Reasons = {
   },
   'follow/journal-pages.ts': {
     'JournalPages.#fill': [
-      ['A pull by names always starts at the first one, so a checksum changes nothing for it.', 'asked === undefined ⟶ true'],
+      [
+        'A pull by names always starts at the first one, so a checksum changes nothing for it.',
+        'asked === undefined ⟶ true',
+      ],
       ['The further round has no names.', 'skip < names.length ⟶ skip <= names.length'],
     ],
   },
   'follow/lister.ts': {
-    'Lister.#readUnknown': [['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome']],
+    'Lister.#readUnknown': [
+      ['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome'],
+    ],
     withUndecided: [
       [SHORTCUT, 'added.size === 0 ⟶ false'],
       ['No name occurs twice.', 'a.name < b.name ⟶ a.name <= b.name'],
@@ -118,7 +128,9 @@ export const HARMLESS: Reasons = {
       ],
       [NOTHING_TO_DO, 'this.#undecided.length > 0 ⟶ true', 'this.#undecided.length > 0 ⟶ this.#undecided.length >= 0'],
     ],
-    'PeerNames.#moveTo': [[NOTHING_TO_DO, 'undecided.length > 0 ⟶ true', 'undecided.length > 0 ⟶ undecided.length >= 0']],
+    'PeerNames.#moveTo': [
+      [NOTHING_TO_DO, 'undecided.length > 0 ⟶ true', 'undecided.length > 0 ⟶ undecided.length >= 0'],
+    ],
   },
   'follow/retired-source.ts': {
     unretired: [[SHORTCUT, 'retired.size === 0 ⟶ false']],
@@ -130,15 +142,95 @@ export const HARMLESS: Reasons = {
       ['The page has no other register than the one that was asked for.', 'name === choice ⟶ true'],
     ],
   },
+  'members/admission.ts': {
+    'Admission.#admit': [
+      [TYPE_ERROR, `'no-answer' ⟶ ""`],
+      ['The two epochs differ here.', 'epoch > store.identity.epoch ⟶ epoch >= store.identity.epoch'],
+      [
+        'It only decides whether this member says hello before its next heartbeat.',
+        'peer.heardMs === undefined || peer.record?.session !== session ⟶ peer.heardMs === undefined && peer.record?.session !== session',
+        'peer.heardMs === undefined ⟶ false',
+        'peer.record?.session !== session ⟶ false',
+      ],
+      ['A peer that was heard has a record.', 'peer.record?.session ⟶ peer.record.session'],
+    ],
+  },
+  'members/carryover.ts': {
+    'Comparison.run': [
+      [
+        'The comparison would name the laggard later, when the pages under way have come.',
+        'this.laggard === undefined ⟶ true',
+      ],
+    ],
+    'Comparison.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
+    'Comparison.#add': [
+      ['It moves the limit for a lagging store by one byte.', 'lacking.room < 0 ⟶ lacking.room <= 0'],
+    ],
+    'EpochRegisters.#writePart': [[TYPE_ERROR, `'pulled' ⟶ ""`]],
+    'EpochRegisters.takeCarryover': [
+      [
+        'Only registers with an accepted proposal are carried over.',
+        'accepted === null ⟶ false',
+        '[] ⟶ ["Stryker was here"]',
+      ],
+    ],
+  },
+  'members/entering.ts': {
+    enterEpoch: [
+      [TYPE_ERROR, '[] ⟶ ["Stryker was here"]'],
+      [
+        'At the same commit it would forget a further position, so that a part of the journal is read again.',
+        'commit > followedBy(store, { member, storeId }) ⟶ commit >= followedBy(store, { member, storeId })',
+      ],
+    ],
+  },
+  'members/reconfiguration.ts': {
+    'Reconfiguration.onDecided': [
+      [
+        'It only decides when a coordinator gives way. Paxos chooses one epoch however many go on.',
+        'this.#coordinator.isOvertakenBy(name) ⟶ true',
+        'this.#coordinator.isOvertakenBy(name) ⟶ false',
+        `{ type: 'OVERTAKEN' } ⟶ {}`,
+        `'OVERTAKEN' ⟶ ""`,
+      ],
+    ],
+    'Reconfiguration.takeOver': [[BY_MACHINE, 'choice?.seals ⟶ choice.seals']],
+    'Reconfiguration.enter': [[BY_MACHINE, 'this.#ready === undefined ⟶ false']],
+    'Reconfiguration.#copyPage': [
+      [
+        'The donor is dropped either way; it would be logged more often.',
+        'this.#donors.drop(donor) && !step.isOver ⟶ this.#donors.drop(donor) || !step.isOver',
+      ],
+    ],
+  },
+  'members/seals.ts': {
+    'Seals.ask': [['The list is not empty here.', 'this.#stops.shift()?.() ⟶ this.#stops.shift()()']],
+  },
+  'members/takeover.ts': {
+    'Takeover.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
+  },
   'retire/entry-draft.ts': {
-    'EntryDraft.#rulesOf': [['The compiler rejects it, and the added mark would be NaN, which changes nothing.', `request.kind !== 'keep' ⟶ false`]],
+    'EntryDraft.#rulesOf': [
+      [
+        'The compiler rejects it, and the added mark would be NaN, which changes nothing.',
+        `request.kind !== 'keep' ⟶ false`,
+      ],
+    ],
   },
   'retire/rule-log.ts': {
     'RuleLog.catchUp': [
-      ['A voter of this epoch always reports the end of its journal, with the time.', 'end?.timeMs ⟶ end.timeMs', '[] ⟶ ["Stryker was here"]'],
+      [
+        'A voter of this epoch always reports the end of its journal, with the time.',
+        'end?.timeMs ⟶ end.timeMs',
+        '[] ⟶ ["Stryker was here"]',
+      ],
     ],
     'RuleLog.#ask': [
-      ['A member whose store is unknown would be asked, and count as gone.', 'storeId === undefined ⟶ false', '[] ⟶ ["Stryker was here"]'],
+      [
+        'A member whose store is unknown would be asked, and count as gone.',
+        'storeId === undefined ⟶ false',
+        '[] ⟶ ["Stryker was here"]',
+      ],
     ],
   },
 };

@@ -1,7 +1,7 @@
 /* A plugin for Stryker, which loads it without TypeScript. It leaves out the code that decides nothing. */
 
 /** Points at which the simulation aims its faults, and reports to logs, metrics and traces. */
-const REPORTS = /^(reach|.*\bemit|.*\.waitsFor|.*\.tracing\?\.\w+)$/;
+const REPORTS = /\b(reach|emit|waitsFor|tracing\?\.\w+)$/;
 /** Calls whose texts are sentences for people. */
 const ERRORS = /^(broken|refused|\w*Error)$/;
 

@@ -94,7 +94,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
-      'source.ts': ['heldAt', 'countsIn', 'since', 'followedBy', 'followsOf'],
+      'source.ts': ['heldAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
     },
   },
   members: {
@@ -148,8 +148,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   node: {
-    tests: ['node/router*'],
-    files: { 'router.ts': ['Router.#mayAnswer', 'Router.#onRaise', 'Router.#onOpening'] },
+    tests: ['node/{router*,journals}'],
+    files: {
+      'journals.ts': ['Journals.sourceOf', 'Journals.admittedSourceOf', 'Journals.#peerSource', 'Journals.#sourceAt'],
+      'router.ts': ['Router.#mayAnswer', 'Router.#onRaise', 'Router.#onOpening'],
+    },
   },
   retire: {
     tests: ['retire/*'],

@@ -48,8 +48,7 @@ export async function runMutants(part: string, paths: readonly string[], options
 }
 
 function outcomeOf(status: string, reason = ''): Mutant['outcome'] {
-  if (status === 'Timeout' || (status === 'Killed' && reason.includes('Test timed out')))
-    return 'timed out';
+  if (status === 'Timeout' || (status === 'Killed' && reason.includes('Test timed out'))) return 'timed out';
   // An error outside the tests, such as an unhandled rejection, fails a run of Vitest too.
   if (status === 'Killed' || (status === 'RuntimeError' && reason.includes('outside of a test run'))) return 'killed';
   return status === 'NoCoverage' ? 'not covered' : 'survived';

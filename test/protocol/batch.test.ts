@@ -52,5 +52,9 @@ test('a decide in a batch gets no reply', () => {
 
 test('the replies of a batch are sent once its changes are saved, or at once if there are none', () => {
   const save = [{ name: 'a', before: UNTOUCHED, after: state('1/n1/1') }];
-  expect([maySend({ save }, false), maySend({ save }, true), maySend({ save: [] }, false)]).toEqual([false, true, true]);
+  expect([maySend({ save }, false), maySend({ save }, true), maySend({ save: [] }, false)]).toEqual([
+    false,
+    true,
+    true,
+  ]);
 });

@@ -59,7 +59,9 @@ test('the seals that count are the most whose lag is within twice the least and 
     const followed = (lag = 0) => Object.fromEntries(ids.map((id) => [id, 10_000 - lag]));
     const seals = ids.map((id, at) => sealOf(id, 10_000, followed(lags[at])));
     const isEnough = (some: readonly Seal[]) => some.length >= 2 && some.length <= 3;
-    return bestSeals(seals, isEnough).map(({ storeId }) => storeId).join('');
+    return bestSeals(seals, isEnough)
+      .map(({ storeId }) => storeId)
+      .join('');
   };
   expect([best(1_000, 1_000, 3_024), best(1_000, 1_000, 3_025)]).toEqual(['abc', 'ab']);
   expect(best(30, 10, 20, 5)).toBe('bcd');

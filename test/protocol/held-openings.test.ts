@@ -1,5 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { extended, HeldOpenings, isHeld, type JournalEnd, mayPassOver, OpeningLearner, seriesOf } from '../../src/protocol/learner.ts';
+import {
+  extended,
+  HeldOpenings,
+  isHeld,
+  type JournalEnd,
+  mayPassOver,
+  OpeningLearner,
+  seriesOf,
+} from '../../src/protocol/learner.ts';
 import type { Opening } from '../../src/protocol/messages.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accepted, ballotOf, proposal, state } from '../support/paxos.ts';
@@ -51,7 +59,12 @@ describe('the last part of a journal that has only openings', () => {
   const END: JournalEnd = { commit: 8, openingsAfter: 5, incarnation: 3, opening: 10 };
   const OPENED = state('0/n1/3', accepted('0/n1/3', 'v'));
   const after = (states: readonly RegisterState[], ...openings: Pick<Opening, 'ballot' | 'number'>[]) =>
-    extended(END, 9, states.map((one) => ({ name: 'a', before: UNTOUCHED, after: one })), openings);
+    extended(
+      END,
+      9,
+      states.map((one) => ({ name: 'a', before: UNTOUCHED, after: one })),
+      openings,
+    );
   const numbered = (number: number, ballot = HOME) => ({ ballot, number });
 
   test('grows with further openings of its series', () => {
@@ -72,7 +85,8 @@ describe('the last part of a journal that has only openings', () => {
 
   test('is passed over by a member that has read up to it, and holds all of its openings', () => {
     const from = { ...END, commit: 5, opening: 7 };
-    const mayPass = (start: JournalEnd, held: HeldOpenings) => mayPassOver(start, END, (...range) => held.has(...range));
+    const mayPass = (start: JournalEnd, held: HeldOpenings) =>
+      mayPassOver(start, END, (...range) => held.has(...range));
     expect(mayPass(from, holding(8, 9, 10))).toBe(true);
     expect(mayPass(from, holding(9, 10))).toBe(false);
     expect(mayPass({ ...from, commit: 4 }, holding(8, 9, 10))).toBe(false);

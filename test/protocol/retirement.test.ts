@@ -2,7 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { onReply, startRound } from '../../src/protocol/proposer.ts';
 import { findingOf, onAnswer, startInquiry } from '../../src/protocol/reader.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
-import { isClosed, mustTakeRules, onRetiredRequest, type Retirement, Retirements } from '../../src/protocol/retirement.ts';
+import {
+  isClosed,
+  mustTakeRules,
+  onRetiredRequest,
+  type Retirement,
+  Retirements,
+} from '../../src/protocol/retirement.ts';
 import { accept, ballot, decide, heldReply, NAME, prepare, QUERY } from '../support/paxos.ts';
 
 const RETIRED = { type: 'retired', name: NAME } as const;
@@ -47,7 +53,11 @@ describe('the table of rules', () => {
 
   test('keeps marks of times and of numbers apart', () => {
     const retired = tableOf(NUMBER, TIME);
-    const marks = ['n', 't', 'other'].map((name) => [retired.markOf(name), retired.markOf(name, 'e'), retired.hasMarks(name)]);
+    const marks = ['n', 't', 'other'].map((name) => [
+      retired.markOf(name),
+      retired.markOf(name, 'e'),
+      retired.hasMarks(name),
+    ]);
     expect(marks).toEqual([
       [undefined, 7, true],
       [9, undefined, true],

@@ -15,7 +15,13 @@ import { processOf } from '../support/member/process.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 const storeOf = (member: string, enrolled = true) => ({ member, storeId: `disk-of-${member}`, enrolled });
-const KNOWN: KnownCluster = { cluster: 'c', members: MEMBERS, epoch: 0, own: storeOf('n1'), peers: [storeOf('n2'), storeOf('n3')] };
+const KNOWN: KnownCluster = {
+  cluster: 'c',
+  members: MEMBERS,
+  epoch: 0,
+  own: storeOf('n1'),
+  peers: [storeOf('n2'), storeOf('n3')],
+};
 const HELLO: Hello = { credentials: processOf('n2'), members: MEMBERS, enrolled: true, remembers: [] };
 
 test('a process of another epoch is of this cluster if the two know one store in common', () => {

@@ -24,7 +24,11 @@ test('an opening of round 0 counts only from the home, at the ballot of its pres
 });
 
 test('a register is opened only if the store holds nothing of it, and no opening of it is unsaved', () => {
-  expect([mayOpen(undefined, false), mayOpen(undefined, true), mayOpen(state('1/n2/1'), false)]).toEqual([true, false, false]);
+  expect([mayOpen(undefined, false), mayOpen(undefined, true), mayOpen(state('1/n2/1'), false)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });
 
 test('an opened name is remembered until the own vote on it is saved', () => {
