@@ -111,3 +111,13 @@ describe('decisions', () => {
     expect(jobs.map(({ requests }) => requests)).toEqual([DECIDES]);
   });
 });
+
+test('only the answer "opened" of an admitted process is a vote on an opening', () => {
+  const made = world({ self: 'n1' });
+  const { heard } = opening(made, openingOf('r'));
+  const opened = { number: 1, refusals: [] };
+  made.asked[0]?.answer({ type: 'opened', sender: processOf('n2', { session: 'not-admitted' }), opened });
+  made.asked[0]?.answer({ type: 'replies', sender: processOf('n2'), replies: [ACCEPTED] });
+  made.asked[0]?.answer({ type: 'opened', sender: processOf('n3'), opened });
+  expect(heard).toEqual(['n3']);
+});

@@ -21,7 +21,7 @@ function world({ loadFails = undefined as Error | undefined, isLinkSlow = false 
   const asked: { names: string[]; reply: (from: string, ...replies: Reply[]) => unknown; isStopped: boolean }[] = [];
   const finishing: { name: string; end: (ending: TaskResult) => void }[] = [];
   const found: string[] = [];
-  const { context, clock, failures } = contextOf({
+  const { context, store, clock, failures } = contextOf({
     payloadBytesMax: 8_192,
     store: {
       find: () => undefined,
@@ -65,7 +65,7 @@ function world({ loadFails = undefined as Error | undefined, isLinkSlow = false 
     await settled();
     return answer;
   };
-  return { read, clock, stored, asked, finishing, paced, found, learned, failures };
+  return { read, store, clock, stored, asked, finishing, paced, found, learned, failures };
 }
 
 const nothing = (name = 'r'): Reply => ({ type: 'held', name, accepted: null });
@@ -290,4 +290,22 @@ describe('a register with a large vote', () => {
     await read();
     expect([paced, asked.length]).toEqual([inTurn, queries]);
   });
+});
+
+test('a read of a name that this store has retired is refused, and nobody is asked', async () => {
+  const { read, store, asked } = world();
+  store.retired.apply([{ kind: 'name', name: 'r' }]);
+  expect([(await read()).results, asked]).toMatchObject([[{ outcome: 'refused', code: 410 }], []]);
+});
+
+test.each<[TaskResult, object | undefined]>([
+  [{ type: 'moved' }, undefined],
+  [
+    { type: 'retired', isProposed: true },
+    { outcome: 'refused', code: 410 },
+  ],
+])('a divided read whose round ends with %o is neither empty nor unavailable', async (result, expected) => {
+  const { finishing, answer } = await divided();
+  finishing[0]?.end(result);
+  expect(answer.results).toMatchObject([expected]);
 });

@@ -3,6 +3,7 @@ import type { Proposer } from '../../src/core/proposer.ts';
 import type { Task, TaskResult, Undecided } from '../../src/core/task.ts';
 import { Tasks } from '../../src/core/tasks.ts';
 import type { Ballot } from '../../src/protocol/ballot.ts';
+import { startRound } from '../../src/protocol/proposer.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from '../support/member/context.ts';
@@ -262,4 +263,20 @@ describe('paced tasks', () => {
     await clock.pass(1);
     expect([endings, clock.timers]).toEqual([{ a: [{ type: 'moved' }], b: [{ type: 'moved' }] }, 0]);
   });
+});
+
+test('a round that finds the name retired ends its task, and tells whether anything was proposed', () => {
+  const { inRounds, begin, endings, write, finish } = world();
+  write('writer');
+  finish('reader');
+  begin(inRounds[0]).onUndecided({ phase: 'retired', name: 'r' });
+  const retired = [{ type: 'retired', isProposed: true }];
+  expect([endings, inRounds[0]?.isDone]).toEqual([{ writer: retired, reader: retired }, true]);
+});
+
+test('a round that ran out of time is followed by one above its own ballot', () => {
+  const { inRounds, begin, write } = world();
+  write('writer');
+  begin(inRounds[0]).onUndecided(startRound('r', ballotOf(4, 'n3'), null));
+  expect(inRounds[0]?.highestBallot).toEqual(ballotOf(4, 'n3'));
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { GoneError, peerSource } from '../../src/follow/source.ts';
-import { JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
+import { JOURNAL_START, type Pull, type Pulled } from '../../src/formats/journal.ts';
+import type { Received } from '../../src/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from '../support/member/context.ts';
 import { processOf } from '../support/member/process.ts';
@@ -29,7 +30,7 @@ test('only a page of the wanted process answers a pull', async () => {
 test('a pull is repeated for a smaller page, and a late answer to the first attempt counts', async () => {
   const { clock, asked, result } = pulling();
   await clock.pass(phaseTimeoutMs);
-  const [first = 0, second] = asked.map(({ message }) => (message.type === 'pull' ? message.bytes : undefined));
+  const [first = 0, second] = asked.map(({ message }) => (message as Received as Pull).bytes);
   expect(second).toBe(first / 4);
   asked[0]?.answer(PAGE);
   expect(await result).toBe(PAGE);

@@ -7,6 +7,8 @@ const EXHAUSTIVE = 'The compiler has shown that no other case exists.';
 const SHORTCUT = 'It is a shortcut: the code after it gives the same result.';
 const UNMATCHED = 'The added element matches no name and no member.';
 const BY_MACHINE = 'The machine takes this step only after the one that sets the value.';
+const DECIDED_HOLDS = 'A decided register always holds a proposal.';
+const UNSHARED = 'Reads of one register would not share a query, and each would get its own answer.';
 const TYPE_ERROR = 'The compiler rejects it.';
 const NOTHING_TO_DO = 'The check only saves a step that does nothing for an empty list.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
@@ -57,6 +59,46 @@ export const HARMLESS: Reasons = {
   },
   'protocol/round-zero.ts': {
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
+  },
+  'core/acceptor.ts': {
+    'Acceptor.load': [
+      ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
+    ],
+    'Acceptor.save': [
+      ['The machine asks `maySend` before the save only. After it, it always replies.', 'true ⟶ false'],
+    ],
+    'Acceptor.reply': [['Every job has a list of replies.', '[] ⟶ ["Stryker was here"]']],
+    namesIn: [
+      [SHORTCUT, 'only !== undefined && jobs.length === 1 ⟶ false', 'only !== undefined ⟶ only === undefined'],
+      [NARROWS, 'only !== undefined ⟶ true'],
+    ],
+  },
+  'core/proposer.ts': {
+    'Proposer.#selectOpenable': [
+      ['A write that would just fit waits for the next opening.', 'bytes > batchBytesMax ⟶ bytes >= batchBytesMax'],
+    ],
+    'Proposer.#continueFrom': [
+      [DECIDED_HOLDS, 'state.accepted !== null ⟶ true'],
+      [TYPE_ERROR, `'decide' ⟶ ""`],
+    ],
+  },
+  'core/reader.ts': {
+    'QuorumReader.read': [[UNSHARED, 'current !== undefined && this.#context.rules.mayJoin(current.isSent) ⟶ false']],
+    'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true']],
+    'QuorumReader.#runBatch': [
+      [
+        'A read that nobody waits for any more would be sent, or kept in memory. No answer changes.',
+        'all.filter(({ callers }) => callers.size > 0) ⟶ all',
+        'callers.size > 0 ⟶ true',
+        'callers.size > 0 ⟶ callers.size >= 0',
+        'read.callers.size === 0 ⟶ false',
+      ],
+    ],
+    'QuorumReader.#answerFromStore': [[DECIDED_HOLDS, 'state.accepted === null ⟶ false']],
+    'QuorumReader.#onFindings': [
+      [TYPE_ERROR, `'decide' ⟶ ""`],
+      [NOTHING_TO_DO, 'found.length > 0 ⟶ true', 'found.length > 0 ⟶ found.length >= 0'],
+    ],
   },
   'follow/floor-journals.ts': {
     'FloorJournals.#read': [

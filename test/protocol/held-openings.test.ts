@@ -58,7 +58,7 @@ describe('a member holds a range of openings', () => {
 describe('the last part of a journal that has only openings', () => {
   const END: JournalEnd = { commit: 8, openingsAfter: 5, incarnation: 3, opening: 10 };
   const OPENED = state('0/n1/3', accepted('0/n1/3', 'v'));
-  const after = (states: readonly RegisterState[], ...openings: Pick<Opening, 'ballot' | 'number'>[]) =>
+  const endWith = (states: readonly RegisterState[], ...openings: Pick<Opening, 'ballot' | 'number'>[]) =>
     extended(
       END,
       9,
@@ -68,19 +68,19 @@ describe('the last part of a journal that has only openings', () => {
   const numbered = (number: number, ballot = HOME) => ({ ballot, number });
 
   test('grows with further openings of its series', () => {
-    expect(after([OPENED], numbered(11), numbered(13))).toEqual({ ...END, commit: 9, opening: 13 });
-    expect(after([OPENED], numbered(11))).toEqual({ ...END, commit: 9, opening: 11 });
+    expect(endWith([OPENED], numbered(11), numbered(13))).toEqual({ ...END, commit: 9, opening: 13 });
+    expect(endWith([OPENED], numbered(11))).toEqual({ ...END, commit: 9, opening: 11 });
   });
 
   test.each([
-    ['a save without an opening', after([OPENED])],
-    ['a vote at another ballot', after([OPENED, state('1/n2/1')], numbered(11))],
-    ['a decision', after([{ ...OPENED, decided: true }], numbered(11))],
-    ['a repeated opening', after([OPENED], numbered(10))],
-    ['openings out of order', after([OPENED], numbered(9), numbered(12))],
-    ['another series', after([state('0/n1/4')], numbered(11, ballotOf(0, 'n1', 4)))],
-  ])('begins again after %s', (_, end) => {
-    expect(end.openingsAfter).toBe(9);
+    ['a save without an opening', [OPENED], []],
+    ['a vote at another ballot', [OPENED, state('1/n2/1')], [numbered(11)]],
+    ['a decision', [{ ...OPENED, decided: true }], [numbered(11)]],
+    ['a repeated opening', [OPENED], [numbered(10)]],
+    ['openings out of order', [OPENED], [numbered(9), numbered(12)]],
+    ['another series', [state('0/n1/4')], [numbered(11, ballotOf(0, 'n1', 4))]],
+  ])('begins again after %s', (_, states, openings) => {
+    expect(endWith(states, ...openings).openingsAfter).toBe(9);
   });
 
   test('is passed over by a member that has read up to it, and holds all of its openings', () => {
