@@ -118,9 +118,7 @@ export const HARMLESS: Reasons = {
         '2 * lacking ⟶ 2 / lacking',
       ],
     ],
-    'FloorJournals.#giveStates': [
-      [NOTHING_TO_DO, 'unmarked.length > 0 ⟶ true', 'unmarked.length > 0 ⟶ unmarked.length >= 0'],
-    ],
+    'FloorJournals.#giveStates': [[NOTHING_TO_DO, 'unmarked.length === 0 ⟶ false']],
   },
   'follow/follower.ts': {
     'Follower.recheckUndecided': [

@@ -12,7 +12,7 @@ It fails if a change goes unnoticed and test/mutation/harmless.ts gives no reaso
   npm run mutate -- [--workers N] [--fresh] [src/follow src/core/proposer.ts ...]
 
   --workers  how many mutants run at once; one for each processor unless given
-  --fresh    also run the mutants whose code and tests are as in the last run`;
+  --fresh    also run the mutants whose own code and tests are as in the last run: other code may have changed`;
 
 const options = {
   workers: { type: 'string', default: `${availableParallelism()}` },
