@@ -39,25 +39,58 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
+  'protocol/epochs.ts': {
+    replicasAfter: [
+      ['An epoch has at least one member.', 'replicas[0]?.member ⟶ replicas[0].member'],
+      ['No member occurs twice.', 'a.member < b.member ⟶ a.member <= b.member'],
+    ],
+    carriedOver: [
+      [
+        'One ballot carries one proposal.',
+        'compareBallots(one.accepted.ballot, highest.ballot) > 0 ⟶ compareBallots(one.accepted.ballot, highest.ballot) >= 0',
+      ],
+    ],
+    carryoverParts: [
+      ['There is no room before the first part, so the other check starts it.', 'parts.length === 0 ⟶ false'],
+      ['There is a part by then.', 'parts.at(-1)?.push ⟶ parts.at(-1).push'],
+    ],
+  },
   'protocol/learner.ts': {
+    'HeldOpenings.add': [
+      ['The number itself is removed from the gaps right afterwards.', 'gap < number ⟶ gap <= number'],
+    ],
     'OpeningLearner.onSaved': [[NARROWS, 'series === undefined ⟶ false']],
     'OpeningLearner.onChosen': [[NARROWS, 'series === undefined ⟶ false']],
     'OpeningLearner.onOwnChosen': [[NARROWS, 'series === undefined ⟶ false']],
   },
+  'protocol/marks.ts': {
+    DATE: [
+      [
+        '`periodIn` also checks that the date, written out, starts with the token.',
+        String.raw`/^(\d{4})-(\d\d)(?:-(\d\d)(?:T(\d\d))?)?$/ ⟶ /(\d{4})-(\d\d)(?:-(\d\d)(?:T(\d\d))?)?$/`,
+      ],
+    ],
+  },
   'protocol/proposer.ts': {
+    onReply: [[EXHAUSTIVE, 'default: return unreachable(reply); ⟶ default:']],
     higherAccepted: [
       ['At one ballot the two proposals are the same, as the line before asserts.', 'order < 0 ⟶ order <= 0'],
     ],
   },
   'protocol/register.ts': {
     sameProposal: [[SHORTCUT, 'a === b ⟶ false']],
+    isOfSystem: [[SHORTCUT, `'_' ⟶ ""`]],
     sameBytes: [['Past their common end, both arrays give undefined.', 'at < a.length ⟶ at <= a.length']],
+  },
+  'protocol/retirement-log.ts': {
+    applyAmong: [[DECIDED_HOLDS, 'next.accepted === null ⟶ false']],
   },
   'protocol/retirement.ts': {
     'Retirements.covers': [[SHORTCUT, 'this.#size === 0 ⟶ false']],
     isBefore: [['Nothing is less than undefined.', 'time !== undefined ⟶ true']],
   },
   'protocol/round-zero.ts': {
+    isWhole: [[NARROWS, `outcome.phase === 'chosen' ⟶ true`]],
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
   'core/acceptor.ts': {

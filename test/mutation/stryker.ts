@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { Stryker } from '@stryker-mutator/core';
 import type { Mutant } from './judge.ts';
 import { oneLine, type Position, selectedIn } from './source-file.ts';
@@ -15,6 +15,8 @@ const DIRECTORY = 'node_modules/.cache/mutation';
 /** Runs the mutants of some files of one part. The paths are below `src/`. */
 export async function runMutants(part: string, paths: readonly string[], options: RunOptions): Promise<Mutant[]> {
   const selected = paths.flatMap((path) => selectedIn(path).map((declaration) => ({ path, ...declaration })));
+  const incrementalFile = `${DIRECTORY}/${part}.json`;
+  forgetStaticSurvivors(incrementalFile);
   process.env.MUTATED_PART = part;
   const results = await new Stryker({
     mutate: selected.map(({ path, start, end }) => `src/${path}:${placeOf(start)}-${placeOf(end)}`),
@@ -28,7 +30,7 @@ export async function runMutants(part: string, paths: readonly string[], options
     tempDirName: '.stryker',
     cleanTempDir: 'always',
     incremental: true,
-    incrementalFile: `${DIRECTORY}/${part}.json`,
+    incrementalFile,
     force: options.isFresh,
     concurrency: options.workers,
     // The last resort: `runner.ts` ends the tests that wait or loop for ever.
@@ -45,6 +47,17 @@ export async function runMutants(part: string, paths: readonly string[], options
     const change = `${oneLine(codeAt(fileName, location))} ⟶ ${oneLine(replacement)}`;
     return [{ path, name, line: location.start.line, change, outcome: outcomeOf(status, statusReason) }];
   });
+}
+
+/** No single test covers code that runs while its module loads, so Stryker would not try a new test on its survivors. */
+function forgetStaticSurvivors(file: string): void {
+  if (!existsSync(file)) return;
+  const report: { files: Record<string, { mutants: { static?: boolean; status: string }[] }> } = JSON.parse(
+    readFileSync(file, 'utf8'),
+  );
+  for (const one of Object.values(report.files))
+    one.mutants = one.mutants.filter((mutant) => !mutant.static || mutant.status === 'Killed');
+  writeFileSync(file, JSON.stringify(report));
 }
 
 function outcomeOf(status: string, reason = ''): Mutant['outcome'] {

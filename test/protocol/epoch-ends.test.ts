@@ -13,6 +13,7 @@ import {
   NO_EPOCH,
   onSealedRequest,
   patienceMs,
+  peersIn,
   replicasAfter,
   type Seal,
   UNKNOWN_STORE,
@@ -82,7 +83,8 @@ test('a part of a carryover has room for the names, operation ids and values, an
     { name: 'ab', accepted: accepted('1/n1/1', 'op', 'value') },
     { name: 'c', accepted: null },
   ];
-  expect([266, 265].map((bytesMax) => carryoverParts(carryover, bytesMax).length)).toEqual([1, 2]);
+  expect(carryoverParts(carryover, 266)).toEqual([carryover]);
+  expect(carryoverParts(carryover, 265)).toHaveLength(2);
 });
 
 test('a sealed acceptor adopts the mark of a decision, also on the vote that it has already', () => {
@@ -113,4 +115,9 @@ test('a new store takes the place of the old one of its member', () => {
 
 test('a page is of an old copy if it has fewer commits than its store has reported', () => {
   expect([4, 5, 6].map((commits) => isRecent({ commits }, sealOf('a', 5)))).toEqual([false, true, true]);
+});
+
+test('a member that joins with an epoch is known by the store that the epoch names', () => {
+  const peers = peersIn({ replicas: replicasOf('ab') }, 'a', new Map());
+  expect(peers.get('b')).toEqual({ storeId: 'b', incarnation: 0, session: '', commits: 0, enrolled: true });
 });
