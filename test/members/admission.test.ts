@@ -36,9 +36,10 @@ test('a process that is no member is not trusted', () => {
 });
 
 test('a store that is not enrolled introduces nobody: it may be of another cluster', async () => {
-  const { peers, helloOf, meet } = world();
+  const { helloOf, meet, writes } = world();
   await meet({ ...helloOf('n2', {}, false), remembers: [{ member: 'n3', storeId: 'other', enrolled: true }] });
-  expect(peers.stores().map(({ member }) => member)).toEqual(['n2']);
+  // Its own record is saved by now, and no other one follows.
+  expect(writes).toEqual([]);
 });
 
 test('a welcome outlasts a restart of the member that gave it', async () => {

@@ -9,6 +9,7 @@ const UNMATCHED = 'The added element matches no name and no member.';
 const BY_MACHINE = 'The machine takes this step only after the one that sets the value.';
 const DECIDED_HOLDS = 'A decided register always holds a proposal.';
 const UNSHARED = 'Reads of one register would not share a query, and each would get its own answer.';
+const EMPTY_ROUND = 'The loop would run once more, without any names.';
 const TYPE_ERROR = 'The compiler rejects it.';
 const NOTHING_TO_DO = 'The check only saves a step that does nothing for an empty list.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
@@ -173,7 +174,7 @@ export const HARMLESS: Reasons = {
         'A pull by names always starts at the first one, so a checksum changes nothing for it.',
         'asked === undefined ⟶ true',
       ],
-      ['The further round has no names.', 'skip < names.length ⟶ skip <= names.length'],
+      [EMPTY_ROUND, 'skip < names.length ⟶ skip <= names.length'],
     ],
   },
   'follow/lister.ts': {
@@ -278,6 +279,14 @@ export const HARMLESS: Reasons = {
   },
   'members/seals.ts': {
     'Seals.ask': [['The list is not empty here.', 'this.#stops.shift()?.() ⟶ this.#stops.shift()()']],
+  },
+  'members/state-transfer.ts': {
+    'StateTransfer.step': [[EMPTY_ROUND, 'this.#replaced < this.#votes.length ⟶ this.#replaced <= this.#votes.length']],
+    'StateTransfer.choice': [[DECIDED_HOLDS, 'held.accepted !== null ⟶ true']],
+    'StateTransfer.#adopt': [
+      [EMPTY_ROUND, 'from < all.length ⟶ from <= all.length'],
+      [NOTHING_TO_DO, 'names.length === 0 ⟶ false'],
+    ],
   },
   'members/takeover.ts': {
     'Takeover.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
