@@ -22,11 +22,13 @@ test('a name that only peers have belongs to the page whose range has it, includ
   expect(page).toMatchObject({ registers: [{ name: 'a' }, { name: 'b' }], after: 'b' });
 });
 
-test('a retired register is not listed, even before it is erased', async () => {
+test('a retired register is not listed, even if a read would still find its decision', async () => {
   const store = new TestStore('n1');
-  await store.put(DECIDED, 'a', 'b');
+  await store.put(DECIDED, 'b');
   store.retired.apply([{ kind: 'name', name: 'a' }]);
-  expect(await list(store, [], { outcome: 'empty' })).toMatchObject({ registers: [{ name: 'b' }] });
+  expect(await list(store, ['a'], { outcome: 'decided', decision: DECISION })).toMatchObject({
+    registers: [{ name: 'b' }],
+  });
 });
 
 test('a read that the end of an epoch cuts short does not count as empty', async () => {

@@ -210,6 +210,14 @@ export const HARMLESS: Reasons = {
     unretired: [[SHORTCUT, 'retired.size === 0 ⟶ false']],
   },
   'follow/source.ts': {
+    peerSource: [
+      ['Ending a pull a second time does nothing.', 'true ⟶ false', 'isOver ⟶ false'],
+      [
+        'It only affects the size of later pages, and the time to wait for them.',
+        'clock.now() - askedMs ⟶ clock.now() + askedMs',
+        '2 * attempt ⟶ 2 / attempt',
+      ],
+    ],
     heldAt: [[TYPE_ERROR, `'pull' ⟶ ""`]],
     countsIn: [
       [TYPE_ERROR, `'pull' ⟶ ""`],
@@ -296,6 +304,21 @@ export const HARMLESS: Reasons = {
       [
         'The compiler rejects it, and the added mark would be NaN, which changes nothing.',
         `request.kind !== 'keep' ⟶ false`,
+      ],
+    ],
+  },
+  'retire/retirer.ts': {
+    'Retirer.#decideSome': [
+      ['The added element is no waiting request, and is passed over.', '[] ⟶ ["Stryker was here"]'],
+      [
+        'It only affects the pause before the next attempt.',
+        'false ⟶ true',
+        'true ⟶ false',
+        'attempt += 1 ⟶ attempt -= 1',
+      ],
+      [
+        'The requests that still wait would be taken up again, and wait for a majority then.',
+        'accepted.some((request) => this.#waiting.has(request)) ⟶ accepted.every(request => this.#waiting.has(request))',
       ],
     ],
   },
