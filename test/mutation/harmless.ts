@@ -134,6 +134,14 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'found.length > 0 ⟶ true', 'found.length > 0 ⟶ found.length >= 0'],
     ],
   },
+  'core/tasks.ts': {
+    'Tasks.#onUndecided': [
+      [
+        'A round that ran out of time has a `highest` too, which is at least its own ballot.',
+        `outcome.phase === 'beaten' ⟶ true`,
+      ],
+    ],
+  },
   'follow/floor-journals.ts': {
     'FloorJournals.#read': [
       [TYPE_ERROR, `'pull' ⟶ ""`],
