@@ -49,14 +49,16 @@ export async function runMutants(part: string, paths: readonly string[], options
   });
 }
 
-/** No single test covers code that runs while its module loads, so Stryker would not try a new test on its survivors. */
+/** No single test covers code that runs while its module loads, so Stryker would not try a new test on its mutants. */
 function forgetStaticSurvivors(file: string): void {
   if (!existsSync(file)) return;
   const report: { files: Record<string, { mutants: { static?: boolean; status: string }[] }> } = JSON.parse(
     readFileSync(file, 'utf8'),
   );
   for (const one of Object.values(report.files))
-    one.mutants = one.mutants.filter((mutant) => !mutant.static || mutant.status === 'Killed');
+    one.mutants = one.mutants.filter(
+      (mutant) => mutant.status !== 'NoCoverage' && (!mutant.static || mutant.status === 'Killed'),
+    );
   writeFileSync(file, JSON.stringify(report));
 }
 
