@@ -27,7 +27,7 @@ describe('simulated clusters keep every promise', () => {
   });
 
   it('a run that changes members strikes at their steps, and reports what it has not reached', async () => {
-    const run = await simulate(drawOptions(8));
+    const run = await simulate({ ...drawOptions(8), aimsAtLearners: false });
     const tally = new Tally(0);
     tally.add(run);
     const [neverReached = ''] = [...tally.text(1)].filter((line) => line.includes('never reached'));

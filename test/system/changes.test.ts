@@ -62,6 +62,8 @@ test('a change right after another one first waits until all have compared their
   const heard = async () =>
     (await cluster.ready(['n1', 'n2', 'n3', 'n4'])).map(({ peers }) => peers.filter(({ up }) => up).length);
   await expect.poll(heard).toEqual([3, 3, 3, 3]);
+  // The change then needs n3, whichever of the others are quick.
+  await cluster.kill('n1');
   const counted = countLookedUp();
   const told: string[] = [];
   const changing = change('home', 'n2', told);
@@ -72,6 +74,8 @@ test('a change right after another one first waits until all have compared their
   await changing;
   // Without the wait it is all of them, once for each member.
   expect(counted.inStops).toBeLessThan(OLD / 4);
+  cluster.start('n1');
+  await expect.poll(async () => (await cluster.ready(['n1'])).map(({ epoch }) => epoch)).toEqual([2]);
 });
 
 test('a home that is removed leaves no write without an answer', async () => {

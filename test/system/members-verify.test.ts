@@ -24,7 +24,8 @@ async function clusterWith(states: readonly Planted[] = []): Promise<Cluster> {
   await cluster.ready();
   if (states.length === 0) return cluster;
   await plant(cluster, states);
-  for (const id of ALL) cluster.start(id);
+  // A floor, which a slow start can bring about, would add commits.
+  for (const id of ALL) cluster.start(id, undefined, ['--setting', 'homeAwayMs=0']);
   await cluster.ready();
   return cluster;
 }
