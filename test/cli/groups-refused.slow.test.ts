@@ -38,6 +38,12 @@ test('an export of the shared prefix is refused, and those of the groups add up 
   expect(lines.map((line) => JSON.parse(line).register).sort()).toEqual(NAMES);
 });
 
+test('members are compared for each group, and the shared prefix names those of the groups', async () => {
+  expect(await stele('members', 'verify')).toMatchObject({ code: 3, stderr: expect.stringContaining('stele.0') });
+  const compared = await Promise.all(PREFIXES.map((prefix) => stele('members', 'verify', '--prefix', prefix)));
+  expect(compared.map(({ code }) => code)).toEqual([0, 0, 0]);
+});
+
 test('a list works below a first token', async () => {
   expect(await stele('list', 'c.>')).toMatchObject({ code: 0, stdout: 'c.1\n' });
 });
