@@ -40,11 +40,14 @@ export class MemoryCluster implements Backend {
   readonly #memberClock = new StoppableClock({ keepsAlive: false });
   readonly #clientClock = new StoppableClock({ keepsAlive: true });
   readonly #ofMember: MemoryConnection;
+  readonly #stream: MemoryStream;
+  readonly #store = new MemoryStore(MEMBER, [MEMBER]);
+  #erasedEntries = 0;
 
   constructor() {
     const broker = new Broker(inLaterTurn);
     const subjects = subjectsOf();
-    new MemoryStream(broker, this.#memberClock, decisionsStreamOf(subjects), subjects.decidedOf('>'));
+    this.#stream = new MemoryStream(broker, this.#memberClock, decisionsStreamOf(subjects), subjects.decidedOf('>'));
     this.#ofMember = new MemoryConnection(broker, this.#memberClock);
     // A busy machine must not fail a test, so only a frozen member lets a request time out.
     this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
@@ -76,11 +79,12 @@ export class MemoryCluster implements Backend {
     const connection = this.#ofMember as unknown as NatsConnection;
     const member = new Epochs(SETTINGS, {
       newTransport: () => new NatsTransport({ connection, member: MEMBER, members: [MEMBER], session: 'memory' }),
-      store: new MemoryStore(MEMBER, [MEMBER]),
+      store: this.#store,
       clock: this.#memberClock,
       random: () => Math.random(),
     });
     member.subscribe(createDecisionPublisher({ connection }));
+    member.listeners.on('committed', () => this.#eraseStream());
     const serving = new Promise<void>((resolve) => {
       member.listeners.on('state', ({ state }) => state === 'serving' && resolve());
     });
@@ -95,5 +99,15 @@ export class MemoryCluster implements Backend {
     const tools = { connection, subjects: subjectsOf(), onFailure: () => undefined };
     serveRetiring(tools, (rule, done) => member.retire(rule, done));
     return service;
+  }
+
+  /** Removes the decisions of retired names from the stream, which takes a cluster about a second. */
+  #eraseStream(): void {
+    const { retired } = this.#store;
+    if (this.#erasedEntries === retired.entries) return;
+    this.#erasedEntries = retired.entries;
+    const { nameIn } = subjectsOf();
+    for (const message of this.#stream.messages)
+      if (retired.covers(nameIn(message.subject))) this.#stream.remove(message);
   }
 }

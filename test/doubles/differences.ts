@@ -28,8 +28,7 @@ export const DIFFERENCES: Readonly<Record<Double, Readonly<Record<string, string
   'simulated NATS': {},
   'stream in memory': {
     'the state of the stream': 'Only members ask, to repair a stream. This one loses nothing.',
-    'a direct get': 'Only members ask, to repair a stream or to purge it.',
-    purging: 'It keeps the decisions of retired names, as docs/TESTING.md says.',
+    'a direct get': 'Only members ask, to repair a stream or to erase it. This one is erased at once.',
     'an idle consumer': 'It is never forgotten. A loop deletes its consumer, and no process dies before it can.',
   },
   'fake streams of members': {},

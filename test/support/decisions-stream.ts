@@ -7,10 +7,11 @@ import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 
 /** A directory for the streams of a NATS server, and the configuration that says so. */
-export async function jetStreamConfig(): Promise<{ config: string; remove(): Promise<void> }> {
+export async function jetStreamConfig(): Promise<{ config: string; directory: string; remove(): Promise<void> }> {
   const directory = await mkdtemp(join(tmpdir(), 'stele-jetstream-'));
   return {
     config: `jetstream { store_dir: ${JSON.stringify(directory)} }`,
+    directory,
     remove: () => rm(directory, { recursive: true, force: true }),
   };
 }
@@ -22,8 +23,8 @@ export async function askJetStream(connection: NatsConnection, verb: string, bod
 }
 
 /** Creates the stream that keeps one message for each register, whoever publishes it. */
-export async function createDecisionsStream(connection: NatsConnection): Promise<void> {
-  const settings = decisionsStreamSettings(subjectsOf(), 1);
+export async function createDecisionsStream(connection: NatsConnection, changed: object = {}): Promise<void> {
+  const settings = { ...decisionsStreamSettings(subjectsOf(), 1), ...changed };
   const { error } = await askJetStream(connection, `STREAM.CREATE.${settings.name}`, settings);
   if (error !== undefined) throw new Error(JSON.stringify(error));
 }

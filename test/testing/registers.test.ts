@@ -174,6 +174,16 @@ describe.each([
     expect(await take(registers.list('gone.>', { values: true }))).toEqual([]);
   });
 
+  test('the stream drops the decisions of retired names, and keeps the others', async () => {
+    for (const name of ['kept.1', 'kept.2', 'kept.3']) await registers.write(name, 1);
+    await registers.retire('kept', { before: 3 });
+    const first = async () => {
+      for await (const { name } of registers.decisions({ pattern: 'kept.>' })) return name;
+      return undefined;
+    };
+    await expect.poll(first, OPTIONS_OF_POLL).toBe('kept.3');
+  });
+
   test('marks retire numbers and times before them, and none may be in the future', async () => {
     const names = ['1', '2', '2020-01-01', '2020-01-02', '2021-01-01', 'other'].map((token) => `marks.${token}`);
     await registers.writeMany(names.map((name) => ({ name, value: 1 })));

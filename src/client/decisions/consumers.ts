@@ -8,6 +8,7 @@ import {
   NANOSECONDS_PER_MS,
   type Stored,
 } from './jetstream.ts';
+import { Witness } from './witness.ts';
 
 /** The time without a sign of life after which JetStream delivers a message again. */
 export const ACK_WAIT_MS = 10_000;
@@ -24,6 +25,8 @@ export type Acknowledgement = '+ACK' | '+WPI' | '-NAK';
 export interface Consumer {
   /** The time for which an idle consumer needs no check. After it, the consumer must be opened again. */
   readonly freshMs: number;
+  /** Tells whether the stream has lost its end. If so, the consumer must be opened again. */
+  readonly witness: Witness;
   /** Replaces the position that it was given. Call it before `open`. */
   startAfter(position: Position): void;
   /** Creates the consumer if JetStream does not have it. An existing one continues at its position. */
@@ -45,6 +48,7 @@ export type Position = number | undefined;
 export class DurableConsumer implements Consumer {
   /** Limits what is read again if the consumer is deleted. */
   readonly freshMs = 30_000;
+  readonly witness: Witness;
   readonly #stream: JetStream;
   readonly #name: string;
   readonly #subject: string;
@@ -52,10 +56,9 @@ export class DurableConsumer implements Consumer {
   #position: Position;
   #isOpen = false;
   #createdMs = 0;
-  /** The last message that it delivered. */
-  #last: Stored | undefined;
 
   constructor(stream: JetStream, name: string, subject: string, from: Position) {
+    this.witness = new Witness(stream);
     this.#stream = stream;
     this.#name = name;
     this.#subject = subject;
@@ -78,7 +81,7 @@ export class DurableConsumer implements Consumer {
   }
 
   takes(message: Message): boolean {
-    this.#last = placeOf(message);
+    this.witness.note(placeOf(message));
     return true;
   }
 
@@ -91,16 +94,16 @@ export class DurableConsumer implements Consumer {
     // The next loop with this name continues with the consumer.
   }
 
-  /** Finds the consumer. If the stream has lost its end, the consumer would skip newer messages, so it is deleted. */
+  /** Finds the consumer. If the stream has reused sequences, the consumer would skip those messages, so it is deleted. */
   async #find(): Promise<ConsumerInfo | undefined> {
     const known = await this.#stream.find(this.#name);
-    if (this.#last === undefined || (await this.#stream.holds(this.#last))) return known;
-    this.#last = undefined;
-    this.#position = 0;
+    if (!(await this.witness.provesLoss())) return known;
     // Another user of the name may have deleted it and created a new one.
-    if (known === undefined || Date.parse(known.created) > this.#createdMs + CREATED_SLACK_MS) return known;
-    await this.#stream.remove(this.#name);
-    return undefined;
+    const isStale = known !== undefined && Date.parse(known.created) <= this.#createdMs + CREATED_SLACK_MS;
+    if (isStale) await this.#stream.remove(this.#name);
+    this.witness.forget();
+    this.#position = 0;
+    return isStale ? undefined : known;
   }
 
   async #create(): Promise<ConsumerInfo> {
@@ -134,17 +137,18 @@ export class DurableConsumer implements Consumer {
 /** A consumer that reads a stream in order, for one loop, and keeps its position itself. */
 export class OrderedConsumer implements Consumer {
   readonly freshMs = Number.POSITIVE_INFINITY;
+  readonly witness: Witness;
   readonly #stream: JetStream;
   readonly #subject: string;
   #position: Position;
-  /** The number of messages that the present consumer has delivered, and the last one. */
+  /** The number of messages that the present consumer has delivered. */
   #delivered = 0;
-  #last: Stored | undefined;
   /** The name that JetStream gave the present consumer. */
   #name: string | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(stream: JetStream, subject: string, from: Position) {
+    this.witness = new Witness(stream);
     this.#stream = stream;
     this.#subject = subject;
     this.#position = from;
@@ -156,13 +160,14 @@ export class OrderedConsumer implements Consumer {
 
   async open(): Promise<ConsumerInfo> {
     await this.#discard();
-    if (this.#last !== undefined && !(await this.#stream.holds(this.#last))) {
+    if (await this.witness.provesLoss()) {
       // The stream has lost its end. It is unknown which messages replaced it, so everything is read again.
-      this.#last = undefined;
+      this.witness.forget();
       this.#position = 0;
     }
-    const position =
-      this.#last === undefined ? await withinStream(this.#stream, this.#subject, this.#position) : this.#position;
+    const position = this.witness.isSet
+      ? this.#position
+      : await withinStream(this.#stream, this.#subject, this.#position);
     const info = await this.#stream.create(ephemeralAfter(position, this.#subject));
     this.#name = info.name;
     // The loop may have ended while JetStream created the consumer.
@@ -177,7 +182,7 @@ export class OrderedConsumer implements Consumer {
     if (place.delivery !== this.#delivered + 1) return false;
     this.#delivered = place.delivery;
     this.#position = place.sequence;
-    this.#last = place;
+    this.witness.note(place);
     return true;
   }
 

@@ -141,7 +141,8 @@ export class Feed {
   async #fetch(): Promise<void> {
     this.#isFetching = true;
     try {
-      if (performance.now() >= this.#dueMs) await this.#openDespite(isRetryable);
+      const isDue = (await this.#consumer.witness.provesDoubtedLoss()) || performance.now() >= this.#dueMs;
+      if (isDue) await this.#openDespite(isRetryable);
       if (this.#end !== undefined) return;
       const taken = this.#taken;
       const { isSound, isVain } = await this.#stream.pull(this.#name, this.#fitMessagesMax(), this.#take);

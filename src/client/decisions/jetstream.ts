@@ -194,15 +194,12 @@ export class JetStream {
     return reply?.error?.err_code === MESSAGE_NOT_FOUND ? 0 : reply?.message?.seq;
   }
 
-  /**
-   * Returns whether the stream still has a message. After a power failure a stream can lose its end and reuse the
-   * sequences, so the time is compared too.
-   */
-  async holds({ sequence, storedMs }: Stored): Promise<boolean> {
-    const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { seq: sequence });
-    if (reply.error?.err_code === MESSAGE_NOT_FOUND) return false;
+  /** Returns the first message at or after a sequence, whatever its subject. Undefined if there is none. */
+  async nextFrom(sequence: number): Promise<Stored | undefined> {
+    const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { seq: sequence, next_by_subj: '>' });
+    if (reply.error?.err_code === MESSAGE_NOT_FOUND) return undefined;
     this.#checked(reply);
-    return Date.parse(reply.message?.time ?? '') === storedMs;
+    return reply.message && { sequence: reply.message.seq, storedMs: Date.parse(reply.message.time) };
   }
 
   /**

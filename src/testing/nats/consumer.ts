@@ -50,7 +50,7 @@ export class MemoryConsumer {
   readonly #filter: RegExp;
   readonly #created = new Date().toISOString();
   /** The messages that were never delivered. */
-  readonly #new: StoredMessage[];
+  readonly #new: Set<StoredMessage>;
   readonly #unacknowledged = new Map<number, Unacknowledged>();
   /** Those of them to deliver again, in that order. */
   readonly #due = new Set<Unacknowledged>();
@@ -59,13 +59,17 @@ export class MemoryConsumer {
   #lastSequence: number;
   #deliveries = 0;
 
-  /** @param messages the contents of the stream. */
-  constructor(parts: ConsumerParts, messages: readonly StoredMessage[]) {
-    const { filter_subject = '>', opt_start_seq = messages.length + 1 } = parts.config;
+  constructor(
+    parts: ConsumerParts,
+    stream: { readonly messages: readonly StoredMessage[]; readonly lastSequence: number },
+  ) {
+    const { filter_subject = '>', opt_start_seq: start = stream.lastSequence + 1 } = parts.config;
     this.#parts = parts;
     this.#filter = expressionOf(filter_subject);
-    this.#lastSequence = Math.min(opt_start_seq - 1, messages.length);
-    this.#new = messages.slice(this.#lastSequence).filter(({ subject }) => this.#filter.test(subject));
+    this.#lastSequence = Math.min(start - 1, stream.lastSequence);
+    this.#new = new Set(
+      stream.messages.filter(({ subject, sequence }) => sequence >= start && this.#filter.test(subject)),
+    );
   }
 
   get info(): ConsumerInfo & { readonly num_waiting: number } {
@@ -76,7 +80,7 @@ export class MemoryConsumer {
       config: this.#parts.config,
       delivered: { stream_seq: this.#lastSequence },
       ack_floor: { stream_seq: firstOpen - 1 },
-      num_pending: this.#new.length,
+      num_pending: this.#new.size,
       num_waiting: this.#pulls.size,
     };
   }
@@ -84,8 +88,14 @@ export class MemoryConsumer {
   /** Takes a new message of the stream. */
   offer(message: StoredMessage): void {
     if (!this.#filter.test(message.subject)) return;
-    this.#new.push(message);
+    this.#new.add(message);
     this.#servePulls();
+  }
+
+  /** Forgets a message that was removed from the stream. */
+  withdraw(message: StoredMessage): void {
+    this.#new.delete(message);
+    this.acknowledge(message.sequence, '+ACK');
   }
 
   pull(inbox: string, { batch, expires }: PullRequest): void {
@@ -113,7 +123,7 @@ export class MemoryConsumer {
     for (const [inbox, pull] of this.#pulls) {
       const isHeard = this.#parts.broker.hasSubscribers(inbox);
       if (isHeard) pull.delivered += this.#deliver(inbox, pull.batch - pull.delivered);
-      const isServed = pull.delivered === pull.batch || (pull.delivered > 0 && this.#new.length === 0);
+      const isServed = pull.delivered === pull.batch || (pull.delivered > 0 && this.#new.size === 0);
       if (isServed || !isHeard) this.#endPull(inbox, PULL_ENDED);
     }
   }
@@ -129,7 +139,7 @@ export class MemoryConsumer {
       this.#lastSequence = Math.max(this.#lastSequence, sequence);
       this.#deliveries += 1;
       if (config.ack_policy === 'explicit') this.#awaitAcknowledgement(open);
-      const place = `${open.times}.${sequence}.${this.#deliveries}.${storedMs}000000.${this.#new.length}`;
+      const place = `${open.times}.${sequence}.${this.#deliveries}.${storedMs}000000.${this.#new.size}`;
       broker.sendTo(inbox, { ...open.message, reply: `$JS.ACK.${stream}.${name}.${place}` });
     }
     return batch;
@@ -140,8 +150,8 @@ export class MemoryConsumer {
     const [due] = this.#due;
     if (due !== undefined && this.#due.delete(due)) return due;
     const { max_ack_pending: limit = UNACKNOWLEDGED_MAX } = this.#parts.config;
-    const message = this.#unacknowledged.size < limit ? this.#new.shift() : undefined;
-    return message && { message, times: 0 };
+    const [message] = this.#unacknowledged.size < limit ? this.#new : [];
+    return message !== undefined && this.#new.delete(message) ? { message, times: 0 } : undefined;
   }
 
   #awaitAcknowledgement(open: Unacknowledged): void {

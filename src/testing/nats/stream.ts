@@ -9,7 +9,7 @@ const NO_MESSAGE = { error: { code: 404, err_code: 10_037, description: 'no mess
 const DUPLICATE = { error: { code: 503, err_code: 10_077, description: 'maximum messages per subject exceeded' } };
 const OTHER_SETTINGS = { error: { code: 500, err_code: 10_012, description: 'consumer can not be updated' } };
 
-type MessageRequest = { readonly seq: number } | { readonly last_by_subj: string };
+type MessageRequest = { readonly seq: number; readonly next_by_subj?: string } | { readonly last_by_subj: string };
 
 /**
  * A JetStream stream that keeps the first message of each subject, as the stream of decisions does. It answers the
@@ -19,10 +19,11 @@ export class MemoryStream {
   readonly #broker: Broker;
   readonly #clock: Clock;
   readonly #name: string;
-  readonly #messages: StoredMessage[] = [];
-  readonly #subjects = new Set<string>();
+  /** The messages by their subjects, in the order of their sequences. */
+  readonly #messages = new Map<string, StoredMessage>();
   readonly #consumers = new Map<string, MemoryConsumer>();
   #created = 0;
+  #lastSequence = 0;
 
   constructor(broker: Broker, clock: Clock, name: string, subject: string) {
     this.#broker = broker;
@@ -41,6 +42,29 @@ export class MemoryStream {
     this.#serve(`STREAM.MSG.GET.${name}`, (request: MessageRequest) => this.#get(request));
   }
 
+  get messages(): readonly StoredMessage[] {
+    return [...this.#messages.values()];
+  }
+
+  get lastSequence(): number {
+    return this.#lastSequence;
+  }
+
+  /** Deletes a message, as a member does once its name is retired. The consumers keep their positions. */
+  remove(message: StoredMessage): void {
+    this.#messages.delete(message.subject);
+    for (const consumer of this.#consumers.values()) consumer.withdraw(message);
+  }
+
+  /** Returns the message that a request asks for. */
+  find(request: MessageRequest): StoredMessage | undefined {
+    const isLast = 'last_by_subj' in request;
+    const expression = expressionOf(isLast ? request.last_by_subj : (request.next_by_subj ?? '>'));
+    if (isLast) return this.messages.findLast(({ subject }) => expression.test(subject));
+    const next = this.messages.find(({ subject, sequence }) => sequence >= request.seq && expression.test(subject));
+    return request.next_by_subj !== undefined || next?.sequence === request.seq ? next : undefined;
+  }
+
   /** @param answer gets the body, the last token of the subject and the inbox. Returns the reply, if there is one. */
   #serve<Body>(verb: string, answer: (body: Body, last: string, inbox: string) => unknown): void {
     const receive = ({ subject, data, reply = '' }: Published) => {
@@ -55,23 +79,19 @@ export class MemoryStream {
   }
 
   #store(message: Published): object {
-    if (this.#subjects.has(message.subject)) return DUPLICATE;
-    this.#subjects.add(message.subject);
-    const stored = { ...message, sequence: this.#messages.length + 1, storedMs: Date.now() };
-    this.#messages.push(stored);
+    if (this.#messages.has(message.subject)) return DUPLICATE;
+    this.#lastSequence += 1;
+    const stored = { ...message, sequence: this.#lastSequence, storedMs: Date.now() };
+    this.#messages.set(stored.subject, stored);
     for (const consumer of this.#consumers.values()) consumer.offer(stored);
     return { stream: this.#name, seq: stored.sequence };
   }
 
   #get(request: MessageRequest): object {
-    const message = 'seq' in request ? this.#messages[request.seq - 1] : this.#lastOn(request.last_by_subj);
+    const message = this.find(request);
     if (message === undefined) return NO_MESSAGE;
-    return { message: { seq: message.sequence, time: new Date(message.storedMs).toISOString() } };
-  }
-
-  #lastOn(pattern: string): StoredMessage | undefined {
-    const expression = expressionOf(pattern);
-    return this.#messages.findLast(({ subject }) => expression.test(subject));
+    const { subject, sequence: seq, storedMs } = message;
+    return { message: { subject, seq, time: new Date(storedMs).toISOString() } };
   }
 
   #create(config: ConsumerSettings): object {
@@ -79,10 +99,7 @@ export class MemoryStream {
     const name = config.durable_name ?? `ephemeral=${this.#created}`;
     const consumer =
       this.#consumers.get(name) ??
-      new MemoryConsumer(
-        { broker: this.#broker, clock: this.#clock, stream: this.#name, name, config },
-        this.#messages,
-      );
+      new MemoryConsumer({ broker: this.#broker, clock: this.#clock, stream: this.#name, name, config }, this);
     this.#consumers.set(name, consumer);
     return isDeepStrictEqual(consumer.info.config, config) ? consumer.info : OTHER_SETTINGS;
   }

@@ -152,10 +152,9 @@ export class StreamCalls {
       );
     }
     const sequence = this.#names.length + 1;
-    await this.#pair.call('a message beyond the end', '', (side) => side.client.holds({ sequence, storedMs: 0 }));
+    await this.#pair.call('a message beyond the end', '', (side) => side.client.nextFrom(sequence));
     for (const one of this.#dice.shuffle([...delivered]).slice(0, 2)) {
-      const laterMs = this.#dice.below(2);
-      await this.#pair.call('a message by its sequence', `${one}`, (side) => side.holds(label, one, laterMs));
+      await this.#pair.call('a message by its sequence', `${one}`, (side) => side.nextFrom(label, one));
     }
   }
 

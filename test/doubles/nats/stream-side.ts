@@ -21,7 +21,11 @@ export class StreamSide {
   /** The last delivery of each message, by its consumer and sequence. */
   readonly #deliveries = new Map<string, Message>();
 
-  constructor(connection: NatsConnection) {
+  /** Deletes a message, as the members do with a retired decision. */
+  readonly retire: (sequence: number) => Promise<unknown>;
+
+  constructor(connection: NatsConnection, retire: StreamSide['retire']) {
+    this.retire = retire;
     this.#connection = connection;
     this.client = new JetStream(connection, STREAM);
   }
@@ -82,10 +86,11 @@ export class StreamSide {
     await this.#connection.request(this.#deliveries.get(`${label} ${sequence}`)?.reply ?? '', kind, PATIENT);
   }
 
-  /** Asks for a delivered message as the client does, with its time or with another. */
-  holds(label: string, sequence: number, laterMs: number): Promise<boolean> {
+  /** Asks for a delivered message as the client does. Returns the next sequence, and whether its time is the delivered one. */
+  async nextFrom(label: string, sequence: number) {
     const { storedMs } = placeOf(this.#deliveries.get(`${label} ${sequence}`) as Message);
-    return this.client.holds({ sequence, storedMs: storedMs + laterMs });
+    const next = await this.client.nextFrom(sequence);
+    return next?.sequence === sequence ? { sequence, isSame: next.storedMs === storedMs } : next?.sequence;
   }
 
   /** Returns whether a call of the API is answered. */

@@ -1,9 +1,10 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
+import { type ConsumerConfig, NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
 import { Broker } from '../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
+import { askJetStream } from '../../support/decisions-stream.ts';
 import { Comparison } from '../comparison.ts';
 import { Pair } from '../pair.ts';
 import { seedsOf } from '../seeds.ts';
@@ -24,9 +25,11 @@ async function newPair(comparison = new Comparison('stream in memory')): Promise
   await renewStream(nats);
   const [broker, clock] = [new Broker(inLaterTurn), new StoppableClock({ keepsAlive: false })];
   onTestFinished(() => clock.stop());
-  new MemoryStream(broker, clock, STREAM.name, SUBJECTS.decidedOf('>'));
+  const stream = new MemoryStream(broker, clock, STREAM.name, SUBJECTS.decidedOf('>'));
   const inMemory = await memoryNetwork(broker)((connect) => connect());
-  return new Pair(new StreamSide(nats), new StreamSide(inMemory), comparison);
+  const real = new StreamSide(nats, (seq) => askJetStream(nats, `STREAM.MSG.DELETE.${STREAM.name}`, { seq }));
+  const double = new StreamSide(inMemory, async (seq) => stream.remove(stream.find({ seq }) ?? expect.unreachable()));
+  return new Pair(real, double, comparison);
 }
 
 test.each(seedsOf(10))('the stream in memory answers the calls of seed %i as JetStream does', async (seed) => {
@@ -61,12 +64,37 @@ test('both deliver a message again to a waiting pull once its time is up', async
   expect(messages).toMatchObject([{ sequence: 1, times: 2 }]);
 });
 
+test('both leave a removed message out, whether it was acknowledged, delivered or waiting', async () => {
+  const pair = await newPair();
+  const state = () => pair.read('the state', async (side) => (await side.find('d'))?.num_pending);
+  await pair.call('preparing', '', async (side) => {
+    await side.create('d', { ...DURABLE, ack_wait: 1e13, max_ack_pending: 3 } as ConsumerConfig);
+    for (let number = 1; number <= 8; number += 1) await side.publish(`a.${number}`, '', true);
+    await side.pull('d', 3);
+    await side.acknowledge('d', 1, '+ACK');
+    for (const sequence of [1, 2, 5, 8]) await side.retire(sequence);
+    await side.acknowledge('d', 3, '-NAK');
+  });
+  await state();
+  const pulled = await pair.call('pulling', '', async (side) =>
+    (await side.pull('d', 3)).messages.map(({ sequence }) => sequence),
+  );
+  expect(pulled).toEqual([3, 4, 6]);
+  for (const sequence of [1, 3])
+    await pair.call('the next message', `${sequence}`, (side) => side.nextFrom('d', sequence));
+  expect(await pair.call('the last message', '', (side) => side.client.lastSequence(SUBJECTS.decidedOf('>')))).toBe(7);
+  expect(await pair.call('publishing again', '', (side) => side.publish('a.9', '', true))).toBe(9);
+  await pair.call('starting late', '', async (side) => {
+    await side.create('late', { ack_policy: 'none', deliver_policy: 'by_start_sequence', opt_start_seq: 5 });
+    return (await side.pull('late', 3)).messages.map(({ sequence }) => sequence);
+  });
+});
+
 test('the listed differences still occur', async () => {
   const comparison = new Comparison('stream in memory');
   const pair = await newPair(comparison);
   await pair.call('the state of the stream', '', (side) => side.answers('STREAM.INFO', {}));
   await pair.call('a direct get', '', (side) => side.answers('DIRECT.GET', { seq: 1 }));
-  await pair.call('purging', '', (side) => side.answers('STREAM.PURGE', { filter: SUBJECTS.decidedOf('a') }));
   const idle = { ack_policy: 'none', deliver_policy: 'new', inactive_threshold: NANOSECONDS_PER_MS } as const;
   await pair.call('creating', '', async (side) => typeof (await side.create('idle', idle)));
   await expect.poll(() => pair.call('an idle consumer', '', async (side) => !(await side.find('idle')))).toBe(true);
