@@ -232,3 +232,13 @@ groups:
           summary: The member {{ $labels.member }} of {{ $labels.cluster }} does not finish erasing
           description: Its store may still hold values that were retired more than an hour ago.
           runbook_url: docs/RUNBOOK.md#erasure-does-not-finish
+
+      # Only the member that takes the writes has this series, and only with a stream of decisions.
+      - alert: SteleStreamErasureBehind
+        expr: stele_stream_erased_entries < stele_retirement_entries offset 1h
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: The stream of decisions of {{ $labels.cluster }} keeps retired decisions
+          description: Its readers may still get values that were retired more than an hour ago.
+          runbook_url: docs/RUNBOOK.md#the-stream-keeps-retired-decisions

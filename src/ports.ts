@@ -1,5 +1,6 @@
 import type { ReadResult, WriteResult } from './contract/outcomes.ts';
 import type { Erasure } from './contract/status.ts';
+import type { StreamCopy, StreamStorage } from './contract/stream-storage.ts';
 import type { Pull, Pulled } from './formats/journal.ts';
 import type { Point } from './points.ts';
 import type { Ballot, MemberId } from './protocol/ballot.ts';
@@ -328,9 +329,16 @@ export interface DecisionsStream {
 /** The stream of decisions, as far as erasing needs it. A rejection means that it could not be asked. */
 export interface ErasableStream {
   /** Returns undefined if there is no stream. */
-  inspect(): Promise<(StreamExtent & { readonly deniesPurge: boolean }) | undefined>;
-  /** Returns the first message at or after a sequence. */
-  nextFrom(sequence: number): Promise<{ readonly name: string; readonly sequence: number } | undefined>;
+  inspect(): Promise<(StreamExtent & { readonly storage: StreamStorage }) | undefined>;
+  /** Lists the streams of the account that copy it. Undefined if JetStream does not say. */
+  copies(): Promise<readonly StreamCopy[] | undefined>;
+  /** Returns the first message at or after a sequence whose name matches a pattern. */
+  nextFrom(
+    sequence: number,
+    pattern: string,
+  ): Promise<{ readonly name: string; readonly sequence: number } | undefined>;
+  /** Removes one message. Returns whether it was there. */
+  delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean>;
   /**
    * Removes the messages of the names that match a pattern, and returns their number.
    * @param before removes only those before this sequence. At least 2: nats-server 2.9 takes 1 for no limit.

@@ -1,4 +1,5 @@
 import { BadInputError } from './errors.ts';
+import type { StreamCopy, StreamStorage } from './stream-storage.ts';
 import type { Subjects } from './subjects.ts';
 
 /**
@@ -47,13 +48,13 @@ export function decisionsStreamSettings(subjects: Pick<Subjects, 'prefix' | 'dec
     max_msgs_per_subject: 1,
     discard: 'new',
     discard_new_per_subject: true,
-    // Only the decisions of retired registers are ever removed: the members purge them.
     retention: 'limits',
     max_age: 0,
     max_msgs: -1,
     max_bytes: -1,
-    deny_delete: true,
-    deny_purge: false,
+    // The members delete the decisions of retired registers. A purge can move consumers, and overwrites nothing.
+    deny_delete: false,
+    deny_purge: true,
     allow_rollup_hdrs: false,
     // Members read single registers.
     allow_direct: true,
@@ -73,12 +74,16 @@ export interface StreamCheckRequest {
 
 /** How far a member has removed retired decisions from the stream. Only the one that takes the writes does that. */
 export interface StreamErasure {
-  /** Whether the stream forbids it, as those do that releases before 0.2.0 have created. */
+  /** Whether they cannot be removed at all. */
   readonly deniesPurge: boolean;
   /** The stream has no decision that the first so many entries of the log of retirement cover. */
   readonly erasedEntries: number;
   /** Why the last attempt failed, as a sentence. */
   readonly problem?: string | undefined;
+  /** Absent at releases before 0.3.0. */
+  readonly storage?: StreamStorage;
+  /** Absent if the member cannot find them. */
+  readonly copies?: readonly StreamCopy[] | undefined;
 }
 
 export interface StreamCheck {

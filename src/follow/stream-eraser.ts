@@ -3,42 +3,33 @@ import { asError } from '../contract/thrown.ts';
 import type { Clock, ErasableStream, Store } from '../ports.ts';
 import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
-import { isPassed, isReached, type Run, StreamIndex } from './stream-index.ts';
-import type { StoredDecision } from './stream-sweep.ts';
+import { isReached, StreamIndex } from './stream-index.ts';
+import { PURGER } from './stream-purger.ts';
+import { DELETER, READ_PAUSE_MS, type Remover, type Turn } from './stream-removal.ts';
 import { walk } from './stream-walk.ts';
 
 /*
- * The member that takes the writes purges retired decisions from the stream. It learns the name at each sequence from
+ * The member that takes the writes removes retired decisions from the stream. It learns the name at each sequence from
  * JetStream's acknowledgements, and reads the sequences whose acknowledgement it has missed: all of them after a start.
  *
- * There are two kinds of purge, and neither can match a live decision:
- *
- * - Everything below a name with a mark, up to the first message there that is not retired. This is the fast way.
- * - A pattern that matches retired names only. This is for whole names, and for the messages after that first one.
- *
- * A purge can hold up the stream, so each is followed by a pause in proportion to its duration.
+ * Removing can hold up the stream, so each request is followed by a pause as long as itself.
  */
 
 const IDLE_PAUSE_MS = 1_000;
 const BUSY_PAUSE_MS = 100;
 /** The pause after a failure. NATS logs each request that it denies. */
 const FAILED_PAUSE_MS = 30_000;
-/** The pause after a batch of messages was read: at most 12,800 a second. */
-const READ_PAUSE_MS = 20;
-/** The time by which a replica of the stream may be behind its acknowledgements. */
-const REPLICA_MS = 1_000;
-const PAUSE_PER_PURGE_TIME = 2;
-/** The time after which reading, or purging patterns, gives the other work a turn. */
+/** The time after which one kind of work gives the others a turn. */
 const TURN_MS = 2_000;
-/** The number of waiting patterns at which no more are looked for. */
-const PATTERNS_MAX = 4_096;
+
+const REMOVERS = { delete: DELETER, purge: PURGER } as const;
 
 export interface StreamEraserOptions {
   readonly store: Pick<Store, 'retired' | 'load'>;
   readonly stream: ErasableStream;
   readonly clock: Clock;
   readonly isInCharge: () => boolean;
-  /** Called when more messages are gone than this member has purged. They may be lost. */
+  /** Called when more messages are gone than this member has removed. They may be lost. */
   readonly onUnexplainedGaps: () => void;
 }
 
@@ -46,17 +37,23 @@ export interface StreamEraserOptions {
 export class StreamEraser {
   readonly #options: StreamEraserOptions;
   #index: StreamIndex | undefined;
-  #created = '';
+  /** Identifies the stream that this member erases. Undefined if it erases none. */
+  #created: string | undefined;
   #lastAcknowledged = 0;
   /** The number of sequences without a message that are accounted for. */
   #holes = 0;
-  #erasedEntries = 0;
   #problem: string | undefined;
   #isOver = false;
   #endPause: () => void = () => undefined;
 
   constructor(options: StreamEraserOptions) {
     this.#options = options;
+  }
+
+  /** The number of entries of the log of retirement that are done. Undefined unless this member has a stream to erase. */
+  get erasedEntries(): number | undefined {
+    if (this.#created === undefined || !this.#options.isInCharge()) return undefined;
+    return this.#index?.erasedEntries ?? 0;
   }
 
   /** Erases until `stop` is called. */
@@ -88,51 +85,53 @@ export class StreamEraser {
 
   /** Forgets which name is at which sequence, because the stream may have lost its tail and reused the sequences. */
   forget(): void {
+    if (this.#index !== undefined) this.#index.isValid = false;
     this.#index = undefined;
-    this.#erasedEntries = 0;
   }
 
-  /** Reports how far this member has erased the stream. Undefined if there is no stream. */
+  /** Reports how far this member has erased the stream, and what may be left. Undefined if there is no stream. */
   async erasure(): Promise<StreamErasure | undefined> {
-    const extent = await this.#options.stream.inspect();
+    const { stream } = this.#options;
+    const [extent, copies] = await Promise.all([stream.inspect(), stream.copies()]);
     if (extent === undefined) return undefined;
-    const erasedEntries = extent.created === this.#created ? this.#erasedEntries : 0;
-    return { deniesPurge: extent.deniesPurge, erasedEntries, problem: this.#problem };
+    const { created, storage } = extent;
+    const erasedEntries = (created === this.#created && this.erasedEntries) || 0;
+    return { deniesPurge: storage.removal === 'none', erasedEntries, problem: this.#problem, storage, copies };
   }
 
   /** Does some of the work. Returns whether more is left. */
   async #step(): Promise<boolean> {
-    const index = await this.#currentIndex();
-    if (index === undefined) return false;
+    const remover = await this.#look();
+    const index = this.#index;
+    if (remover === undefined || index === undefined) return false;
     // Marks may move faster than their messages go. Finish these rules first, so that there is progress to report.
-    if (this.#erasedEntries === index.rules.entries) await this.#takeRules(index);
+    if (index.sortedEntries === index.rules.entries) await this.#takeRules(index);
     if (!index.hasNews) return false;
-    const isRead = await this.#readUnread(index);
-    for (const scope of index.scopes) await this.#purgePassed(index, scope);
-    for (const scope of isRead ? index.scopes : []) await this.#sortOutReached(index, scope);
-    await this.#purgePatterns(index);
+    const isRead = await this.#readUnread(this.#beginTurn(index));
+    for (const scope of isRead ? index.scopes : []) await remover.removePassed(this.#beginTurn(index), scope);
     const hasRetired = (scope: string) => index.runsOf(scope).some((run) => isReached(scope, run, index.rules));
-    if (!isRead || index !== this.#index || index.patterns.size > 0 || index.scopes.some(hasRetired)) return true;
-    this.#erasedEntries = index.rules.entries;
-    index.hasNews = index.unread.length > 0;
+    if (isRead && !index.scopes.some(hasRetired)) index.sortedEntries = index.rules.entries;
+    await this.#removePatterns(this.#beginTurn(index), remover);
+    if (!isRead || index.patterns.size > 0 || index.scopes.some(hasRetired)) return true;
+    index.hasNews = index.unread.length > 0 || index.sortedEntries < index.rules.entries;
     return false;
   }
 
-  /** Returns the index of the stream as it is now. Undefined if this member has nothing to erase, or cannot. */
-  async #currentIndex(): Promise<StreamIndex | undefined> {
+  /** Brings the index up to the end of the stream. Returns how to erase; undefined if this member need not, or cannot. */
+  async #look(): Promise<Remover | undefined> {
     const { store, stream, isInCharge, onUnexplainedGaps } = this.#options;
     const known = this.#index?.last ?? 0;
     const extent = store.retired.size > 0 && isInCharge() ? await stream.inspect() : undefined;
-    if (extent?.created !== this.#created || extent.lastSequence < known) this.forget();
+    if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
+    this.#created = extent?.created;
     if (extent === undefined) return undefined;
-    const { created, holes = 0, lastSequence, deniesPurge } = extent;
+    const { holes = 0, lastSequence, storage } = extent;
     if (holes > this.#holes) onUnexplainedGaps();
     this.#holes = holes;
-    this.#created = created;
-    if (deniesPurge || this.#isOver) return undefined;
+    if (storage.removal === 'none' || this.#isOver) return undefined;
     this.#index ??= new StreamIndex(store.retired);
     this.#index.reach(lastSequence);
-    return this.#index;
+    return REMOVERS[storage.removal];
   }
 
   async #takeRules(index: StreamIndex): Promise<void> {
@@ -147,103 +146,56 @@ export class StreamEraser {
   }
 
   /** Reads messages that the index lacks. Returns whether it has reached the end of the stream. */
-  async #readUnread(index: StreamIndex): Promise<boolean> {
-    const isTurnOver = this.#beginTurn(index);
+  async #readUnread({ stream, index, isOver }: Turn): Promise<boolean> {
     for (let range = index.unread[0]; range !== undefined; range = index.unread[0]) {
-      for await (const messages of this.#walk(range.from, range.to)) {
+      for await (const messages of walk((from) => stream.nextFrom(from, '>'), range.from, range.to)) {
         for (const { name, sequence } of messages) {
           if (sequence <= range.to) index.add(name, sequence);
           range.from = sequence + 1;
         }
-        if (isTurnOver()) return false;
+        if (isOver()) return false;
         await this.#pause(READ_PAUSE_MS);
       }
-      // Either the rest is purged, or a replica is behind. The range stays unread until a later message tells which.
+      // The rest is removed, unless a new leader is behind. The range stays unread until a later message tells which.
       if (range.from <= range.to) return true;
       index.unread.shift();
     }
     return true;
   }
 
-  /** Purges the first runs of a scope, as far as its marks have passed them entirely. */
-  async #purgePassed(index: StreamIndex, scope: string): Promise<void> {
-    const { retired } = this.#options.store;
-    const runs = index.runsOf(scope);
-    const end = runs.findIndex((run) => !isRead(index, run) || !isPassed(scope, run, retired));
-    const passed = runs.slice(0, end === -1 ? undefined : end).map((run) => ({ run, count: run.count }));
-    const last = passed.at(-1)?.run.last;
-    if (last === undefined) return;
-    await this.#purgeUpTo(index, scope, last);
-    for (const { run, count } of passed) if (run.count === count) index.trim(scope, run, retired);
-  }
-
-  /** Reads the runs that have retired messages, but could not be purged as a whole. */
-  async #sortOutReached(index: StreamIndex, scope: string): Promise<void> {
-    for (const [at, run] of index.runsOf(scope).entries()) {
-      if (index !== this.#index || index.patterns.size >= PATTERNS_MAX) return;
-      if (isReached(scope, run, index.rules)) await this.#sortOut(index, scope, run, at === 0 && isRead(index, run));
+  /** Works on the patterns in rotation, so that a large one does not hold up a small one. */
+  async #removePatterns(turn: Turn, remover: Remover): Promise<void> {
+    const { patterns } = turn.index;
+    for (const [pattern, waiting] of [...patterns]) {
+      if (turn.isOver()) return;
+      const { arrivals } = waiting;
+      const isEmpty = await remover.removeMatching(turn, pattern);
+      patterns.delete(pattern);
+      if (!isEmpty || waiting.arrivals > arrivals) patterns.set(pattern, waiting);
     }
   }
 
-  /** @param isFirst whether the scope has no live message before the run. */
-  async #sortOut(index: StreamIndex, scope: string, run: Run, isFirst: boolean): Promise<void> {
-    const { first, last, count } = run;
-    let all = await this.#readAll(first, last);
-    if ((all.at(-1)?.sequence ?? 0) < last) {
-      await this.#pause(REPLICA_MS);
-      all = await this.#readAll(first, last);
-    }
-    const messages = all.filter(({ name, sequence }) => sequence <= last && name.startsWith(`${scope}.`));
-    const live = isFirst ? messages.findIndex(({ name }) => !index.rules.covers(name)) : 0;
-    const leading = messages.splice(0, live === -1 ? messages.length : live).at(-1);
-    if (leading !== undefined) await this.#purgeUpTo(index, scope, leading.sequence);
-    for (const { name } of messages) if (index.rules.covers(name)) index.addPatternOf(name);
-    if (run.count === count) index.trim(scope, run, index.rules);
-    await this.#pause(READ_PAUSE_MS);
-  }
-
-  async #readAll(from: number, to: number): Promise<readonly StoredDecision[]> {
-    const messages: StoredDecision[] = [];
-    for await (const some of this.#walk(from, to)) messages.push(...some);
-    return messages;
-  }
-
-  async #purgePatterns(index: StreamIndex): Promise<void> {
-    const isTurnOver = this.#beginTurn(index);
-    for (const pattern of index.patterns) {
-      if (isTurnOver()) return;
-      // A late message that arrives during the purge adds the pattern again.
-      index.patterns.delete(pattern);
-      await this.#purge(pattern).catch((error: unknown) => {
-        index.patterns.add(pattern);
-        throw error;
-      });
-    }
-  }
-
-  /** Purges a scope up to a sequence, unless the sequences may have another meaning by now. */
-  async #purgeUpTo(index: StreamIndex, scope: string, last: number): Promise<void> {
-    const extent = await this.#options.stream.inspect();
-    if (extent?.created !== this.#created || extent.lastSequence < last) this.forget();
-    if (index === this.#index) await this.#purge(`${scope}.>`, last + 1);
-  }
-
-  async #purge(pattern: string, before?: number): Promise<void> {
+  #beginTurn(index: StreamIndex): Turn {
     const { stream, clock } = this.#options;
-    const startedMs = clock.now();
-    const purged = await stream.purge(pattern, before);
-    this.#holes += purged;
-    await this.#pause(PAUSE_PER_PURGE_TIME * (clock.now() - startedMs));
-  }
-
-  #walk(from: number, to: number): AsyncIterable<readonly StoredDecision[]> {
-    return walk((sequence) => this.#options.stream.nextFrom(sequence), from, to);
-  }
-
-  #beginTurn(index: StreamIndex): () => boolean {
-    const { clock } = this.#options;
     const endMs = clock.now() + TURN_MS;
-    return () => clock.now() > endMs || index !== this.#index;
+    return {
+      stream,
+      index,
+      isOver: () => clock.now() > endMs || !index.isValid,
+      isCurrent: async () => {
+        const known = index.last;
+        const extent = await stream.inspect();
+        if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
+        return index.isValid;
+      },
+      remove: async (request) => {
+        const startedMs = clock.now();
+        const removed = await request();
+        this.#holes += removed;
+        await this.#pause(clock.now() - startedMs);
+      },
+      pause: (forMs) => this.#pause(forMs),
+    };
   }
 
   /** Waits, unless the eraser is stopped. */
@@ -257,9 +209,4 @@ export class StreamEraser {
       };
     });
   }
-}
-
-/** Returns whether the index knows every message up to the end of a run. */
-function isRead({ unread }: StreamIndex, { last }: Run): boolean {
-  return last < (unread[0]?.from ?? Number.POSITIVE_INFINITY);
 }

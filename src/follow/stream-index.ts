@@ -2,16 +2,16 @@ import { numberIn, timeIn } from '../protocol/marks.ts';
 import { type Retired, type Retirement, Retirements } from '../protocol/retirement.ts';
 
 /*
- * JetStream purges by a subject filter, and up to a sequence. It cannot compare tokens with a mark. So this index keeps,
- * for each name with a mark (a scope) and each 1,024 sequences, the lowest and the highest token below that name. Those
- * tell which part of the stream a mark has passed, without reading it again.
+ * JetStream finds messages by a subject filter, and cannot compare tokens with a mark. So this index keeps, for each name
+ * with a mark (a scope) and each 1,024 sequences, the lowest and the highest token below that name. Those tell which part
+ * of the stream a mark has passed, without reading it again.
  *
  * The index may claim messages that are gone. It never omits a live message below a scope, except in `unread`.
  */
 
 const RUN_SEQUENCES = 1_024;
-/** With more new rules for whole names, reading the stream again is cheaper than two purges for each. */
-const PURGED_UNSEEN_MAX = 500;
+/** With more new rules for whole names, reading the stream again is cheaper than two searches for each. */
+const SEARCHED_MAX = 500;
 /** The forms of tokens that are no stem and number: those with a time, and those that no mark compares. */
 const TIME = ':time';
 const OTHER = ':other';
@@ -25,12 +25,23 @@ export interface Run {
   readonly tokens: Map<string, { min: number; max: number }>;
 }
 
+/** A pattern that matches retired names only, and may have messages. */
+interface Waiting {
+  /** The first so many entries of the log did not wait for it. */
+  readonly afterEntries: number;
+  /** Grows with each message, which shows whether one has arrived during a request. */
+  arrivals: number;
+}
+
 /** Tracks where a stream has messages that are retired, or that a mark will retire. */
 export class StreamIndex {
   /** The rules that it works with. They may be older than the store's. */
   readonly rules = new Retirements();
-  /** Patterns that match retired names only, and may have messages. */
-  readonly patterns = new Set<string>();
+  readonly patterns = new Map<string, Waiting>();
+  /** All that the first so many entries of the log cover is removed, or matches one of the `patterns`. */
+  sortedEntries = 0;
+  /** False once the stream may have reused the sequences. */
+  isValid = true;
   /** The sequences up to `last` whose messages are not known, in order. */
   unread: { from: number; readonly to: number }[] = [];
   last = 0;
@@ -49,6 +60,25 @@ export class StreamIndex {
     return [...this.#runs.keys()];
   }
 
+  /** The stream has nothing that the first so many entries of the log cover. */
+  get erasedEntries(): number {
+    let entries = this.sortedEntries;
+    for (const { afterEntries } of this.patterns.values()) entries = Math.min(entries, afterEntries);
+    return entries;
+  }
+
+  /** Returns whether a mark of a scope has passed a name below it. */
+  isPassed(scope: string, name: string): boolean {
+    const [form, value] = this.#read(
+      scope,
+      name
+        .slice(scope.length + 1)
+        .split('.', 1)
+        .join(),
+    );
+    return value < markOf(this.rules, scope, form) && this.rules.covers(name);
+  }
+
   /** Returns the runs of a scope, in order. */
   runsOf(scope: string): readonly Run[] {
     return [...(this.#runs.get(scope)?.values() ?? [])].sort((a, b) => a.first - b.first);
@@ -59,7 +89,7 @@ export class StreamIndex {
     const wholes = rules.filter(({ kind }) => kind === 'name');
     const marks = rules.filter((rule) => rule.kind === 'time' || rule.kind === 'number');
     const isStale =
-      wholes.length > PURGED_UNSEEN_MAX ||
+      wholes.length > SEARCHED_MAX ||
       wholes.some(({ name }) => this.#mayHoldUpMark(name)) ||
       marks.some((mark) => markOf(this.rules, mark.name, mark.kind === 'time' ? TIME : mark.stem) === 0);
     this.rules.apply(rules, entries);
@@ -70,7 +100,7 @@ export class StreamIndex {
       this.unread = [{ from: 1, to: this.last }];
       return;
     }
-    for (const { name } of wholes) this.patterns.add(name).add(`${name}.>`);
+    for (const pattern of wholes.flatMap(({ name }) => [name, `${name}.>`])) this.#addPattern(pattern);
     for (const scope of wholes.length === 0 ? [] : this.scopes) if (this.rules.covers(scope)) this.#runs.delete(scope);
   }
 
@@ -106,10 +136,10 @@ export class StreamIndex {
   addPatternOf(name: string): void {
     let end = name.indexOf('.');
     while (end !== -1 && !this.rules.covers(name.slice(0, end))) end = name.indexOf('.', end + 1);
-    this.patterns.add(end === -1 ? name : `${name.slice(0, end)}.>`);
+    this.#addPattern(end === -1 ? name : `${name.slice(0, end)}.>`);
   }
 
-  /** Records that the messages of a run that some marks have passed are purged, or are in `patterns`. */
+  /** Records that the messages of a run that some marks have passed are removed, or are in `patterns`. */
   trim(scope: string, { first, tokens }: Run, marks: Retired): void {
     for (const [form, range] of tokens) {
       range.min = Math.max(range.min, markOf(marks, scope, form));
@@ -118,6 +148,12 @@ export class StreamIndex {
     const runs = this.#runs.get(scope);
     if (tokens.size === 0) runs?.delete(Math.floor(first / RUN_SEQUENCES));
     if (runs?.size === 0) this.#runs.delete(scope);
+  }
+
+  #addPattern(pattern: string): void {
+    const waiting = this.patterns.get(pattern) ?? { afterEntries: this.sortedEntries, arrivals: 0 };
+    waiting.arrivals += 1;
+    this.patterns.set(pattern, waiting);
   }
 
   /** Returns whether a name may be the reason why its parent cannot be purged by sequence. */

@@ -167,7 +167,7 @@ export class StreamKeeper {
     return true;
   }
 
-  /** Returns whether the others have a rule of retirement that this member lacks. It would refill what they purge. */
+  /** Returns whether the others have a rule of retirement that this member lacks. It would refill what they remove. */
   async #lacksRules(): Promise<boolean> {
     const { store, read } = this.#options;
     const { entries } = store.retired;

@@ -2,8 +2,8 @@
 const AT_ONCE = 256;
 
 /**
- * Reads the messages of a stream that may have long gaps, in order and many at once. A replica that is behind may
- * answer, so the walk can end early, but it skips no message.
+ * Reads the messages of a stream that may have long gaps, in order and many at once. A leader that is new may be
+ * behind, so the walk can end early, but it skips no message.
  * @param nextFrom returns the first message at or after a sequence.
  * @returns batches of messages. The last message is at or after `to`, unless the stream seemed to end before.
  */

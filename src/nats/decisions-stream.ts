@@ -1,17 +1,15 @@
-import { randomUUID } from 'node:crypto';
 import type { Msg } from 'nats';
 import { z } from 'zod';
 import {
-  type StreamAddress,
   type StreamCheck,
   type StreamCheckRequest,
   type StreamErasure,
   streamAddressOf,
 } from '../contract/decisions-stream.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
+import { copyOf, keepsAll, type StreamInfo, storageOf } from '../contract/stream-storage.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
-import { ask } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
 import type { DecisionsStream, ErasableStream, StreamExtent, StreamFault } from '../ports.ts';
@@ -24,14 +22,17 @@ import {
   type DecisionPublisherOptions,
 } from './decision-publisher.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
+import { type Refusable, StreamApi } from './stream-api.ts';
 import { sentenceOfFault, sentenceOfStreamElsewhere } from './stream-faults.ts';
+import { StreamMessages } from './stream-messages.ts';
 import { serveCommand } from './tools.ts';
 
-const ANSWER_TIMEOUT_MS = 5_000;
 /** A purge of millions of messages takes a while. */
 const PURGE_TIMEOUT_MS = 60_000;
 const STREAM_NOT_FOUND = 10_059;
-const NO_MESSAGE = 404;
+const SEQUENCE_NOT_FOUND = 10_043;
+/** JetStream's words for a message that is gone, where it has only a general code. */
+const NOTHING_TO_DELETE = /no message found|stream store EOF|message not found/;
 
 export interface NatsDecisionsStreamOptions
   extends Omit<DecisionPublisherOptions, 'hasStream' | 'probes'>,
@@ -53,31 +54,34 @@ export interface StreamListener {
   erasure(): Promise<StreamErasure | undefined>;
 }
 
-/**
- * The stream of decisions in JetStream. It uses the API of JetStream directly, because the library would listen for
- * answers on `_INBOX.>`, which members may not.
- */
+/** The stream of decisions in JetStream. */
 export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   /** Publishes the decisions of the member, whether or not there is a stream. */
   readonly publisher: DecisionPublisher;
   readonly #options: NatsDecisionsStreamOptions;
   readonly #subjects: Subjects;
-  readonly #stream: StreamAddress;
+  readonly #api: StreamApi;
+  readonly #messages: StreamMessages;
   readonly #acknowledgements: StreamAcknowledgements;
   #isThere = false;
   /** Whether the next decision asks for an acknowledgement, to detect a stream that requests do not reach. */
   #isProbeDue = false;
+  /** Describes a stream that stores this member's decisions, although its requests find none. */
+  #elsewhere: string | undefined;
 
   constructor(options: NatsDecisionsStreamOptions) {
     this.#options = options;
     const hasStream = () => this.#isThere;
     this.publisher = createDecisionPublisher({ ...options, hasStream, probes: () => this.#takeProbe() });
     this.#subjects = subjectsOf(options.prefix);
-    this.#stream = streamAddressOf(this.#subjects, options.domain);
-    const { connection, domain } = options;
+    const { connection, domain, member } = options;
+    const address = streamAddressOf(this.#subjects, domain);
+    const onFailure = (subject: string, error: unknown) => this.#drop(subject, error);
+    this.#api = new StreamApi({ connection, subjects: this.#subjects, address, member, onFailure });
+    this.#messages = new StreamMessages(this.#api);
     this.#acknowledgements = new StreamAcknowledgements({
       ...options,
-      stream: this.#stream.name,
+      stream: this.#api.name,
       hasStream,
       domainOf: () =>
         domain ?? (connection.info?.jetstream ? (connection.info as { domain?: string }).domain : undefined),
@@ -128,8 +132,11 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     const info = await this.#askForInfo();
     const extent = info && extentOf(info);
     // A stream acknowledged a decision between two requests that found none, so requests do not reach it.
-    if (extent === undefined && unexpected !== undefined)
-      this.#acknowledgements.tell(sentenceOfStreamElsewhere(this.#stream.name, unexpected.domain));
+    if (extent !== undefined) this.#elsewhere = undefined;
+    else if (unexpected !== undefined) {
+      this.#elsewhere = sentenceOfStreamElsewhere(this.#api.name, unexpected.domain);
+      this.#acknowledgements.tell(this.#elsewhere);
+    }
     this.#isThere = extent !== undefined;
     this.#isProbeDue = !this.#isThere;
     return extent;
@@ -153,81 +160,70 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   report(fault: StreamFault): void {
     // If JetStream has given a reason, that was reported already.
     if (fault.type === 'ignored' && this.#acknowledgements.refusal !== undefined) return;
-    this.#acknowledgements.tell(sentenceOfFault(fault, this.#stream.name, this.#subjects), fault.type);
+    this.#acknowledgements.tell(sentenceOfFault(fault, this.#api.name, this.#subjects), fault.type);
     if (fault.type !== 'lost')
       this.#options.counts.refusedByStream += fault.type === 'blocked' ? fault.names.length : 1;
   }
 
   async inspect(): ReturnType<ErasableStream['inspect']> {
-    const info = this.#options.isDenied() ? undefined : await this.#askForInfo();
-    return info && { ...extentOf(info), deniesPurge: info.config.deny_purge === true };
+    const { name } = this.#api;
+    if (this.#options.isDenied())
+      throw new Error(`No member may ask whether there is a stream. ${this.#api.permit(`STREAM.INFO.${name}`)}`);
+    const info = await this.#askForInfo();
+    if (info === undefined && this.#elsewhere !== undefined) throw new Error(this.#elsewhere);
+    return info && { ...extentOf(info), storage: storageOf(info) };
   }
 
-  async nextFrom(sequence: number): ReturnType<ErasableStream['nextFrom']> {
-    const request = { seq: sequence, next_by_subj: this.#subjects.decidedOf('>') };
-    const { headers } = await this.#askToErase('DIRECT.GET', request, ANSWER_TIMEOUT_MS);
-    if (headers?.code === NO_MESSAGE) return undefined;
-    const found = Number(headers?.get('Nats-Sequence'));
-    if (headers && found >= sequence)
-      return { name: this.#subjects.nameIn(headers.get('Nats-Subject')), sequence: found };
-    throw new Error(`JetStream did not return message ${sequence} of the stream of decisions: ${headers?.description}`);
-  }
-
-  async purge(pattern: string, before?: number): Promise<number> {
-    const request = { filter: this.#subjects.decidedOf(pattern), seq: before };
-    const answer = await this.#askToErase('STREAM.PURGE', request, PURGE_TIMEOUT_MS);
-    const { error, purged = 0 } = answer.json<Pick<StreamInfo, 'error'> & { readonly purged?: number }>();
-    if (error !== undefined) throw new Error(`JetStream did not purge the stream of decisions: ${error.description}`);
-    return purged;
-  }
-
-  #askToErase(verb: string, request: object, timeoutMs: number): Promise<Msg> {
-    const { api, name } = this.#stream;
-    return this.#ask(`${api}.${verb}.${name}`, JSON.stringify(request), timeoutMs).catch((cause: unknown) => {
-      const sentence = `JetStream gave no answer. If NATS restricts the members, permit them to publish to ${api}.STREAM.PURGE.${name} and ${api}.DIRECT.GET.${name}.`;
-      throw new Error(sentence, { cause });
-    });
-  }
-
-  async #askForInfo(): Promise<StreamInfo | undefined> {
-    try {
-      const answer = await this.#ask(`${this.#stream.api}.STREAM.INFO.${this.#stream.name}`);
-      const { error, ...info } = answer.json<StreamInfo>();
-      if (error === undefined) return info;
-      if (error.err_code === STREAM_NOT_FOUND) return undefined;
-      throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
-    } catch (error) {
-      // JetStream is off.
-      if (natsFaultOf(error) === 'no-responders') return undefined;
-      throw error;
+  async copies(): ReturnType<ErasableStream['copies']> {
+    type Page = { readonly total: number; readonly streams?: readonly StreamInfo[] | null; readonly missing?: unknown };
+    const all: StreamInfo[] = [];
+    for (;;) {
+      const answer = await this.#api.ask('STREAM.LIST', { offset: all.length }).catch(() => undefined);
+      const page = answer?.json<Page>();
+      // The settings of a stream whose servers are down are missing.
+      if (!page?.streams?.length || page.missing) return undefined;
+      if (all.push(...page.streams) >= page.total) return all.flatMap((info) => copyOf(info, this.#api.name) ?? []);
     }
   }
 
   async placeOf(name: string): ReturnType<DecisionsStream['placeOf']> {
-    const subject = this.#subjects.decidedOf(name);
-    const { headers } = await this.#ask(`${this.#stream.api}.DIRECT.GET.${this.#stream.name}.${subject}`);
-    if (headers?.get('Nats-Subject') === subject) {
-      // Releases of the server write the same time with other separators, and with or without a zone of zeros.
-      const stamp = headers.get('Nats-Time-Stamp').replace(/\D/g, '').replace(/0+$/, '');
-      return { sequence: Number(headers.get('Nats-Sequence')), stamp };
-    }
-    if (headers?.code === NO_MESSAGE) return undefined;
-    throw new Error(
-      `JetStream did not say whether the stream of decisions has register ${name}: ${headers?.description}`,
-    );
+    const found = await this.#messages.find({ last_by_subj: this.#subjects.decidedOf(name) });
+    return found && { sequence: found.sequence, stamp: found.stamp };
   }
 
-  async #ask(subject: string, payload?: string, timeout = ANSWER_TIMEOUT_MS): Promise<Msg> {
-    const reply = this.#subjects.answerTo(this.#options.member, randomUUID());
+  async nextFrom(sequence: number, pattern: string): ReturnType<ErasableStream['nextFrom']> {
+    const found = await this.#messages.find({ seq: sequence, next_by_subj: this.#subjects.decidedOf(pattern) });
+    return found && { name: this.#subjects.nameIn(found.subject), sequence: found.sequence };
+  }
+
+  async delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {
+    const request = { seq: sequence, no_erase: how === 'unlink' };
+    const { error } = (await this.#api.ask(`STREAM.MSG.DELETE.${this.#api.name}`, request)).json<Refusable>();
+    if (error === undefined) return true;
+    if (error.err_code === SEQUENCE_NOT_FOUND || NOTHING_TO_DELETE.test(error.description)) return false;
+    throw new Error(`JetStream did not delete a message of the stream of decisions: ${error.description}`);
+  }
+
+  async purge(pattern: string, before?: number): Promise<number> {
+    const request = { filter: this.#subjects.decidedOf(pattern), seq: before };
+    const answer = await this.#api.ask(`STREAM.PURGE.${this.#api.name}`, request, { timeoutMs: PURGE_TIMEOUT_MS });
+    const { error, purged = 0 } = answer.json<Refusable & { readonly purged?: number }>();
+    if (error !== undefined) throw new Error(`JetStream did not purge the stream of decisions: ${error.description}`);
+    return purged;
+  }
+
+  async #askForInfo(): Promise<StreamInfo | undefined> {
     try {
-      const options = { timeout, noMux: true, reply };
-      const request = () => this.#options.connection.request(subject, payload, options);
-      return await ask(this.#options.connection, request, (error) => this.#drop(subject, error));
+      const { error, ...info } = (await this.#api.ask(`STREAM.INFO.${this.#api.name}`)).json<StreamInfo & Refusable>();
+      if (error?.err_code === STREAM_NOT_FOUND) return undefined;
+      if (error !== undefined)
+        throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
+      this.#messages.probe();
+      return info;
     } catch (error) {
-      if (natsFaultOf(error) !== 'timeout') throw error;
-      const { api, name } = this.#stream;
-      const sentence = `JetStream gave no answer. If NATS restricts the members, permit them to publish to ${api}.STREAM.INFO.${name} and ${api}.DIRECT.GET.${name}.>.`;
-      throw new Error(sentence, { cause: error });
+      // JetStream is off.
+      if (natsFaultOf(error) === 'no-responders') return undefined;
+      throw error;
     }
   }
 
@@ -254,20 +250,8 @@ const CHECK: z.ZodType<StreamCheckRequest> = z.object({ after: z.int().nonnegati
 
 const ERASURE = z.object({ erasure: z.literal(true) });
 
-interface StreamInfo {
-  readonly error?: { readonly err_code: number; readonly description: string };
-  readonly created: string;
-  readonly config: {
-    readonly retention: string;
-    readonly discard: string;
-    readonly max_age: number;
-    readonly deny_purge?: boolean;
-  };
-  readonly state: { readonly last_seq: number; readonly messages: number };
-}
-
-function extentOf({ created, config, state }: StreamInfo): StreamExtent {
+function extentOf(info: StreamInfo): StreamExtent {
+  const { created, state } = info;
   // If an operator has told the stream to drop old messages, those are not lost, and must not be published again.
-  const keepsAll = config.retention === 'limits' && config.discard === 'new' && config.max_age === 0;
-  return { created, lastSequence: state.last_seq, holes: keepsAll ? state.last_seq - state.messages : undefined };
+  return { created, lastSequence: state.last_seq, holes: keepsAll(info) ? state.last_seq - state.messages : undefined };
 }

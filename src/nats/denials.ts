@@ -35,9 +35,12 @@ export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX)
       // The state of the stream of decisions.
       `$JS.API.STREAM.INFO.${stream}`,
       `$JS.API.DIRECT.GET.${stream}.>`,
-      // Erasing retired decisions from it.
+      `$JS.API.STREAM.MSG.GET.${stream}`,
+      // Erasing retired decisions from it, and finding its mirrors.
       `$JS.API.DIRECT.GET.${stream}`,
+      `$JS.API.STREAM.MSG.DELETE.${stream}`,
       `$JS.API.STREAM.PURGE.${stream}`,
+      '$JS.API.STREAM.LIST',
     ],
     subscribe: [`_${prefix}.${member}.>`, `_${prefix}.@.>`, ...requests, inboxOf(member, '>'), '$SRV.>'],
   };
@@ -102,7 +105,7 @@ function ofSubscription(subject: string, member: MemberId, prefix: string): Deni
 
 function ofPublication(subject: string, member: MemberId, prefix: string): Denial | undefined {
   const { isInternal, firstHellos } = subjectsOf(prefix);
-  if (subject === firstHellos || isStreamQuestion(subject)) return undefined;
+  if (subject === firstHellos || isStreamQuestion(subject) || isDispensable(subject)) return undefined;
   if (isForErasing(subject)) return denial(subject, 'The stream of decisions keeps the values of retired registers.');
   if (subject.startsWith(`${prefix}.decided.`)) {
     const effect = 'The decisions of this member are not published, so subscribers miss them. The registers keep them.';
@@ -130,12 +133,17 @@ function ofPublication(subject: string, member: MemberId, prefix: string): Denia
 
 /** A denial of these is not reported: they matter only with a stream, and `stele stream repair` then names it. */
 function isStreamQuestion(subject: string): boolean {
-  return /^\$JS\.([^.]+\.)?API\./.test(subject) && !isForErasing(subject);
+  return /^\$JS\.([^.]+\.)?API\./.test(subject) && !isForErasing(subject) && !isDispensable(subject);
 }
 
 /** Without these, a member still keeps the stream complete. */
 function isForErasing(subject: string): boolean {
-  return /^\$JS\.([^.]+\.)?API\.(STREAM\.PURGE|DIRECT\.GET)\.[^.]+$/.test(subject);
+  return /^\$JS\.([^.]+\.)?API\.(STREAM\.PURGE|STREAM\.MSG\.DELETE|DIRECT\.GET)\.[^.]+$/.test(subject);
+}
+
+/** The roles of releases before 0.3.0 lack these. A member goes on without them, and says so where it matters. */
+function isDispensable(subject: string): boolean {
+  return /^\$JS\.([^.]+\.)?API\.STREAM\.(LIST|MSG\.GET\.[^.]+)$/.test(subject);
 }
 
 function denial(subjects: string, effect: string): Denial {

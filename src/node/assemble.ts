@@ -124,7 +124,12 @@ export async function assemble(
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(asError(error).message, runbook);
   };
-  const metrics = observe(member, { settings, dataDir, connection: nats.connection }, endings);
+  const metrics = observe(
+    member,
+    { settings, dataDir, connection: nats.connection },
+    () => eraser.erasedEntries,
+    endings,
+  );
   const stream = new NatsDecisionsStream({
     ...nats,
     member: id,
@@ -146,7 +151,7 @@ export async function assemble(
     positions: machine.positions,
     isHome: () => isHome(id, store.identity.members),
   });
-  const eraser = new StreamEraser({
+  const eraser: StreamEraser = new StreamEraser({
     store,
     stream,
     clock,
@@ -232,6 +237,7 @@ export async function assemble(
 function observe(
   member: Epochs,
   { settings, dataDir, connection }: Pick<ParsedNodeOptions, 'settings' | 'dataDir' | 'connection'>,
+  erasedInStream: () => number | undefined,
   endings: Endings,
 ): MemberMetrics {
   const metrics = new MemberMetrics({
@@ -240,6 +246,7 @@ function observe(
     settings,
     build: { version: VERSION, node: process.version, schema: SCHEMA_VERSION },
     disk: () => diskUsageOf(dataDir).catch(() => undefined),
+    erasedInStream,
   });
   member.subscribe(metrics.events.hear);
   const pulse = {

@@ -18,6 +18,8 @@ export interface Sources {
   readonly build: { readonly version: string; readonly node: string; readonly schema: number };
   /** The disk of the store. Undefined if the system does not report it. */
   readonly disk: () => Promise<Disk | undefined>;
+  /** How far the stream of decisions is erased. Undefined unless this member has to erase one. */
+  readonly erasedInStream?: () => number | undefined;
 }
 
 interface Disk {
@@ -64,6 +66,7 @@ export class MemberMetrics {
       ...this.events.metrics(),
       ...ofStore(now, usage),
       ...ofRetirement(now),
+      ofStream(this.#sources.erasedInStream?.()),
       ...this.#ofNats(),
     ];
     return formatMetrics(metrics, { cluster: now.cluster, member: now.member });
@@ -166,6 +169,11 @@ function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined): 
     metric('gauge', 'stele_disk_free_bytes', 'Free bytes of the disk.', bytes('freeBytes')),
     metric('gauge', 'stele_disk_size_bytes', 'Size of the disk.', bytes('totalBytes')),
   ];
+}
+
+function ofStream(erasedEntries: number | undefined): Metric {
+  const help = 'Changes of the rules whose decisions the stream no longer has.';
+  return metric('gauge', 'stele_stream_erased_entries', help, erasedEntries === undefined ? [] : [[{}, erasedEntries]]);
 }
 
 function ofRetirement({ retirement }: MemberStatus): Metric[] {

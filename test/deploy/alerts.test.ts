@@ -56,6 +56,10 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
     76,
     { [`stele_retirement_entries{${OF_N1}}`]: '5+1x90', [`stele_retirement_erased_entries{${OF_N1}}`]: '4x90' },
   ],
+  SteleStreamErasureBehind: [
+    76,
+    { [`stele_retirement_entries{${OF_N1}}`]: '5+1x90', [`stele_stream_erased_entries{${OF_N1}}`]: '4x90' },
+  ],
 };
 
 /** A busy cluster in which all is well, and whose writes changed hands once. */

@@ -1,25 +1,37 @@
 import { matcherOf } from '../../src/contract/patterns.ts';
 import type { ErasableStream } from '../../src/ports.ts';
 
-/** A stream in memory that can be purged, and whose answers can come from a replica that is behind. */
+/** A stream in memory that can be erased, and whose answers can come from a leader that is behind. */
 export class FakeErasableStream implements ErasableStream {
   messages: { name: string; sequence: number }[] = [];
   created = 0;
   lastSequence = 0;
-  /** The number of last sequences that the answering replica lacks. */
+  removal: 'delete' | 'purge' = 'delete';
+  /** The number of last sequences that the leader lacks. */
   lag = 0;
 
   async inspect() {
-    const { lastSequence } = this;
-    return { created: `${this.created}`, lastSequence, holes: lastSequence - this.messages.length, deniesPurge: false };
+    const [lastSequence, holes] = [this.lastSequence - this.lag, this.lastSequence - this.messages.length];
+    const storage = { removal: this.removal, hasGaps: holes > 0, deletesOnly: this.removal === 'delete', replicas: 1 };
+    return { created: `${this.created}`, lastSequence, holes, storage };
   }
 
-  async nextFrom(from: number) {
-    return this.messages.find(({ sequence }) => sequence >= from && sequence <= this.lastSequence - this.lag);
+  async copies() {
+    return [];
   }
 
-  async purge(pattern: string, before?: number) {
-    return this.remove(pattern, before).length;
+  async nextFrom(from: number, pattern: string) {
+    const [matches, last] = [matcherOf(pattern), this.lastSequence - this.lag];
+    return this.messages.find(({ name, sequence }) => sequence >= from && sequence <= last && matches(name));
+  }
+
+  async delete(deleted: number, _how: 'overwrite' | 'unlink') {
+    return this.remove(({ sequence }) => sequence === deleted) > 0;
+  }
+
+  async purge(pattern: string, before = Number.POSITIVE_INFINITY) {
+    const matches = matcherOf(pattern);
+    return this.remove(({ name, sequence }) => matches(name) && sequence < before);
   }
 
   append(name: string): void {
@@ -27,11 +39,10 @@ export class FakeErasableStream implements ErasableStream {
     this.messages.push({ name, sequence: this.lastSequence });
   }
 
-  /** Purges messages, and returns their names. */
-  protected remove(pattern: string, before = Number.POSITIVE_INFINITY): string[] {
-    const matches = matcherOf(pattern);
-    const gone = new Set(this.messages.filter(({ name, sequence }) => matches(name) && sequence < before));
-    this.messages = this.messages.filter((message) => !gone.has(message));
-    return [...gone].map(({ name }) => name);
+  /** Removes messages, and returns their number. */
+  protected remove(isGone: (message: { name: string; sequence: number }) => boolean): number {
+    const { length } = this.messages;
+    this.messages = this.messages.filter((message) => !isGone(message));
+    return length - this.messages.length;
   }
 }

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
@@ -9,34 +8,50 @@ import { undo } from '../support/undo.ts';
 
 const STREAM = 'register_decided';
 const PATIENT = { timeout: 90_000 };
+const OF_RELEASE_0_2 = { deny_delete: true, deny_purge: false };
+const WAY_OUT = /delete (it|the stream) and run `stele stream create`/i;
 
-async function startWorld(permissions = '') {
+/** @param denied the requests to JetStream that NATS does not permit the member. */
+async function startWorld(...denied: string[]) {
   const { config, remove } = await jetStreamConfig();
   undo.add(remove);
-  const embedding = await Embedding.begin({ config: `${config}\n${permissions}` });
+  const deny = JSON.stringify(['nothing', ...denied.map((verb) => `$JS.API.${verb}`)]);
+  const users = `{ user: all }, { user: member, password: member, permissions: { publish: { deny: ${deny} } } }`;
+  const embedding = await Embedding.begin({
+    config: `${config}\nno_auth_user: all\nauthorization { users: [${users}] }`,
+  });
   undo.add(() => embedding.end());
   const client = await embedding.connect();
   const { streams } = await client.jetstreamManager();
   const start = async () => {
-    const { node, events } = await embedding.node(await embedding.connect());
-    await expect.poll(() => node.status().takesWrites, PATIENT).toBe(true);
-    return events;
+    const lasting = { maxReconnectAttempts: -1, ignoreAuthErrorAbort: true };
+    const started = await embedding.node(await embedding.connect({ ...lasting, user: 'member', pass: 'member' }));
+    await expect.poll(() => started.node.status().takesWrites, PATIENT).toBe(true);
+    const erasedEntries = async () => /^stele_stream_erased_entries\S* (\d+)/m.exec(await started.node.metrics())?.[1];
+    return { erasedEntries, troubles: () => troublesIn(started.events).filter((what) => what.includes('stream')) };
   };
-  const names = async () => {
-    const { subjects = {} } = (await streams.info(STREAM, { subjects_filter: '>' })).state;
+  const names = async (stream = STREAM) => {
+    const { subjects = {} } = (await streams.info(stream, { subjects_filter: '>' })).state;
     return Object.keys(subjects).map(subjectsOf().nameIn).sort();
   };
   const stele = (...args: string[]) => run([...args, '--nats', embedding.server.url]);
-  return { client, registers: createRegisters(client, { timeoutMs: 30_000 }), start, names, stele };
+  const retired = async (...name: string[]) => JSON.parse((await stele('retired', ...name, '--json')).stdout);
+  const registers = createRegisters(client, { timeoutMs: 30_000 });
+  const write = async (...all: string[]) => {
+    for (const name of all) await registers.write(name, 1);
+    await expect.poll(names, PATIENT).toEqual(expect.arrayContaining(all));
+  };
+  const isPurgeSafe = !/^2\.(9|1[0-4])\./.test(client.info?.version ?? '');
+  return { client, registers, start, names, stele, retired, write, isPurgeSafe };
 }
 
-test('retired decisions leave the stream, also late ones, and the others stay', { timeout: 240_000 }, async () => {
-  const { client, registers, start, names, stele } = await startWorld();
+const numbered = (scope: string, count: number) => Array.from({ length: count }, (_, at) => `${scope}.${at}`);
+
+test('retired decisions leave the stream, also late ones, and the others stay', async () => {
+  const { client, registers, start, names, stele, retired, write } = await startWorld();
   await createDecisionsStream(client);
-  const events = await start();
-  for (const name of ['log.1', 'log.2', 'log.9', 'log.3', 'users.1', 'users.1.a', 'users.2'])
-    await registers.write(name, 1);
-  await expect.poll(names, PATIENT).toHaveLength(7);
+  const member = await start();
+  await write('log.1', 'log.2', 'log.9', 'log.3', 'users.1', 'users.1.a', 'users.2');
   await registers.retire('log', { before: 5 });
   await registers.retire('users.1');
   await expect.poll(names, PATIENT).toEqual(['log.9', 'users.2']);
@@ -46,38 +61,119 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
 
   const verified = await stele('stream', 'verify', '--json');
   expect(JSON.parse(verified.stdout)).toMatchObject({ isWhole: true, messages: 3, holes: 7, retired: 0 });
-  const overview = async () => JSON.parse((await stele('retired', '--json')).stdout);
-  await expect.poll(overview, PATIENT).toMatchObject({ stream: { state: 'erased', erasedEntries: 2 } });
+  await expect.poll(() => retired('users.1'), PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
+  // What a mark has passed is not overwritten.
+  const removed = { isErased: false, stream: { state: 'removed', remains: [{ where: 'blocks' }] } };
+  expect(await retired()).toMatchObject(removed);
   expect(await (await registers.mirror('log.>')).read('log.9')).toBe(1);
-  expect(troublesIn(events).filter((what) => what.includes('stream'))).toEqual([]);
-});
+  await registers.retire('log');
+  await expect.poll(member.erasedEntries, PATIENT).toBe('3');
+  expect(member.troubles()).toEqual([]);
 
-test('a stream of an earlier release is accepted, and retiring names the way out', { timeout: 240_000 }, async () => {
-  const { client, start, stele } = await startWorld();
-  await askJetStream(client, `STREAM.CREATE.${STREAM}`, {
-    ...decisionsStreamSettings(subjectsOf(), 1),
-    deny_purge: true,
-  });
-  await start();
+  await askJetStream(client, `STREAM.DELETE.${STREAM}`);
   expect(await stele('stream', 'create')).toMatchObject({ code: 0 });
-  const wayOut = expect.stringContaining('Delete it and run `stele stream create`');
-  expect(await stele('retire', 'log', '--yes')).toMatchObject({ code: 0, stderr: wayOut });
-  const { stdout } = await stele('retired');
-  expect(stdout).toEqual(wayOut);
-  expect(stdout).toMatch(/erased: no, .*the stream is not erasable/);
+  await expect.poll(retired, PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
 });
 
-test('a member that may not purge says so, and keeps the stream complete', { timeout: 240_000 }, async () => {
-  const { client, registers, start, names } = await startWorld(`no_auth_user: all
-    authorization { users: [{ user: all, permissions: { publish: { deny: "$JS.API.STREAM.PURGE.>" } } }] }`);
+test.each([
+  ['this release', {}],
+  ['release 0.2', OF_RELEASE_0_2],
+])('readers with a backlog get every live decision from a stream of %s', async (_, settings) => {
+  const { client, registers, start, names, retired, write, isPurgeSafe } = await startWorld();
+  await createDecisionsStream(client, settings);
+  await start();
+  const live = numbered('users', 50).filter((name) => name !== 'users.17');
+  await write(...live, 'users.17', 'users.17.email');
+  const readers = ['users.>', '>'].map((pattern, at) => ({ pattern, durable: `reader-${at}` }));
+  // The first decision stays unacknowledged.
+  for (const options of readers) for await (const _ of registers.decisions(options)) break;
+  await registers.retire('users.17');
+  const isOld = settings === OF_RELEASE_0_2;
+  const stream =
+    isOld && !isPurgeSafe
+      ? { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) }
+      : { state: isOld ? 'removed' : 'erased' };
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: !isOld, stream });
+  expect(await names()).toHaveLength(stream.state === 'not erasable' ? 51 : 49);
+  await write('users.last');
+  for (const options of readers) {
+    const received = new Set<string>();
+    for await (const { name } of registers.decisions(options)) if (received.add(name).has('users.last')) break;
+    expect([...received]).toEqual(expect.arrayContaining(live));
+  }
+});
+
+test.each([
+  ['the shipped roles', []],
+  ['roles that may not ask the leader', [`STREAM.MSG.GET.${STREAM}`]],
+])('mirrors and sources change nothing, and are named (%s)', async (_, denied) => {
+  const { client, registers, start, names, stele, retired, write } = await startWorld(...denied);
   await createDecisionsStream(client);
-  const events = await start();
-  await registers.write('old.1', 1);
-  await expect.poll(names, PATIENT).toEqual(['old.1']);
+  const from = (pattern: string) => ({ name: STREAM, filter_subject: subjectsOf().decidedOf(pattern) });
+  const copies = {
+    sales: { mirror: from('sales.>') },
+    all: { mirror: from('>') },
+    audit: { sources: [from('users.*.email')] },
+  };
+  for (const [name, origin] of Object.entries(copies))
+    await askJetStream(client, `STREAM.CREATE.${name}`, {
+      name,
+      allow_direct: true,
+      mirror_direct: 'mirror' in origin,
+      ...origin,
+    });
+  const member = await start();
+  await write(...numbered('log', 40).reverse(), ...numbered('sales', 5), 'users.17.email');
+  await expect.poll(() => names('all'), PATIENT).toHaveLength(46);
+  await registers.retire('log', { before: 20 });
+  await registers.retire('users.17');
+  const live = [...numbered('log', 40).slice(20), ...numbered('sales', 5)].sort();
+  await expect.poll(names, PATIENT).toEqual(live);
+  expect(JSON.parse((await stele('stream', 'verify', '--json')).stdout)).toMatchObject({ isWhole: true, holes: 21 });
+  const named = (name: string) => ({ where: 'copies', advice: expect.stringContaining(`The stream ${name} copies`) });
+  const stream = { state: 'removed', remains: [named('all'), named('audit')] };
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: false, stream });
+  expect(member.troubles()).toEqual([]);
+
+  for (const name of ['all', 'audit']) await askJetStream(client, `STREAM.DELETE.${name}`);
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: true });
+});
+
+test('a stream that can be neither deleted from nor purged is accepted, and retiring names the way out', async () => {
+  const { client, start, stele } = await startWorld();
+  await createDecisionsStream(client, { deny_delete: true });
+  const member = await start();
+  expect(await stele('stream', 'create')).toMatchObject({ code: 0 });
+  expect(await stele('retire', 'log', '--yes')).toMatchObject({ code: 0, stderr: expect.stringMatching(WAY_OUT) });
+  const { stdout } = await stele('retired');
+  expect(stdout).toMatch(WAY_OUT);
+  expect(stdout).toMatch(/erased: no, .*the stream is not erasable/);
+  await expect.poll(member.erasedEntries, PATIENT).toBe('0');
+});
+
+test('a member that may not delete says so, also in its metrics, and keeps the stream complete', async () => {
+  const { client, registers, start, names, write } = await startWorld('STREAM.MSG.DELETE.>');
+  await createDecisionsStream(client);
+  const member = await start();
+  await write('old.1');
+  expect(await member.erasedEntries()).toBeUndefined();
   await registers.retire('old');
-  await expect.poll(() => troublesIn(events).join('\n'), PATIENT).toContain('keeps the values of retired registers');
+  await expect.poll(() => member.troubles().join('\n'), PATIENT).toContain('keeps the values of retired registers');
+  expect(await member.erasedEntries()).toBe('0');
   await askJetStream(client, `STREAM.DELETE.${STREAM}`);
   await registers.write('live', 1);
   await createDecisionsStream(client);
   await expect.poll(names, PATIENT).toEqual(['live']);
+});
+
+test.each([
+  ['STREAM.LIST', { state: 'removed', remains: [{ advice: expect.stringContaining('$JS.API.STREAM.LIST') }] }],
+  ['>', { state: 'unknown', problem: expect.stringContaining(`$JS.API.STREAM.INFO.${STREAM}`) }],
+])('what a member may not ask is not counted as erased (%s)', async (denied, stream) => {
+  const { client, registers, start, retired } = await startWorld(denied);
+  await createDecisionsStream(client);
+  await start();
+  await publishDecisions(client, ['old.1']);
+  await registers.retire('old');
+  await expect.poll(() => retired('old'), PATIENT).toMatchObject({ isErased: false, stream });
 });

@@ -64,9 +64,7 @@ async function retired(name: string | undefined, flags: RetiredFlags): Promise<n
     const log = entriesAt(memberSource(connection, subjectsOf(flags.prefix), fullest), entriesOf(fullest));
     const list = await listRules(log, Date.now(), name);
     const stream =
-      list.entries === 0
-        ? undefined
-        : await streamProgressOf(connection, subjectsOf(flags.prefix), answers, list.entries);
+      list.entries === 0 ? undefined : await streamProgressOf(connection, subjectsOf(flags.prefix), answers, list);
     const overview = overviewOf(list, answers, stream);
     await printLine(flags.json ? JSON.stringify(overview) : describeOverview(overview, name));
     if (overview.quorum) return EXIT.ok;

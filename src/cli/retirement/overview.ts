@@ -97,9 +97,12 @@ function extentOf(rule: ListedRule): string {
   ].join(', ');
 }
 
-function streamLine({ state, erasedEntries, problem }: StreamProgress): string {
+function streamLine({ state, erasedEntries, problem, remains = [] }: StreamProgress): string {
   const progress = state === 'erasing' ? `, done for ${counted(erasedEntries, 'change')} of the rules` : '';
-  return `stream of decisions: ${state}${progress}${problem === undefined ? '' : `. ${problem}`}`;
+  const summary = `stream of decisions: ${state}${progress}${problem === undefined ? '' : `. ${problem}`}`;
+  if (remains.length === 0) return summary;
+  const places = remains.map(({ where, advice }) => `  ${where}: ${advice}`);
+  return [`${summary}. Readers no longer get the values, but files may have them:`, ...places].join('\n');
 }
 
 function erasureLine({ isErased, stores, stream }: Overview): string {

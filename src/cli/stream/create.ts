@@ -29,8 +29,8 @@ export async function create(context: StreamContext): Promise<CommandResult> {
   const config = existing.config as unknown as Readonly<Record<string, unknown>>;
   const differences = Object.entries(wanted)
     .filter(([key, value]) => !isDeepStrictEqual(config[key] ?? emptyLike(value), value))
-    // Releases before 0.2.0 denied purging. That matters only once names are retired, and `stele retire` says so.
-    .filter(([key]) => key !== 'deny_purge')
+    // Releases before 0.3.0 set these otherwise. That matters only once names are retired, and `stele retired` says so.
+    .filter(([key]) => key !== 'deny_purge' && key !== 'deny_delete')
     .filter(([key]) => key !== 'num_replicas' || replicas !== undefined)
     .map(([key, value]) => `${key} is ${JSON.stringify(config[key])}, not ${JSON.stringify(value)}`);
   if (differences.length === 0) {

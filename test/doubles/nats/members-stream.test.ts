@@ -24,8 +24,8 @@ beforeAll(async () => {
   nats = await connectToJetStream();
 });
 
-async function realStream(onStored: FakeStream['onStored'] = () => undefined): Promise<NatsDecisionsStream> {
-  await renewStream(nats);
+async function realStream(onStored: FakeStream['onStored'], settings: object = {}): Promise<NatsDecisionsStream> {
+  await renewStream(nats, settings);
   const counts = { published: 0, unpublished: 0, refusedByStream: 0 };
   const ignored = { onGarbage: () => undefined, onTrouble: () => undefined };
   const stream = new NatsDecisionsStream({ connection: nats, member: 'n1', isDenied: () => false, counts, ...ignored });
@@ -62,10 +62,18 @@ test.each(seedsOf(3))("the keeper's stream answers the calls of seed %i as JetSt
 });
 
 test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetStream does", async (seed) => {
-  const [dice, fake, real] = [new Dice(seed), new FakeErasableStream(), await realStream()];
+  const [dice, fake, real] = [
+    new Dice(seed),
+    new FakeErasableStream(),
+    await realStream(() => undefined, { deny_purge: false }),
+  ];
   const pair = new Pair<ErasableStream>(real, fake, new Comparison('fake streams of members'));
   const inspect = () =>
-    pair.read('the extent', async (stream) => ({ ...(await stream.inspect()), created: undefined }));
+    pair.read('the extent', async (stream) => ({
+      ...(await stream.inspect()),
+      created: undefined,
+      storage: undefined,
+    }));
   const drawName = () => `${dice.pick(['a', 'b', 'a.b'])}.${fake.lastSequence}`;
   for (let step = 0; step < STEPS; step += 1) {
     for (let count = dice.below(4); count >= 0; count -= 1) {
@@ -77,9 +85,12 @@ test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetSt
     const pattern = dice.pick(['a.*', 'a.b.>', '*.*', 'c.>', dice.pick(fake.messages).name]);
     const before = dice.chance(0.3) ? undefined : 2 + dice.below(fake.lastSequence);
     await pair.call('purging', `${pattern} before ${before}`, (stream) => stream.purge(pattern, before));
+    const [sequence, how] = [1 + dice.below(fake.lastSequence + 1), dice.pick(['overwrite', 'unlink'] as const)];
+    await pair.call('deleting', `${sequence}`, (stream) => stream.delete(sequence, how));
     await inspect();
+    const wanted = dice.pick(['>', 'a.>', 'b.>']);
     const from = 1 + dice.below(fake.lastSequence + 1);
-    await pair.call('the next message', `from ${from}`, (stream) => stream.nextFrom(from));
+    await pair.call('the next message', `${wanted} from ${from}`, (stream) => stream.nextFrom(from, wanted));
   }
   expect(fake.messages.length).toBeLessThan(fake.lastSequence);
 });

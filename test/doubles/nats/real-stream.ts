@@ -16,7 +16,7 @@ export async function connectToJetStream(): Promise<NatsConnection> {
 }
 
 /** Creates an empty stream of decisions, in place of any earlier one. */
-export async function renewStream(nats: NatsConnection): Promise<void> {
+export async function renewStream(nats: NatsConnection, settings: object = {}): Promise<void> {
   await askJetStream(nats, `STREAM.DELETE.${STREAM.name}`);
-  await createDecisionsStream(nats);
+  await createDecisionsStream(nats, settings);
 }

@@ -1,0 +1,55 @@
+import type { StreamErasure } from '../../contract/decisions-stream.ts';
+import type { StreamCopy } from '../../contract/stream-storage.ts';
+import type { Subjects } from '../../contract/subjects.ts';
+import type { Retirement } from '../../protocol/retirement.ts';
+
+/** A place where retired values may still be, although the stream no longer delivers them. */
+export interface Remain {
+  readonly where: 'blocks' | 'raft logs' | 'copies';
+  /** Why, and what to do, as sentences. */
+  readonly advice: string;
+}
+
+const CREATE_AGAIN = 'To be sure, delete the stream and run `stele stream create`.';
+
+/** Lists what stele cannot reach, or cannot know, of the values that some rules cover. */
+export function remainsOf(
+  { storage, copies }: StreamErasure,
+  rules: readonly Retirement[],
+  subjects: Subjects,
+): Remain[] {
+  const remains: Remain[] = [];
+  const add = (where: Remain['where'], advice: string) => remains.push({ where, advice });
+  // A stream without gaps has all that it ever had, and none of that is retired.
+  if (storage?.hasGaps !== false) {
+    const why = whyNotOverwritten(storage, rules);
+    if (why !== undefined)
+      add('blocks', `${why}, so they stay in JetStream's files until it rewrites their blocks. ${CREATE_AGAIN}`);
+    if ((storage?.replicas ?? 1) > 1)
+      add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${CREATE_AGAIN}`);
+  }
+  if (copies === undefined) {
+    const permission = 'They need release 0.3.0, and the permission to publish to $JS.API.STREAM.LIST.';
+    add('copies', `No member could look for mirrors and sources of the stream. ${permission}`);
+  }
+  for (const copy of copies ?? []) {
+    if (!rules.some(({ name }) => mayHave(copy, subjects.decidedOf(name)))) continue;
+    add('copies', `The stream ${copy.name} copies the decisions, and keeps them. Delete it, and create it again.`);
+  }
+  return remains;
+}
+
+function whyNotOverwritten(storage: StreamErasure['storage'], rules: readonly Retirement[]): string | undefined {
+  if (!storage?.deletesOnly) return 'The settings of this stream let values go without overwriting them';
+  return rules.some(({ kind }) => kind !== 'name') ? 'Values that a mark has passed are not overwritten' : undefined;
+}
+
+/** Returns whether a copy takes a subject, or any below it. */
+function mayHave({ subjects }: StreamCopy, subject: string): boolean {
+  const tokens = subject.split('.');
+  return subjects.some((filter) => {
+    const wanted = filter.split('.');
+    const at = tokens.findIndex((token, index) => wanted[index] !== token && wanted[index] !== '*');
+    return at === -1 || wanted[at] === '>';
+  });
+}

@@ -1,0 +1,57 @@
+import { randomUUID } from 'node:crypto';
+import type { Msg, NatsConnection } from 'nats';
+import type { StreamAddress } from '../contract/decisions-stream.ts';
+import type { Subjects } from '../contract/subjects.ts';
+import { ask } from '../nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import type { MemberId } from '../protocol/ballot.ts';
+
+const ANSWER_TIMEOUT_MS = 5_000;
+
+export interface StreamApiOptions {
+  readonly connection: NatsConnection;
+  readonly subjects: Subjects;
+  readonly address: StreamAddress;
+  readonly member: MemberId;
+  readonly onFailure: (subject: string, error: unknown) => void;
+}
+
+/** The part of an answer of JetStream that reports a refusal. */
+export interface Refusable {
+  readonly error?: { readonly err_code: number; readonly description: string };
+}
+
+/** Sends a member's requests to JetStream. The library would listen for answers on `_INBOX.>`, which members may not. */
+export class StreamApi {
+  /** The name of the stream of decisions. */
+  readonly name: string;
+  readonly #options: StreamApiOptions;
+
+  constructor(options: StreamApiOptions) {
+    this.name = options.address.name;
+    this.#options = options;
+  }
+
+  /**
+   * Sends a request, such as `STREAM.INFO.register_decided`.
+   * @param permission the subject to name if there is no answer, where that is wider than the request's.
+   * @throws an error that names the permission if there is no answer, because a denied request just times out.
+   */
+  async ask(verb: string, body?: object, { timeoutMs = ANSWER_TIMEOUT_MS, permission = verb } = {}): Promise<Msg> {
+    const { connection, subjects, address, member, onFailure } = this.#options;
+    const subject = `${address.api}.${verb}`;
+    const options = { timeout: timeoutMs, noMux: true, reply: subjects.answerTo(member, randomUUID()) };
+    try {
+      const request = () => connection.request(subject, body && JSON.stringify(body), options);
+      return await ask(connection, request, (error) => onFailure(subject, error));
+    } catch (error) {
+      if (natsFaultOf(error) !== 'timeout') throw error;
+      throw new Error(`JetStream gave no answer. ${this.permit(permission)}`, { cause: error });
+    }
+  }
+
+  /** Returns the sentence that asks for the permission to send a request. */
+  permit(verb: string): string {
+    return `If NATS restricts the members, permit them to publish to ${this.#options.address.api}.${verb}.`;
+  }
+}
