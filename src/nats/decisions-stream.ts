@@ -22,7 +22,7 @@ import {
   type DecisionPublisherOptions,
 } from './decision-publisher.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
-import { type Refusable, StreamApi } from './stream-api.ts';
+import { StreamApi } from './stream-api.ts';
 import { sentenceOfFault, sentenceOfStreamElsewhere } from './stream-faults.ts';
 import { StreamMessages } from './stream-messages.ts';
 import { serveCommand } from './tools.ts';
@@ -178,8 +178,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     type Page = { readonly total: number; readonly streams?: readonly StreamInfo[] | null; readonly missing?: unknown };
     const all: StreamInfo[] = [];
     for (;;) {
-      const answer = await this.#api.ask('STREAM.LIST', { offset: all.length }).catch(() => undefined);
-      const page = answer?.json<Page>();
+      const page = await this.#api.call<Page>('STREAM.LIST', { offset: all.length }).catch(() => undefined);
       // The settings of a stream whose servers are down are missing.
       if (!page?.streams?.length || page.missing) return undefined;
       if (all.push(...page.streams) >= page.total) return all.flatMap((info) => copyOf(info, this.#api.name) ?? []);
@@ -198,7 +197,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
 
   async delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {
     const request = { seq: sequence, no_erase: how === 'unlink' };
-    const { error } = (await this.#api.ask(`STREAM.MSG.DELETE.${this.#api.name}`, request)).json<Refusable>();
+    const { error } = await this.#api.call(`STREAM.MSG.DELETE.${this.#api.name}`, request);
     if (error === undefined) return true;
     if (error.err_code === SEQUENCE_NOT_FOUND || NOTHING_TO_DELETE.test(error.description)) return false;
     throw new Error(`JetStream did not delete a message of the stream of decisions: ${error.description}`);
@@ -206,15 +205,17 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
 
   async purge(pattern: string, before?: number): Promise<number> {
     const request = { filter: this.#subjects.decidedOf(pattern), seq: before };
-    const answer = await this.#api.ask(`STREAM.PURGE.${this.#api.name}`, request, { timeoutMs: PURGE_TIMEOUT_MS });
-    const { error, purged = 0 } = answer.json<Refusable & { readonly purged?: number }>();
+    const verb = `STREAM.PURGE.${this.#api.name}`;
+    const { error, purged = 0 } = await this.#api.call<{ purged?: number }>(verb, request, {
+      timeoutMs: PURGE_TIMEOUT_MS,
+    });
     if (error !== undefined) throw new Error(`JetStream did not purge the stream of decisions: ${error.description}`);
     return purged;
   }
 
   async #askForInfo(): Promise<StreamInfo | undefined> {
     try {
-      const { error, ...info } = (await this.#api.ask(`STREAM.INFO.${this.#api.name}`)).json<StreamInfo & Refusable>();
+      const { error, ...info } = await this.#api.call<StreamInfo>(`STREAM.INFO.${this.#api.name}`);
       if (error?.err_code === STREAM_NOT_FOUND) return undefined;
       if (error !== undefined)
         throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection } from 'nats';
 import type { StreamAddress } from '../contract/decisions-stream.ts';
+import { jsonIn } from '../contract/json-bytes.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import { ask } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
@@ -17,7 +18,7 @@ export interface StreamApiOptions {
 }
 
 /** The part of an answer of JetStream that reports a refusal. */
-export interface Refusable {
+interface Refusable {
   readonly error?: { readonly err_code: number; readonly description: string };
 }
 
@@ -48,6 +49,11 @@ export class StreamApi {
       if (natsFaultOf(error) !== 'timeout') throw error;
       throw new Error(`JetStream gave no answer. ${this.permit(permission)}`, { cause: error });
     }
+  }
+
+  /** Like `ask`, for the requests that JetStream answers in JSON. */
+  async call<Answer>(...request: Parameters<StreamApi['ask']>): Promise<Answer & Refusable> {
+    return Object(jsonIn((await this.ask(...request)).data));
   }
 
   /** Returns the sentence that asks for the permission to send a request. */

@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import type { Refusable, StreamApi } from './stream-api.ts';
+import type { StreamApi } from './stream-api.ts';
 
 /*
  * A direct get is cheap, but any replica may answer it, and so may any mirror of the stream. An answer with a message names
@@ -54,7 +54,7 @@ export class StreamMessages {
       }
       if (this.#hasLeader) return await this.#askLeader(wanted);
       if (headers?.code === NO_MESSAGE) isDisputed = false;
-      else if (!headers?.has('Nats-Stream'))
+      else if (!headers?.get('Nats-Stream'))
         throw new Error(`JetStream did not return a message: ${headers?.description}`);
     }
     if (!isDisputed) return undefined;
@@ -70,15 +70,15 @@ export class StreamMessages {
   }
 
   async #askLeader(wanted: Wanted): Promise<Found | undefined> {
-    type Answer = Refusable & { readonly message?: { subject: string; seq: number; time: string } };
-    const answer = await this.#api.ask(`STREAM.MSG.GET.${this.#api.name}`, wanted).catch((error: unknown) => {
+    type Answer = { readonly message?: { subject: string; seq: number; time: string } };
+    const answer = await this.#api.call<Answer>(`STREAM.MSG.GET.${this.#api.name}`, wanted).catch((error: unknown) => {
       // A leader that has answered before is probably just away.
       if (this.#hasLeader) this.#probeDueMs = Number.NEGATIVE_INFINITY;
       this.#hasLeader = false;
       throw error;
     });
     this.#hasLeader = true;
-    const { message, error } = answer.json<Answer>();
+    const { message, error } = answer;
     if (message !== undefined) return { subject: message.subject, sequence: message.seq, stamp: stampOf(message.time) };
     if (error?.err_code === MESSAGE_NOT_FOUND) return undefined;
     throw new Error(`JetStream did not return a message: ${error?.description}`);

@@ -97,9 +97,10 @@ test.each([
   expect(await names()).toHaveLength(stream.state === 'not erasable' ? 51 : 49);
   await write('users.last');
   for (const options of readers) {
-    const received = new Set<string>();
-    for await (const { name } of registers.decisions(options)) if (received.add(name).has('users.last')) break;
-    expect([...received]).toEqual(expect.arrayContaining(live));
+    const owed = new Set([...live, 'users.last']);
+    for await (const { name } of registers.decisions({ ...options, signal: AbortSignal.timeout(PATIENT.timeout) }))
+      if (owed.delete(name) && owed.size === 0) break;
+    expect([...owed]).toEqual([]);
   }
 });
 

@@ -6,6 +6,7 @@ import type { Violation } from '../simulation/history/history.ts';
 import { judge } from '../simulation/service/clients/judge.ts';
 import { recordDecisions, startLoad } from '../simulation/service/clients/load.ts';
 import { PlainClient } from '../simulation/service/clients/plain-client.ts';
+import { Readers } from '../simulation/service/clients/readers.ts';
 import type { Recorder } from '../simulation/service/clients/recorder.ts';
 import { Registers } from '../simulation/service/clients/registers.ts';
 import { settleAll } from '../simulation/service/clients/settle.ts';
@@ -30,7 +31,7 @@ export interface EpisodeOptions {
   readonly capabilities: Capabilities;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
-  /** In place of the random faults and retirements: what happens in this episode. */
+  /** In place of the random faults, the retirements and the readers: what happens in this episode. */
   readonly script?: (world: World) => Promise<void>;
 }
 
@@ -69,6 +70,9 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
     await world.untilServing();
     const registers = new Registers(`t${seed}`, dice.fork());
     const retires = options.script === undefined;
+    const readers = new Readers(registers.prefix, new Dice(seed), recorder);
+    undo.add(() => readers.stop());
+    if (retires) readers.start(connections);
     const load = startLoad({ connections, clientsEach: CLIENTS_EACH, dice: dice.fork(), registers, recorder, retires });
     try {
       await (options.script ?? bringFaults(options.lastsMs, dice.fork()))(world);
@@ -82,13 +86,16 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
     world.say(`settled the unknown writes, and read ${registers.names.length} registers back`);
     await Promise.all(load.applications.map((application) => application.endWaits()));
     await judgeStream(world, registers.names);
+    if (retires) await readers.judge(world.options.servers.kills > 0);
     const violations = [...world.options.violations, ...judge(recorder)];
     isFine = violations.length === 0;
     if (!isFine) await keep(directory, log, violations, recorder);
     const kept = isFine ? undefined : directory;
     const tookMs = performance.now() - startedMs;
     const totals = { registers: registers.names.length, publications: recorder.publications.length };
-    return { seed, tookMs, operations: countOperations(recorder), faults, violations, kept, ...totals };
+    const operations = countOperations(recorder);
+    if (retires) operations.add('decision at a reader of the stream', readers.received);
+    return { seed, tookMs, operations, faults, violations, kept, ...totals };
   } finally {
     await undo.all();
     // One that failed, or was not brought to its end, says where what is left of it lies.

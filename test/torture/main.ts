@@ -19,7 +19,8 @@ nats-servers as processes, and a wire (a small TCP proxy) between every process 
 nothing but NATS write and read all along, give up, and retry, while faults strike side by side and operators retire
 names; about half way, one member may lose its disk. Then the faults stop, what was left unknown is asked again, every register is read back, and
 the history of all that clients saw is checked by test/simulation/history, which knows nothing of stele's own code. A stream
-of decisions is there all along: it must come to hold each decided register that is not retired, once.
+of decisions is there all along: it must come to hold each decided register that is not retired, once. Readers of every kind
+must get each of those, and are sent back only if the stream has lost its end.
 
 What is violated is printed with what was seen of the register, and the directory of the episode is kept: report.txt,
 history.jsonl, the stores, and the members' logs. The same seed draws the same faults again: --seed N --minutes 0 runs that

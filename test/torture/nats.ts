@@ -14,6 +14,8 @@ function usersOf(memberPassword: string): string {
 /** One NATS server, or several that form a cluster, each of which can be killed, stopped and started. */
 export class NatsServers {
   readonly ports: readonly number[];
+  /** The number of times that a server was killed. */
+  kills = 0;
   readonly #routes: readonly number[];
   readonly #directory: string;
   readonly #servers: (NatsServer | undefined)[];
@@ -69,6 +71,7 @@ export class NatsServers {
   async kill(index: number): Promise<void> {
     const server = this.#servers[index];
     this.#servers[index] = undefined;
+    this.kills += 1;
     await server?.kill();
   }
 

@@ -46,6 +46,10 @@ export class MemoryStream {
     return [...this.#messages.values()];
   }
 
+  get consumers(): Iterable<MemoryConsumer> {
+    return this.#consumers.values();
+  }
+
   get lastSequence(): number {
     return this.#lastSequence;
   }
@@ -53,7 +57,7 @@ export class MemoryStream {
   /** Deletes a message, as a member does once its name is retired. The consumers keep their positions. */
   remove(message: StoredMessage): void {
     this.#messages.delete(message.subject);
-    for (const consumer of this.#consumers.values()) consumer.withdraw(message);
+    for (const consumer of this.consumers) consumer.withdraw(message);
   }
 
   /** Returns the message that a request asks for. */
@@ -79,11 +83,11 @@ export class MemoryStream {
   }
 
   #store(message: Published): object {
-    if (this.#messages.has(message.subject)) return DUPLICATE;
+    if (this.#messages.has(message.subject)) return { ...DUPLICATE, stream: this.#name };
     this.#lastSequence += 1;
     const stored = { ...message, sequence: this.#lastSequence, storedMs: Date.now() };
     this.#messages.set(stored.subject, stored);
-    for (const consumer of this.#consumers.values()) consumer.offer(stored);
+    for (const consumer of this.consumers) consumer.offer(stored);
     return { stream: this.#name, seq: stored.sequence };
   }
 

@@ -3,12 +3,17 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NatsDecisionsStream } from '../../../src/nats/decisions-stream.ts';
 import type { DecisionsStream, ErasableStream } from '../../../src/ports.ts';
 import type { Decision } from '../../../src/protocol/register.ts';
+import { Broker } from '../../../src/testing/nats/broker.ts';
+import { MemoryStream } from '../../../src/testing/nats/stream.ts';
+import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
 import { FakeErasableStream } from '../../follow/fake-erasable-stream.ts';
 import { FakeStream } from '../../follow/fake-stream.ts';
 import { Dice } from '../../simulation/dice.ts';
+import { STREAM_SETTINGS, serveMembers } from '../../simulation/service/nats/members-api.ts';
 import { Comparison } from '../comparison.ts';
 import { Pair } from '../pair.ts';
 import { seedsOf } from '../seeds.ts';
+import { memoryNetwork } from './networks.ts';
 import { connectToJetStream, renewStream } from './real-stream.ts';
 
 /* The tests of the keeper and of the eraser have their own streams. These are compared with the shipped adapter. */
@@ -26,9 +31,13 @@ beforeAll(async () => {
 
 async function realStream(onStored: FakeStream['onStored'], settings: object = {}): Promise<NatsDecisionsStream> {
   await renewStream(nats, settings);
+  return await adapterOn(nats, onStored);
+}
+
+async function adapterOn(connection: NatsConnection, onStored: FakeStream['onStored']): Promise<NatsDecisionsStream> {
   const counts = { published: 0, unpublished: 0, refusedByStream: 0 };
   const ignored = { onGarbage: () => undefined, onTrouble: () => undefined };
-  const stream = new NatsDecisionsStream({ connection: nats, member: 'n1', isDenied: () => false, counts, ...ignored });
+  const stream = new NatsDecisionsStream({ connection, member: 'n1', isDenied: () => false, counts, ...ignored });
   const unused = () => Promise.reject(new Error('No tool asks.'));
   onTestFinished(stream.serve({ onStored, check: unused, erasure: unused }));
   await stream.look();
@@ -93,4 +102,22 @@ test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetSt
     await pair.call('the next message', `${wanted} from ${from}`, (stream) => stream.nextFrom(from, wanted));
   }
   expect(fake.messages.length).toBeLessThan(fake.lastSequence);
+});
+
+test.each(seedsOf(3))("the simulation's stream answers a member's calls of seed %i as JetStream does", async (seed) => {
+  const [dice, broker, clock] = [new Dice(seed), new Broker(inLaterTurn), new StoppableClock({ keepsAlive: false })];
+  onTestFinished(() => clock.stop());
+  serveMembers(broker, new MemoryStream(broker, clock, STREAM_SETTINGS.name, STREAM_SETTINGS.subjects.join()));
+  const double = await adapterOn(await memoryNetwork(broker)((connect) => connect()), () => undefined);
+  const pair = new Pair(await realStream(() => undefined), double, new Comparison('fake streams of members'));
+  for (let step = 1; step <= STEPS; step += 1) {
+    const [name, other] = [`${dice.pick(['a', 'b'])}.${step}`, `a.${dice.below(step)}`];
+    const [deleted, from, pattern] = [1 + dice.below(2 * step), 1 + dice.below(step + 1), dice.pick(['>', 'a.>'])];
+    await pair.call('publishing', name, async (stream) => stream.publish(name, DECISION));
+    await expect.poll(async () => (await double.inspect())?.lastSequence).toBe(step);
+    await pair.read('the extent', async (stream) => ({ ...(await stream.inspect()), created: undefined }));
+    await pair.call('deleting', `${deleted}`, (stream) => stream.delete(deleted, 'overwrite'));
+    await pair.call('the place', other, async (stream) => (await stream.placeOf(other))?.sequence);
+    await pair.call('the next message', `${pattern} from ${from}`, (stream) => stream.nextFrom(from, pattern));
+  }
 });

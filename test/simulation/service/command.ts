@@ -53,6 +53,7 @@ export class ServiceRuns {
       this.#count(`${kind}: ${outcome ?? 'not ended'}${isRetired ? ', retired' : ''}`, 1);
     for (const { outcome } of retirements) this.#count(`retire: ${outcome}`, 1);
     this.#count('write: refused by the library', refusals.length);
+    this.#count('decision at a reader of the stream', world.readers?.received ?? 0);
     this.#count('complete list', listings.length);
     for (const [fault, times] of world.faults) this.#count(`fault: ${fault}`, times);
   }

@@ -1,6 +1,7 @@
 import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../../src/contract/errors.ts';
 import { natsFaultOf } from '../../../src/nats-libraries/nats-errors.ts';
 import type { Library } from './clients/application.ts';
+import { GETS_ALL, GETS_ONCE } from './clients/readers.ts';
 import { sleep } from './clients/sleep.ts';
 import type { SCENES } from './scenes.ts';
 import type { Tampering } from './service-world.ts';
@@ -89,6 +90,33 @@ export const SERVICE_MISTAKES: readonly ServiceMistake[] = [
         return found ?? (await sleep(3_600_000).then(() => Promise.reject(new Error('No announcement came.'))));
       },
     }),
+  },
+  {
+    name: 'a removal that moves consumers past their backlog, as a purge of nats-server 2.9.10 does',
+    scene: 'retiredWhileRead',
+    property: GETS_ALL,
+    stream: ({ stream }) => {
+      const remove = stream.remove.bind(stream);
+      stream.remove = (message) => {
+        for (const live of stream.messages) for (const consumer of stream.consumers) consumer.withdraw(live);
+        remove(message);
+      };
+    },
+  },
+  {
+    name: 'a retired last decision that passes for a lost end',
+    scene: 'retiredWhileRead',
+    property: GETS_ONCE,
+    stream: ({ stream }) => {
+      const find = stream.find.bind(stream);
+      stream.find = (request) => {
+        const isOfReader = 'seq' in request && request.next_by_subj === '>';
+        const other = isOfReader
+          ? { subject: 'a', data: new Uint8Array(), sequence: request.seq, storedMs: 0 }
+          : undefined;
+        return find(request) ?? other;
+      };
+    },
   },
 ];
 

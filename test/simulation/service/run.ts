@@ -22,7 +22,7 @@ const RUN_MAX_MS = 600_000;
 /** The longest pause of a client between two operations. */
 const PAUSE_MAX_MS = 150;
 
-/** Applications and plain clients work through random faults, and with an even seed an operator retires names. One of the scenes follows. */
+/** Applications and plain clients work through random faults, and with an even seed an operator retires names while readers follow the stream. One of the scenes follows. */
 const underFaults: Scene = async (world, client) => {
   await world.addClient();
   let isOver = false;
@@ -32,7 +32,10 @@ const underFaults: Scene = async (world, client) => {
   const { seed, registers, recorder } = world;
   const operate = () =>
     retireAllAlong({ library: createRegisters(client.nats), dice: new Dice(seed), registers, recorder }, () => isOver);
-  if (seed % 2 === 0) working.push(client.process.call(operate));
+  if (seed % 2 === 0) {
+    world.addReaders(client);
+    working.push(client.process.call(operate));
+  }
   await bringFaults(world, FAULTY_MS);
   await world.heal();
   isOver = true;
@@ -73,4 +76,5 @@ async function direct(world: ServiceWorld, scene: Scene): Promise<void> {
   await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.settle())));
   await client.process.call(() => settleAll(client.plain, recorder, registers.names));
   await Promise.all(world.clients.map(({ process, application }) => process.call(() => application.endWaits())));
+  await client.process.call(async () => await world.readers?.judge(false));
 }

@@ -1,3 +1,4 @@
+import { createRegisters } from '../../../src/client/index.ts';
 import { NOBODY, readBySubject, writeBySubject } from './clients/plain-requests.ts';
 import { propose } from './clients/proposals.ts';
 import { sleep } from './clients/sleep.ts';
@@ -85,4 +86,21 @@ const announcementLost: Scene = async ({ nats, registers }, { process, applicati
   await process.call(() => application.writeUntilKnown(name));
 };
 
-export const SCENES = { majorityLost, answerLost, overloadedHome, listInterrupted, announcementLost };
+/** The last decision of the stream is retired while one reader has a backlog, and then NATS restarts. */
+const retiredWhileRead: Scene = async (world, client) => {
+  const { process, application, nats } = client;
+  const { registers, recorder } = world;
+  world.addReaders(client);
+  await sleep(6_000);
+  const names = Array.from({ length: 100 }, () => registers.fresh('plain'));
+  for (const name of names) await process.call(() => application.writeUntilKnown(name));
+  const rule = { kind: 'name', name: names.at(-1) ?? '' } as const;
+  recorder.retirements.push({ rule, invokedAt: recorder.instant() });
+  await process.call(() => createRegisters(nats).retire(rule.name));
+  await sleep(3_000);
+  world.nats.restart(100);
+  await sleep(7_000);
+  await process.call(() => application.writeUntilKnown(registers.fresh('plain')));
+};
+
+export const SCENES = { majorityLost, answerLost, overloadedHome, listInterrupted, announcementLost, retiredWhileRead };

@@ -5,10 +5,12 @@ import { Dice } from '../dice.ts';
 import { Timeline } from '../timeline.ts';
 import { Application, type Library } from './clients/application.ts';
 import { PlainClient } from './clients/plain-client.ts';
+import { Readers } from './clients/readers.ts';
 import { Recorder } from './clients/recorder.ts';
 import { Registers } from './clients/registers.ts';
 import { until } from './clients/sleep.ts';
 import { MemberHost } from './member-host.ts';
+import type { SimulatedJetStream } from './nats/simulated-jetstream.ts';
 import { SimulatedNats, type Subscriber } from './nats/simulated-nats.ts';
 import { VirtualProcess } from './virtual-process.ts';
 
@@ -18,6 +20,8 @@ export interface Tampering {
   readonly library?: (real: Library) => Partial<Library>;
   /** Changes who receives a message, as other subscriptions of the service would. */
   readonly route?: (subject: string, subscribers: readonly Subscriber[], world: ServiceWorld) => readonly Subscriber[];
+  /** Changes the stream of decisions. */
+  readonly stream?: (jetStream: SimulatedJetStream) => void;
 }
 
 /** A process with a connection, and one client of each kind on it. */
@@ -48,6 +52,8 @@ export class ServiceWorld {
   /** How often each fault struck. */
   readonly faults = new Map<string, number>();
   readonly log: string[] = [];
+  /** Undefined without a stream of decisions. */
+  readers: Readers | undefined;
   readonly #tampering: Tampering;
 
   constructor(seed: number, tampering: Tampering) {
@@ -107,6 +113,16 @@ export class ServiceWorld {
     });
     this.clients.push(client);
     return client;
+  }
+
+  /** Creates the stream of decisions and starts its readers, unless that is done. */
+  addReaders({ process, nats }: ClientHost): void {
+    if (this.readers !== undefined) return;
+    const jetStream = this.nats.createStream();
+    this.#tampering.stream?.(jetStream);
+    const readers = new Readers(this.registers.prefix, new Dice(this.seed), this.recorder);
+    this.readers = readers;
+    process.enter(() => readers.start([nats]));
   }
 
   /** Ends all faults, and waits until all members serve and one takes the writes. */

@@ -3,6 +3,7 @@ import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/nats-base-clie
 import type { Dice } from '../../dice.ts';
 import type { Timeline } from '../../timeline.ts';
 import { VirtualProcess } from '../virtual-process.ts';
+import { SimulatedJetStream } from './simulated-jetstream.ts';
 import { Socket } from './socket.ts';
 import { deliveryOf, greeting, matcherOf, noResponders, type Operation, PONG, type Published } from './wire.ts';
 
@@ -30,7 +31,7 @@ export interface NatsOptions {
   readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
 }
 
-/** Core NATS, spoken on the wire to the real package `nats`. It has no JetStream and no permissions. */
+/** Core NATS, spoken on the wire to the real package `nats`. It has no permissions, and JetStream only if asked. */
 export class SimulatedNats {
   /** The share of SUB and UNSUB operations that are late. */
   lateShare = 0;
@@ -41,6 +42,7 @@ export class SimulatedNats {
   readonly #clients = new Map<Socket, Map<string, Subscription>>();
   readonly #accepted = new WeakSet<Socket>();
   #downUntilMs = 0;
+  #jetStream: SimulatedJetStream | undefined;
 
   constructor(options: NatsOptions) {
     this.#options = options;
@@ -53,6 +55,19 @@ export class SimulatedNats {
   async connect(): Promise<NatsConnection> {
     const lasting = { maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, waitOnFirstConnect: true };
     return await NatsConnectionImpl.connect({ ...lasting, reconnectTimeWait: 200 });
+  }
+
+  /** Creates the stream of decisions, unless it exists. */
+  createStream(): SimulatedJetStream {
+    const { timeline, dice } = this.#options;
+    this.#jetStream ??= new SimulatedJetStream(new VirtualProcess('jetstream', timeline, dice), {
+      listensTo: (subject) => this.#subscribersOf(subject).length > 0,
+      sendTo: (subject, message) => {
+        for (const one of this.#subscribersOf(subject))
+          if (!this.#isLost('jetstream', one, message.subject)) this.#deliver(message, one);
+      },
+    });
+    return this.#jetStream;
   }
 
   get sockets(): Socket[] {
@@ -121,22 +136,25 @@ export class SimulatedNats {
       return queue === undefined ? group : [dice.pick(group)];
     });
     for (const recipient of recipients) {
-      const isLost = [...this.losses].some((loses) =>
-        loses(sender.process.name, recipient.socket.process.name, subject),
-      );
-      if (!isLost) this.#deliver(message, recipient);
+      if (!this.#isLost(sender.process.name, recipient, subject)) this.#deliver(message, recipient);
     }
-    if (recipients.length > 0 || reply === undefined) return;
+    const isForJetStream = this.#jetStream?.receive(message) ?? false;
+    if (recipients.length > 0 || isForJetStream || reply === undefined) return;
     const inbox = this.#subscribersOf(reply, sender).find(({ socket, queue }) => socket === sender && !queue);
     if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
   }
 
-  #subscribersOf(subject: string, sender: Socket): Subscriber[] {
+  #isLost(from: string, { socket }: Subscriber, subject: string): boolean {
+    return [...this.losses].some((loses) => loses(from, socket.process.name, subject));
+  }
+
+  /** @param sender undefined for the server itself, which knows every subscription at once. */
+  #subscribersOf(subject: string, sender?: Socket): Subscriber[] {
     const { nowMs } = this.#options.timeline;
     const found: Subscriber[] = [];
     for (const [socket, subscriptions] of this.#clients) {
       for (const one of subscriptions.values()) {
-        if (one.matcher.test(subject) && (socket === sender || one.knownFromMs <= nowMs)) found.push(one);
+        if (one.matcher.test(subject) && (socket === (sender ?? socket) || one.knownFromMs <= nowMs)) found.push(one);
       }
     }
     return found;
