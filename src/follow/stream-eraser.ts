@@ -92,10 +92,11 @@ export class StreamEraser {
   /** Reports how far this member has erased the stream, and what may be left. Undefined if there is no stream. */
   async erasure(): Promise<StreamErasure | undefined> {
     const { stream } = this.#options;
-    const [extent, copies] = await Promise.all([stream.inspect(), stream.copies()]);
+    const extent = await stream.inspect();
     if (extent === undefined) return undefined;
     const { created, storage } = extent;
     const erasedEntries = (created === this.#created && this.erasedEntries) || 0;
+    const copies = await stream.copies();
     return { deniesPurge: storage.removal === 'none', erasedEntries, problem: this.#problem, storage, copies };
   }
 

@@ -166,12 +166,14 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   }
 
   async inspect(): ReturnType<ErasableStream['inspect']> {
-    const { name } = this.#api;
-    if (this.#options.isDenied())
-      throw new Error(`No member may ask whether there is a stream. ${this.#api.permit(`STREAM.INFO.${name}`)}`);
+    if (this.#options.isDenied()) throw new Error(this.#denial);
     const info = await this.#askForInfo();
     if (info === undefined && this.#elsewhere !== undefined) throw new Error(this.#elsewhere);
     return info && { ...extentOf(info), storage: storageOf(info) };
+  }
+
+  get #denial(): string {
+    return `The members may not ask JetStream about it. ${this.#api.permit(`STREAM.INFO.${this.#api.name}`)}`;
   }
 
   async copies(): ReturnType<ErasableStream['copies']> {
@@ -230,6 +232,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
 
   async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
     if (ERASURE.safeParse(jsonIn(data)).success) {
+      if (this.#options.isDenied()) return { denial: this.#denial };
       return await listener.erasure().then(
         (erasure) => ({ erasure }),
         (error: unknown) => ({ error: asError(error).message }),

@@ -178,3 +178,10 @@ test.each([
   await registers.retire('old');
   await expect.poll(() => retired('old'), PATIENT).toMatchObject({ isErased: false, stream });
 });
+
+test('members without any permission for JetStream, and without a stream, get a name erased', async () => {
+  const { registers, start, retired } = await startWorld('>');
+  await start();
+  await registers.retire('old');
+  await expect.poll(() => retired('old'), PATIENT).toMatchObject({ isErased: true });
+});

@@ -39,14 +39,18 @@ export async function streamProgressOf(
   statuses: readonly ServiceStatus[],
   needed: { readonly rules: readonly Retirement[]; readonly entries: number },
 ): Promise<StreamProgress | undefined> {
-  type Answer = { readonly erasure?: StreamErasure; readonly error?: string };
+  type Answer = { readonly erasure?: StreamErasure; readonly error?: string; readonly denial?: string };
   const asked = votersAmong(statuses).serving.map(({ member }) =>
     jsonAt<Answer>(connection, subjects.streamCheckOf(member), '{"erasure":true}', MEMBER_TIMEOUT_MS),
   );
   const answers = (await Promise.all(asked)).flatMap((answer) => answer ?? []);
   const found = answers.flatMap(({ erasure }) => erasure ?? []);
   if (found.length === 0) {
-    if (answers.some(({ error }) => error === undefined)) return undefined;
+    if (answers.some(({ error, denial }) => (error ?? denial) === undefined)) return undefined;
+    // Roles without a stream leave JetStream out, so a denial alone says nothing.
+    const [problem] = answers.flatMap(({ denial }) => denial ?? []);
+    if (problem !== undefined)
+      return (await infoOf(connection, subjects)) && { state: 'unknown', erasedEntries: 0, problem };
     const unasked = `No member said whether there is a stream of decisions. This user needs the permission to publish on ${subjects.streamCheckOf('*')}.`;
     return { state: 'unknown', erasedEntries: 0, problem: answers[0]?.error ?? unasked };
   }
@@ -63,9 +67,15 @@ export async function streamProgressOf(
 
 /** Returns whether this user can see a stream of decisions that cannot be erased. */
 export async function deniesPurge(connection: NatsConnection, subjects: Subjects): Promise<boolean> {
+  const info = await infoOf(connection, subjects);
+  return info !== undefined && storageOf(info).removal === 'none';
+}
+
+/** Returns the stream of decisions, if this user can see one. */
+async function infoOf(connection: NatsConnection, subjects: Subjects): Promise<StreamInfo | undefined> {
   const { api, name } = streamAddressOf(subjects, undefined);
   const info = await jsonAt<StreamInfo | { config?: undefined }>(connection, `${api}.STREAM.INFO.${name}`, '');
-  return info?.config !== undefined && storageOf(info).removal === 'none';
+  return info?.config === undefined ? undefined : info;
 }
 
 /** Sends a request. Returns undefined if it is not answered, for whatever reason. */

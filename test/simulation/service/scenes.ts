@@ -95,8 +95,9 @@ const retiredWhileRead: Scene = async (world, client) => {
   const names = Array.from({ length: 100 }, () => registers.fresh('plain'));
   for (const name of names) await process.call(() => application.writeUntilKnown(name));
   const rule = { kind: 'name', name: names.at(-1) ?? '' } as const;
-  recorder.retirements.push({ rule, invokedAt: recorder.instant() });
+  const invokedAt = recorder.instant();
   await process.call(() => createRegisters(nats).retire(rule.name));
+  recorder.retirements.push({ rule, invokedAt, returnedAt: recorder.instant(), outcome: 'retired' });
   await sleep(3_000);
   world.nats.restart(100);
   await sleep(7_000);
