@@ -1,5 +1,6 @@
 import type { Refusal } from '../protocol/membership.ts';
 import { runbookOf, runbookOfCode } from './runbook.ts';
+import { isError } from './thrown.ts';
 
 /**
  * An error of stele. Its message says what happened, what that means for your data, and what to do. `code` is stable.
@@ -26,7 +27,7 @@ export abstract class SteleError extends Error {
     this: { readonly prototype: Kind; readonly code: string | undefined },
     error: unknown,
   ): error is Kind {
-    const code = error instanceof Object && 'code' in error ? String(error.code) : '';
+    const code = typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : '';
     // biome-ignore lint/complexity/noThisInStatic: it asks for the errors of the class that it is called on.
     const { code: own } = this;
     return own === undefined ? code.startsWith('STELE_') : code === own;
@@ -162,7 +163,7 @@ export class WaitTimeoutError extends SteleError {
    * @param cause the error of the last failed read, if any.
    */
   constructor(name: string, timeoutMs: number, cause?: unknown) {
-    const why = cause instanceof Error ? ` The last failed read: ${cause.message}` : '';
+    const why = isError(cause) ? ` The last failed read: ${cause.message}` : '';
     super(`No decision of register ${name} was found within ${timeoutMs} ms. Waiting again is safe.${why}`, cause);
   }
 }

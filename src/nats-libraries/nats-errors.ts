@@ -4,6 +4,8 @@
  * application may have another copy of the library, with other classes.
  */
 
+import { isError } from '../contract/thrown.ts';
+
 /** A kind of error of NATS. */
 export type NatsFault =
   /** Nobody listens on the subject, so nothing was started. */
@@ -61,7 +63,7 @@ const FAULTS_BY_NAME: ReadonlyMap<string, NatsFault> = new Map([
 /** Returns the kind of an error of any copy of a NATS library. */
 export function natsFaultOf(error: unknown): NatsFault {
   const cause = causeOf(error);
-  if (!(cause instanceof Object) || !('name' in cause)) return 'foreign';
+  if (typeof cause !== 'object' || cause === null || !('name' in cause)) return 'foreign';
   if (cause.name === 'NatsError') return natsFaultOfCode('code' in cause ? cause.code : '');
   // A DOMException may have the name TimeoutError too, and has a code.
   if ('code' in cause) return 'foreign';
@@ -71,7 +73,7 @@ export function natsFaultOf(error: unknown): NatsFault {
 
 /** Returns the reason of a failed request, which `nats-core` wraps. */
 function causeOf(error: unknown): unknown {
-  return error instanceof Error && error.name === 'RequestError' && error.cause instanceof Error ? error.cause : error;
+  return isError(error) && error.name === 'RequestError' && isError(error.cause) ? error.cause : error;
 }
 
 /** Returns the kind of an error from its code, which the status of a connection has. */

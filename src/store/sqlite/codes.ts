@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { isError } from '../../contract/thrown.ts';
 
 /** SQLite's primary result codes (https://sqlite.org/rescode.html). */
 export const RESULT = Object.freeze({
@@ -24,7 +25,7 @@ export function errorOfSqlite(extendedCode: number, message: string): Error {
 
 /** Returns SQLite's primary result code, which is the lowest byte. Undefined for other errors. */
 export function resultCode(error: unknown): number | undefined {
-  if (!(error instanceof Error) || !('errno' in error) || typeof error.errno !== 'number') return undefined;
+  if (!isError(error) || !('errno' in error) || typeof error.errno !== 'number') return undefined;
   return 'code' in error && String(error.code).startsWith('SQLITE_') ? error.errno & 0xff : undefined;
 }
 
@@ -35,7 +36,7 @@ export function isErrno(error: unknown): error is NodeJS.ErrnoException & { code
 
 /** Returns the system code of an error, such as `EACCES`. Undefined for other errors. */
 export function systemCode(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !('code' in error)) return undefined;
+  if (!isError(error) || !('code' in error)) return undefined;
   const code = String(error.code);
   if (/^E[A-Z0-9]+$/.test(code)) return code;
   // Node has no names for some codes, such as EDQUOT and ENOLCK.
