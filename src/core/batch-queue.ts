@@ -79,7 +79,8 @@ export class BatchQueue<Item> {
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
-    queueMicrotask(() => {
+    // Not `queueMicrotask`, which the fake timers of Jest stop.
+    void Promise.resolve().then(() => {
       this.#scheduled = false;
       this.#pump();
     });

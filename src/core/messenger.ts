@@ -138,7 +138,7 @@ export class Messenger {
     );
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
-    queueMicrotask(() =>
+    void Promise.resolve().then(() =>
       this.#acceptor.askOpening(self, opening, (opened) => {
         onSaved();
         if (listening) onOpened(self, opened);

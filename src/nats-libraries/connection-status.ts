@@ -55,7 +55,7 @@ export function followClosed(connection: { closed(): Promise<unknown> }, hear: H
   const end = closed.get(connection);
   const others = waiting.get(connection) ?? new Set();
   others.add(hear);
-  if (end !== undefined) queueMicrotask(() => others.delete(hear) && hear(end.reason));
+  if (end !== undefined) void Promise.resolve().then(() => others.delete(hear) && hear(end.reason));
   else if (!waiting.has(connection)) {
     const tell = (reason: unknown) => {
       closed.set(connection, { reason });
