@@ -24,6 +24,8 @@ export interface RegisterServiceOptions {
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
   readonly newOpId: () => string;
   readonly tracer?: Tracing;
+  /** Paces the requests. By default by the clock of this process. */
+  readonly intake?: Intake;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
   /** The version of stele: three numbers with dots, as NATS services require. */
@@ -105,7 +107,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
-  const intake = new Intake();
+  const { intake = new Intake() } = options;
   const refuseBare = (refusal: Refused) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: ServiceMsg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
