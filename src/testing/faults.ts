@@ -21,13 +21,13 @@ const SUBJECTS = subjectsOf();
 export class FaultyRequester extends Requester {
   /** Test registers have a cluster of their own, so the writes of an earlier test say nothing about theirs. */
   override readonly realm = randomUUID();
-  readonly #ready: Promise<unknown>;
+  readonly #untilReady: () => Promise<unknown>;
   readonly #planned: { readonly fault: WriteFault; readonly matches: (name: string) => boolean }[] = [];
 
-  /** @param ready resolves once the members serve. */
-  constructor(connection: Connection, ready: Promise<unknown>) {
+  /** @param untilReady resolves once the members can take a request. */
+  constructor(connection: Connection, untilReady: () => Promise<unknown>) {
     super(connection);
-    this.#ready = ready;
+    this.#untilReady = untilReady;
   }
 
   /** @throws BadInputError for an invalid fault. */
@@ -47,7 +47,7 @@ export class FaultyRequester extends Requester {
 
   override async attempt(...request: Parameters<Requester['attempt']>): Promise<Attempt> {
     const fault = this.#takeFault(request[0]);
-    await this.#ready;
+    await this.#untilReady();
     if (fault === undefined) return await super.attempt(...request);
     if (fault.outcome === 'refused') return REFUSED;
     if (!fault.takesEffect) return UNKNOWN;

@@ -3,6 +3,7 @@ import { decisionsStreamOf } from '../contract/decisions-stream.ts';
 import { createOpIds } from '../contract/op-ids.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { createDecisionPublisher } from '../nats/decision-publisher.ts';
+import { Intake } from '../nats/service/intake.ts';
 import { type RegisterService, startRegisterService } from '../nats/service/service.ts';
 import { serveRetiring } from '../nats/tools.ts';
 import { NatsTransport } from '../nats/transport.ts';
@@ -13,8 +14,9 @@ import { MemoryStore } from './memory-store.ts';
 import { Broker } from './nats/broker.ts';
 import { MemoryConnection } from './nats/connection.ts';
 import { MemoryStream } from './nats/stream.ts';
-import { inLaterTurn, StoppableClock } from './real-time.ts';
+import { inLaterTurn, realTimeMs, StoppableClock } from './real-time.ts';
 import type { Backend } from './test-registers.ts';
+import { shiftWithMarks } from './time/members-time.ts';
 
 const MEMBER = 'n1';
 const HOUR_MS = 3_600_000;
@@ -43,6 +45,9 @@ export class MemoryCluster implements Backend {
   readonly #stream: MemoryStream;
   readonly #store = new MemoryStore(MEMBER, [MEMBER]);
   #erasedEntries = 0;
+  #member: Epochs | undefined;
+  /** How far the member's wall clock is ahead of the real one. */
+  #aheadMs = 0;
 
   constructor() {
     const broker = new Broker(inLaterTurn);
@@ -64,6 +69,16 @@ export class MemoryCluster implements Backend {
     this.#ofMember.resume();
   }
 
+  async shiftTime(byMs: number): Promise<void> {
+    await this.ready;
+    const shift = () => {
+      this.#aheadMs += byMs;
+      if (byMs > 0) this.#memberClock.skip(byMs);
+    };
+    const isStill = () => this.#ofMember.isPaused || this.#ofMember.isClosed();
+    await shiftWithMarks(shift, () => (this.#member === undefined || isStill() ? [] : [this.#member.status()]));
+  }
+
   async close(): Promise<void> {
     this.connection.close();
     const service = await this.ready;
@@ -81,8 +96,10 @@ export class MemoryCluster implements Backend {
       newTransport: () => new NatsTransport({ connection, member: MEMBER, members: [MEMBER], session: 'memory' }),
       store: this.#store,
       clock: this.#memberClock,
+      wallClock: () => Math.round(realTimeMs() + this.#aheadMs),
       random: () => Math.random(),
     });
+    this.#member = member;
     member.subscribe(createDecisionPublisher({ connection }));
     member.listeners.on('committed', () => this.#eraseStream());
     const serving = new Promise<void>((resolve) => {
@@ -91,7 +108,9 @@ export class MemoryCluster implements Backend {
     const keepAlive = this.#clientClock.setTimeout(() => undefined, HOUR_MS);
     member.start();
     const options = { connection, member, settings: SETTINGS, newOpId: createOpIds(), version: VERSION };
-    const [service] = await Promise.all([startRegisterService(options), serving]);
+    // By this clock no request takes any time, so none waits for a `setImmediate` that the test may have faked.
+    const intake = new Intake(() => 0);
+    const [service] = await Promise.all([startRegisterService({ ...options, intake }), serving]);
     this.#clientClock.clearTimeout(keepAlive);
     service.open();
     service.takeWrites(true);

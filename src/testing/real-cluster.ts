@@ -1,133 +1,81 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { decisionsStreamSettings } from '../contract/decisions-stream.ts';
-import { NatsUnfitError } from '../contract/errors.ts';
-import { subjectsOf } from '../contract/subjects.ts';
-import { createNode, initStore, type SteleNode } from '../node/index.ts';
-import { connectTo } from './connect.ts';
-import { type NatsServer, startNatsServer } from './nats-server.ts';
+import type { Connection } from '../client/connection.ts';
+import { ClusterProcess } from './cluster/cluster-process.ts';
+import { connectTo } from './cluster/connect.ts';
+import type { Order } from './cluster/messages.ts';
+import { forTests } from './cluster/test-connection.ts';
+import { StoppableClock } from './real-time.ts';
 import type { Backend } from './test-registers.ts';
 
-/** No other cluster uses the server, and a test need not wait for requests that it has given up. */
-const SETTINGS = { joinListenMs: 1, drainTimeoutMs: 100 };
+/** How long a message, and an order, keep the process alive for an answer. Under fake timers nothing else does. */
+const ANSWER_MS = 10_000;
+const ORDER_MS = 120_000;
 
-/** A NATS server in a process of its own, and members in this one. Their files are in a temporary directory. */
+/** A NATS server and members in processes of their own, and a connection to them. */
 export class RealCluster implements Backend {
   readonly ready = Promise.resolve();
-  readonly connection: NatsConnection;
-  readonly #directory: string;
-  readonly #server: NatsServer;
-  readonly #ids: readonly string[];
-  readonly #running = new Map<string, { readonly node: SteleNode; readonly nats: NatsConnection }>();
-  /** The last change of the running members. The next one waits for it. */
-  #changing: Promise<unknown> = Promise.resolve();
+  readonly url: string;
+  readonly connection: Connection;
+  readonly #process: ClusterProcess;
+  readonly #nats: NatsConnection;
+  readonly #clock = new StoppableClock({ keepsAlive: true });
+  #keepingAlive: unknown;
   #stopped: Promise<void> | undefined;
 
-  private constructor(directory: string, server: NatsServer, connection: NatsConnection, members: number) {
-    this.#directory = directory;
-    this.#server = server;
+  private constructor(url: string, child: ClusterProcess, nats: NatsConnection) {
+    const connection = forTests(nats, () => this.#keepAlive());
+    this.url = url;
     this.connection = connection;
-    this.#ids = Array.from({ length: members }, (_, index) => `n${index + 1}`);
+    this.#process = child;
+    this.#nats = nats;
+    // These runners wait until nothing keeps the process alive, and a test that times out never stops its cluster.
+    if (process.env.JEST_WORKER_ID === undefined && process.env.NODE_TEST_CONTEXT === undefined) return;
+    connection.unref();
+    child.unref();
   }
 
   static async start(members: number, natsServer: string): Promise<RealCluster> {
-    const directory = await mkdtemp(join(tmpdir(), 'stele-test-'));
-    let server: NatsServer | undefined;
-    let cluster: RealCluster | undefined;
+    const child = new ClusterProcess(members, natsServer);
     try {
-      server = await startNatsServer(natsServer, directory);
-      cluster = new RealCluster(directory, server, await connectTo(server.url), members);
-      await cluster.#found();
-      return cluster;
+      const url = await child.order({ type: 'start' });
+      return new RealCluster(url, child, await connectTo(url, { reconnect: false }));
     } catch (error) {
-      await cluster?.stop();
-      await server?.kill();
-      await rm(directory, { recursive: true, force: true });
+      await child.stop();
       throw error;
     }
   }
 
-  get url(): string {
-    return this.#server.url;
-  }
-
-  /** Stops the last members, so that the first one stays if any does. */
   loseMajority(): Promise<void> {
-    return this.#change(() => this.#stopMembers(this.#ids.slice(Math.floor(this.#ids.length / 2))));
+    return this.#order({ type: 'loseMajority' });
   }
 
   restoreMajority(): Promise<void> {
-    return this.#change(async () => {
-      if (this.#stopped !== undefined) return;
-      for (const id of this.#ids) if (!this.#running.has(id)) await this.#startMember(id);
-      await Promise.all(Array.from(this.#running.values(), untilServing));
-    });
+    return this.#order({ type: 'restoreMajority' });
+  }
+
+  shiftTime(byMs: number): Promise<void> {
+    return this.#order({ type: 'shiftTime', byMs });
   }
 
   stop(): Promise<void> {
-    this.#stopped ??= this.#change(async () => {
-      await this.connection.close();
-      // Without their connections, the members end at once instead of handing over to each other.
-      await Promise.all(Array.from(this.#running.values(), ({ nats }) => nats.close()));
-      await this.#stopMembers(this.#ids);
-      await this.#server.kill();
-      await rm(this.#directory, { recursive: true, force: true });
-    });
+    this.#stopped ??= this.#nats
+      .close()
+      .finally(() => this.#process.stop())
+      .finally(() => this.#clock.stop());
     return this.#stopped;
   }
 
-  #change(change: () => Promise<void>): Promise<void> {
-    const changed = this.#changing.then(change);
-    this.#changing = changed.catch(() => undefined);
-    return changed;
+  async #order(order: Order): Promise<void> {
+    if (this.#stopped !== undefined) return;
+    const keepingAlive = this.#clock.setTimeout(() => undefined, ORDER_MS);
+    await this.#process
+      .order(order)
+      .catch((error: unknown) => this.#stopped ?? Promise.reject(error))
+      .finally(() => this.#clock.clearTimeout(keepingAlive));
   }
 
-  async #found(): Promise<void> {
-    const stream = decisionsStreamSettings(subjectsOf(), 1);
-    const create = `$JS.API.STREAM.CREATE.${stream.name}`;
-    const reply = await this.connection.request(create, JSON.stringify(stream), { timeout: 30_000 });
-    const { error } = reply.json<{ error?: { description: string } }>();
-    if (error !== undefined)
-      throw new NatsUnfitError(`JetStream refused the stream of decisions: ${error.description}.`);
-    for (const member of this.#ids)
-      await initStore({ dataDir: join(this.#directory, member), member, members: this.#ids });
-    await this.restoreMajority();
+  #keepAlive(): void {
+    this.#clock.clearTimeout(this.#keepingAlive);
+    this.#keepingAlive = this.#clock.setTimeout(() => undefined, ANSWER_MS);
   }
-
-  async #startMember(id: string): Promise<void> {
-    const nats = await connectTo(this.url);
-    try {
-      this.#running.set(id, {
-        nats,
-        node: await createNode({ nats, dataDir: join(this.#directory, id), settings: SETTINGS }),
-      });
-    } catch (error) {
-      await nats.close();
-      throw error;
-    }
-  }
-
-  async #stopMembers(ids: readonly string[]): Promise<void> {
-    const stopping = ids.map(async (id) => {
-      const member = this.#running.get(id);
-      this.#running.delete(id);
-      await member?.node.drain().catch(() => undefined);
-      await member?.nats.close();
-    });
-    await Promise.all(stopping);
-  }
-}
-
-/** Waits until a member serves, and the server knows its subscriptions. Rejects if the member fails. */
-async function untilServing({ node, nats }: { node: SteleNode; nats: NatsConnection }): Promise<void> {
-  let unsubscribe = () => {};
-  const serving = new Promise<void>((resolve) => {
-    unsubscribe = node.subscribe((event) => {
-      if (event.type === 'state' && event.state === 'serving') resolve();
-    });
-  });
-  await Promise.race([serving, node.done]).finally(unsubscribe);
-  await nats.flush();
 }

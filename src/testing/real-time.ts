@@ -10,10 +10,26 @@ export function inLaterTurn(callback: () => void): void {
   setImmediate(callback);
 }
 
-/** The clock of this process, with timers that can all be cancelled at once. */
+/** Returns the time since 1970, whatever a test has done to `Date`. */
+export function realTimeMs(): number {
+  return performance.timeOrigin + performance.now();
+}
+
+/** Waits for a real time. */
+export function sleep(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs));
+}
+
+interface Timer {
+  readonly callback: () => void;
+  readonly dueMs: number;
+}
+
+/** The clock of this process, with timers that can all be cancelled at once. It can skip ahead. */
 export class StoppableClock implements Clock {
   readonly #keepsAlive: boolean;
-  readonly #timers = new Set<NodeJS.Timeout>();
+  readonly #timers = new Map<Timer, NodeJS.Timeout>();
+  #skippedMs = 0;
   #isStopped = false;
 
   /** @param keepsAlive whether a timer keeps the process alive. */
@@ -22,26 +38,41 @@ export class StoppableClock implements Clock {
   }
 
   now(): number {
-    return performance.now();
+    return performance.now() + this.#skippedMs;
   }
 
   setTimeout(callback: () => void, delayMs: number): unknown {
     if (this.#isStopped) return undefined;
-    const timer = setTimeout(() => {
-      this.#timers.delete(timer);
-      callback();
-    }, delayMs);
-    this.#timers.add(this.#keepsAlive ? timer : timer.unref());
+    const timer = { callback, dueMs: this.now() + delayMs };
+    this.#start(timer, delayMs);
     return timer;
   }
 
   clearTimeout(timer: unknown): void {
-    if (this.#timers.delete(timer as NodeJS.Timeout)) clearTimeout(timer as NodeJS.Timeout);
+    clearTimeout(this.#timers.get(timer as Timer));
+    this.#timers.delete(timer as Timer);
+  }
+
+  /** Moves the clock ahead. The timers that this makes due fire soon, in their order. */
+  skip(durationMs: number): void {
+    this.#skippedMs += durationMs;
+    for (const timer of [...this.#timers.keys()].sort((a, b) => a.dueMs - b.dueMs)) {
+      this.clearTimeout(timer);
+      this.#start(timer, Math.max(0, timer.dueMs - this.now()));
+    }
   }
 
   /** Cancels all timers, and ignores later ones. */
   stop(): void {
     this.#isStopped = true;
-    for (const timer of this.#timers) this.clearTimeout(timer);
+    for (const timer of this.#timers.keys()) this.clearTimeout(timer);
+  }
+
+  #start(timer: Timer, delayMs: number): void {
+    const real = setTimeout(() => {
+      this.#timers.delete(timer);
+      timer.callback();
+    }, delayMs);
+    this.#timers.set(timer, this.#keepsAlive ? real : real.unref());
   }
 }

@@ -1,5 +1,6 @@
 import { BadInputError } from '../contract/errors.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
+import { RealCluster } from './real-cluster.ts';
 import { createTestRegisters, type TestRegisters, type TestRegistersOptions } from './test-registers.ts';
 
 export interface TestClusterOptions extends TestRegistersOptions {
@@ -21,7 +22,7 @@ export interface TestCluster extends AsyncDisposable {
 
 /**
  * Starts a NATS server on a free port, a stream of decisions, and members with real stores in a temporary directory.
- * The members run in this process. Resolves once all of them serve.
+ * They run in processes of their own, which end with this one at the latest. Resolves once all members serve.
  * @throws BadInputError for an invalid option.
  * @throws NatsUnfitError if the server cannot be started, and the errors of `createNode`. Nothing is left behind.
  * @example
@@ -32,8 +33,6 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   if (!Number.isInteger(members) || members < 1 || members > MEMBERS_MAX) {
     throw new BadInputError(`The option members is ${members}. It must be a whole number from 1 to ${MEMBERS_MAX}.`);
   }
-  // Loaded here, because registers in memory do not need the store on SQLite.
-  const { RealCluster } = await import('./real-cluster.ts');
   const cluster = await RealCluster.start(members, natsServer);
   try {
     const registers = createTestRegisters(cluster, options);

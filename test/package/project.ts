@@ -15,6 +15,8 @@ export interface Project {
   write(file: string, text: string): Promise<void>;
   /** What the compiler has to say of these files, and of those of this package; nothing where all is well. */
   compile(files: readonly string[], options: ts.CompilerOptions): readonly string[];
+  /** Installs packages of this repository. */
+  link(...names: readonly string[]): Promise<void>;
   remove(): Promise<void>;
 }
 
@@ -45,6 +47,7 @@ export async function createProject(): Promise<Project> {
     directory,
     write,
     compile: (files, options) => problems(directory, files, options),
+    link: async (...names) => void (await Promise.all(names.map((name) => link(name, modules)))),
     remove: () => rm(directory, { recursive: true, force: true }),
   };
 }

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BadInputError, RefusedError, UnknownOutcomeError } from '../../src/index.ts';
+import { BadInputError, RefusedError, RetiredError, UnknownOutcomeError } from '../../src/index.ts';
 import { createMemoryRegisters, type WriteFault } from '../../src/testing/index.ts';
 import { startText } from '../docs/page.ts';
 
@@ -60,4 +60,39 @@ test('a process that forgets to dispose of them ends', async () => {
     console.log((await createMemoryRegisters().write('a', 1)).outcome);
   `);
   expect(await running.ended).toMatchObject({ code: 0, stdout: 'won\n', stderr: '' });
+});
+
+test('time passes for the whole process, until the registers are disposed of', async () => {
+  const globals = [Date, performance];
+  const [beforeMs, monotonicMs] = [Date.now(), performance.now()];
+  {
+    await using registers = createMemoryRegisters();
+    for (const durationMs of [-1, 0.5, Number.NaN, 1e15, '1d'])
+      await expect(registers.passTime(durationMs as number)).rejects.toThrow(BadInputError);
+    await registers.passTime(1e9);
+    await registers.passTime(1e9);
+    expect(Math.min(Date.now(), Date.parse(new Date().toISOString()))).toBeGreaterThanOrEqual(beforeMs + 2e9);
+    expect(performance.now()).toBeGreaterThanOrEqual(monotonicMs + 2e9);
+    expect(new Date(5)).toStrictEqual(new (globals[0] as DateConstructor)(5));
+    expect(performance.mark('works').name).toBe('works');
+  }
+  expect(Date === globals[0] && performance === globals[1]).toBe(true);
+});
+
+test('names under a keep expire when a fake date is set, also after time has passed otherwise', async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  const RealDate = Date;
+  await using registers = createMemoryRegisters();
+  await registers.passTime(1_000);
+  vi.useFakeTimers({ now: new Date('2020-03-01') });
+  await registers.retire('days', { keep: '7d' });
+  await registers.write('days.2020-03-01', 1);
+  vi.setSystemTime(new Date('2020-03-07'));
+  expect(await registers.read('days.2020-03-01')).toBe(1);
+  vi.setSystemTime(new Date('2020-03-10'));
+  await expect(registers.read('days.2020-03-01')).rejects.toThrow(RetiredError);
+  // In this order the fake timers put the shifted clock back.
+  await registers[Symbol.asyncDispose]();
+  vi.useRealTimers();
+  expect(Date.now()).toBeLessThanOrEqual(RealDate.now());
 });

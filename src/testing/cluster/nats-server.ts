@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NatsUnfitError } from '../contract/errors.ts';
+import { NatsUnfitError } from '../../contract/errors.ts';
 
 /** Directories with installed servers that the PATH of a user may lack. */
 const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
@@ -40,7 +40,8 @@ export async function startNatsServer(command: string, directory: string): Promi
     });
   });
   const killNow = () => child.kill('SIGKILL');
-  process.once('exit', killNow);
+  // It goes before the handler that removes the directory.
+  process.prependOnceListener('exit', killNow);
   const kill = async () => {
     process.off('exit', killNow);
     killNow();
