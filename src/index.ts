@@ -10,6 +10,7 @@ export type {
   FailedOutcome,
   KeptDecision,
   ListedOutcome,
+  Listing,
   ListOptions,
   Many,
   MirrorOptions,

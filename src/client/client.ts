@@ -1,5 +1,5 @@
 import type { StreamAddress } from '../contract/decisions-stream.ts';
-import { BadInputError, RefusedError, RetiredError } from '../contract/errors.ts';
+import { BadInputError, RefusedError } from '../contract/errors.ts';
 import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../contract/names.ts';
 import { problemWithPattern } from '../contract/patterns.ts';
 import type { Subjects } from '../contract/subjects.ts';
@@ -8,6 +8,7 @@ import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { type Kept, readDecisions } from './decisions/reader.ts';
 import { waitUntilDecided } from './decisions/wait.ts';
 import { startWatch } from './decisions/watch.ts';
+import { listingOf } from './lists/listing.ts';
 import { awaitable, Loop, subscriptionOver } from './loops.ts';
 import { eachOf } from './many.ts';
 import { bytesTold, type ClientOperations } from './operations.ts';
@@ -30,6 +31,7 @@ import type {
   Decisions,
   FailedOutcome,
   ListedOutcome,
+  Listing,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
@@ -178,13 +180,11 @@ export class Client implements RegisterClient {
     return eachOf(names, (name) => name, read, { loop, expectedBytes: UNKNOWN_VALUE_BYTES });
   }
 
-  list(pattern?: string, options: ListOptions = {}): AsyncIterable<ListedOutcome | ReadOutcome | FailedOutcome> {
+  list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome | FailedOutcome> {
     const listed = this.#checked(pattern);
     assertOptions(options);
-    const loop = new Loop(options.signal);
-    const names = this.#shared.operations.list(listed, { ...options, signal: loop.signal });
-    if (!options.values) return loop.once(eachListed(names, loop));
-    return loop.once(withoutRetired(this.#readEach(names, loop, options.timeoutMs)));
+    const names = (part: ListOptions) => this.#shared.operations.list(listed, part);
+    return listingOf({ names, read: (...given) => this.#readEach(...given) }, options ?? {});
   }
 
   retire(name: string, options?: RetireOptions & { readonly dryRun?: false | undefined }): Promise<RetireOutcome>;
@@ -339,26 +339,6 @@ export class Client implements RegisterClient {
   async *#eachFitted(items: AsyncIterable<WatchItem>): AsyncGenerator<WatchItem, void> {
     for await (const item of items) yield item.type === 'gap' ? item : await this.#fitted(item);
   }
-}
-
-async function* eachListed(names: AsyncIterable<string>, loop: Loop): AsyncGenerator<ListedOutcome, void> {
-  loop.begin();
-  try {
-    for await (const name of names) {
-      loop.signal.throwIfAborted();
-      yield { outcome: 'listed', name, value: undefined };
-    }
-    loop.signal.throwIfAborted();
-  } finally {
-    loop.end();
-  }
-}
-
-/** Leaves out the registers that were retired after they were listed. */
-async function* withoutRetired(
-  outcomes: AsyncIterable<ReadOutcome | FailedOutcome>,
-): AsyncGenerator<ReadOutcome | FailedOutcome, void> {
-  for await (const one of outcomes) if (one.outcome !== 'failed' || !RetiredError.is(one.error)) yield one;
 }
 
 /** Copies an entry of an array, which may also be invalid or a promise of an entry. */

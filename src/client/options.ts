@@ -103,7 +103,7 @@ export interface ListOptions extends CallOptions {
   readonly values?: boolean | undefined;
   /** The most registers to list: 1 or more. All by default. */
   readonly limit?: number | undefined;
-  /** Lists only the names that sort after this one. It need not exist, or match the pattern. */
+  /** Lists only the names that sort after this one. It need not exist, or match the pattern. `null` counts as none. */
   readonly after?: string | undefined;
 }
 

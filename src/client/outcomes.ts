@@ -44,6 +44,12 @@ export interface ListedOutcome {
   readonly value: undefined;
 }
 
+/**
+ * The items of `list`, for one loop. `hasMore()` returns whether a register follows the last one that the loop got.
+ * Unless the list has reached its end, it asks the members, and throws the errors of `list`.
+ */
+export interface Listing<Item> extends AsyncIterable<Item>, Provided<{ hasMore(): Promise<boolean> }> {}
+
 /** A failed operation of `writeMany` or `readMany`. */
 export interface FailedOutcome {
   readonly outcome: 'failed';

@@ -14,6 +14,7 @@ import type {
   Decisions,
   FailedOutcome,
   ListedOutcome,
+  Listing,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
@@ -162,14 +163,15 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * Lists the decided registers that match a pattern, in the byte order of their names and each once. Misses none that
    * was decided before the loop began. With `values`, the items are those of `readMany`.
    * @param pattern as in `watch`.
-   * @param options `limit` and `after` select a part of the list. `timeoutMs` is for each page, and for each read.
+   * @param options `limit` and `after` select a part of the list, which is short only at the end of the list.
+   * `timeoutMs` is for each request.
    * @throws BadInputError for an invalid pattern or option. The loop throws the errors of `read`.
    * @example
    * for await (const { name } of registers.list('orders.>')) console.log(name);
    * for await (const { name } of registers.list('orders.>', { after: 'orders.17', limit: 100 })) console.log(name);
    * for await (const { name, value } of registers.list('orders.>', { values: true })) console.log(name, value);
    */
-  list(pattern?: string, options?: ListOptions): AsyncIterable<ListedOutcome | ReadOutcome<Value> | FailedOutcome>;
+  list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome<Value> | FailedOutcome>;
 
   /**
    * Returns the bytes that `write` would store for a value, if a read returns that value unchanged. It sends nothing.

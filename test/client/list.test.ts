@@ -51,6 +51,24 @@ test('limit and after select a part of a list, across pages', async () => {
   expect(await names('orders.>', { after: 'z' })).toEqual([]);
 });
 
+test('null for after, or for the options, lists from the beginning', async () => {
+  expect(await names('orders.>', { after: null as never, limit: 2 })).toEqual(['orders.1', 'orders.3']);
+  expect(await names('orders.>', null as never)).toEqual(ORDERS);
+});
+
+test.each([false, true])('a page says whether more follow (values: %s)', async (values) => {
+  const hasMore = async (options: ListOptions) => {
+    const listing = registers.list('orders.>', { ...options, values });
+    await all(listing);
+    return await listing.hasMore();
+  };
+  const parts = [{ limit: 2 }, { limit: 3 }, { limit: 4 }, {}, { after: 'orders.1', limit: 1 }, { after: 'z' }];
+  expect(await Promise.all(parts.map(hasMore))).toEqual([true, false, false, false, true, false]);
+  const left = registers.list('orders.>', { values });
+  for await (const _ of left) break;
+  expect(await left.hasMore()).toBe(true);
+});
+
 test.each([
   { limit: 0 },
   { limit: 1.5 },

@@ -96,3 +96,23 @@ test('names under a keep expire when a fake date is set, also after time has pas
   vi.useRealTimers();
   expect(Date.now()).toBeLessThanOrEqual(RealDate.now());
 });
+
+test.each([
+  { retired: ['a'], expected: ['p.b.0', 'p.b.1', 'p.b.2', 'p.c.0'], hasMore: true },
+  { retired: ['a.1', 'b'], expected: ['p.a.0', 'p.a.2', 'p.c.0', 'p.c.1'], hasMore: true },
+  { retired: ['a', 'b'], expected: ['p.c.0', 'p.c.1', 'p.c.2'], hasMore: false },
+])('a page is filled up if $retired are retired after they were listed', async ({ retired, expected, hasMore }) => {
+  await using registers = createMemoryRegisters();
+  for (const name of ['a', 'b', 'c']) for (const index of [0, 1, 2]) await registers.write(`p.${name}.${index}`, 1);
+  const find = registers.find.bind(registers);
+  let retiring: Promise<unknown> | undefined;
+  vi.spyOn(registers, 'find').mockImplementation(async (...given) => {
+    retiring ??= Promise.all(retired.map((name) => registers.retire(`p.${name}`)));
+    await retiring;
+    return await find(...given);
+  });
+  const page = registers.list('p.>', { limit: 4, values: true });
+  const names: string[] = [];
+  for await (const { name } of page) names.push(name);
+  expect([names, await page.hasMore()]).toEqual([expected, hasMore]);
+});

@@ -5,19 +5,19 @@ import type { ListOptions } from '../options.ts';
 import { orderedPage } from './earlier-release.ts';
 import { type Page, Pages, type PagesOptions } from './pages.ts';
 
-/**
- * Lists the names of decided registers in order. Nothing is sent before the first name is asked for.
- * @throws BadInputError at once, for an invalid `limit` or `after`.
- */
+/** Lists the names of decided registers in order. Nothing is sent before the first name is asked for. */
 export function listNames(client: PagesOptions, pattern: string, options: ListOptions): AsyncGenerator<string, void> {
-  const { limit, after } = options;
+  return namesIn(new Pages(client, pattern, options), options.after ?? '', options.limit);
+}
+
+/** @throws BadInputError for an invalid `limit` or `after`. */
+export function assertRange(limit: number | undefined, after: string | undefined): void {
   if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 1)) {
     const given = typeof limit === 'number' ? limit : `of type ${typeof limit}`;
     throw new BadInputError(`The option limit is ${given}. It must be a whole number, 1 or more.`);
   }
   const problem = after === undefined ? undefined : problemWithName(after);
   if (problem !== undefined) throw new BadInputError(`The option after is not a name. ${problem}`);
-  return namesIn(new Pages(client, pattern, options), after ?? '', limit);
 }
 
 /** Yields the names of each page while the next one is on its way. */
