@@ -14,6 +14,7 @@ export type {
   ListOptions,
   Many,
   MirrorOptions,
+  NakOptions,
   ReadOutcome,
   RegisterClient,
   Registers,

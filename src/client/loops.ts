@@ -59,22 +59,26 @@ async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   });
 }
 
-/** Creates a subscription that one loop can read. Leaving the loop ends it, and no item follows an abort. */
+/**
+ * Creates a subscription that one loop can read. No item follows an abort.
+ * @param onLeft is called when the loop is left. By default that ends the subscription.
+ */
 export function subscriptionOver<Item>(
   items: AsyncIterable<Item>,
   stop: () => void,
   signal: AbortSignal | undefined,
+  onLeft: () => unknown = stop,
 ): Subscription<Item> {
   let isTaken = false;
   return {
     [Symbol.asyncIterator]() {
       if (isTaken) throw new BadInputError('Another loop already uses this subscription. Create one for each loop.');
       isTaken = true;
-      const iterator = untilLeft(items, stop, signal);
+      const iterator = untilLeft(items, onLeft, signal);
       const leave = iterator.return.bind(iterator);
       // A generator that waits for an item would see `return` only after that item, which may never come.
       const stopAndLeave = () => {
-        stop();
+        onLeft();
         return leave();
       };
       return Object.assign(iterator, { return: stopAndLeave });

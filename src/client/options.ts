@@ -1,7 +1,7 @@
 import { BadInputError } from '../contract/errors.ts';
 
 /** The longest duration of a timer. With a longer one it fires at once. */
-const DURATION_MS_MAX = 2_147_483_647;
+export const DURATION_MS_MAX = 2_147_483_647;
 
 /**
  * Checks a duration, if there is one.
@@ -162,8 +162,20 @@ export interface DecisionsOptions {
    * acknowledges it. With `manual`, only its `ack()` does: use that if anything reads ahead, as `writeMany` does.
    */
   readonly ack?: 'auto' | 'manual' | undefined;
+  /**
+   * The most decisions that all loops of a `durable` together hold without an acknowledgement: 1 to 100,000. At this
+   * limit they wait. It changes a known `durable` too, and stays for later loops. Without it the limit is 1,000, and a
+   * loop that waits there and acknowledges nothing for 20 seconds throws.
+   */
+  readonly unacknowledgedMax?: number | undefined;
   /** Ends the loop, which throws its reason. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of `KeptDecision.nak`. */
+export interface NakOptions {
+  /** The time before the decision comes again. 0 by default. */
+  readonly delayMs?: number | undefined;
 }
 
 export interface MirrorOptions {

@@ -1,4 +1,5 @@
 import type { Provided, TypeOf, UnnoticedGap } from './earlier-types.ts';
+import type { NakOptions } from './options.ts';
 
 /** A decided register. */
 export interface Decided<Value = unknown> {
@@ -97,9 +98,12 @@ export type WatchItem<Value = unknown, Gap = WatchGap> = WatchedDecision<Value> 
 
 /**
  * A decision in the stream of decisions. `ack()` tells JetStream that it was processed, which a loop with the option
- * `ack: 'manual'` must do for each.
+ * `ack: 'manual'` must do for each. `nak()` has a `durable` deliver it again, while the loop goes on. Only the first of
+ * the two counts. `deliveries` is 1 the first time, and also counts deliveries to loops that ended before they got to it.
  */
-export interface KeptDecision<Value = unknown> extends Decided<Value>, Provided<{ ack(): void }> {
+export interface KeptDecision<Value = unknown>
+  extends Decided<Value>,
+    Provided<{ ack(): void; nak(options?: NakOptions): void; deliveries: number }> {
   /** The sequence in the stream, which rises. */
   readonly sequence: number;
 }
@@ -123,5 +127,11 @@ export interface Subscription<Item> extends AsyncIterable<Item>, AsyncDisposable
 /** New decisions, and gaps. After `stop`, the loop still gets those that had arrived. */
 export interface Watch<Value = unknown> extends Subscription<WatchItem<Value, UnnoticedGap>> {}
 
-/** The stream of decisions. After `stop`, the loop gets no more. */
-export interface Decisions<Value = unknown> extends Subscription<KeptDecision<Value>> {}
+/**
+ * The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again.
+ * `drain()` ends the loop too, but keeps the decisions that it has got until each has its `ack` or `nak`, and resolves
+ * then. `stop` cuts a drain short; an aborted signal or a closed connection rejects it.
+ */
+export interface Decisions<Value = unknown>
+  extends Subscription<KeptDecision<Value>>,
+    Provided<{ drain(): Promise<void> }> {}

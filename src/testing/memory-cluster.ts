@@ -40,6 +40,7 @@ export class MemoryCluster implements Backend {
   readonly ready: Promise<RegisterService>;
   /** A process may end while the member is idle, but not while a client waits for an answer. */
   readonly #memberClock = new StoppableClock({ keepsAlive: false });
+  readonly #streamClock = new StoppableClock({ keepsAlive: false });
   readonly #clientClock = new StoppableClock({ keepsAlive: true });
   readonly #ofMember: MemoryConnection;
   readonly #stream: MemoryStream;
@@ -52,7 +53,8 @@ export class MemoryCluster implements Backend {
   constructor() {
     const broker = new Broker(inLaterTurn);
     const subjects = subjectsOf();
-    this.#stream = new MemoryStream(broker, this.#memberClock, decisionsStreamOf(subjects), subjects.decidedOf('>'));
+    const [name, subject] = [decisionsStreamOf(subjects), subjects.decidedOf('>')];
+    this.#stream = new MemoryStream(broker, this.#streamClock, name, subject, this.#memberClock);
     this.#ofMember = new MemoryConnection(broker, this.#memberClock);
     // A busy machine must not fail a test, so only a frozen member lets a request time out.
     this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
@@ -71,6 +73,8 @@ export class MemoryCluster implements Backend {
 
   async shiftTime(byMs: number): Promise<void> {
     await this.ready;
+    // A delay that was asked for before now begins before the shift.
+    await new Promise<void>(inLaterTurn);
     const shift = () => {
       this.#aheadMs += byMs;
       if (byMs > 0) this.#memberClock.skip(byMs);
@@ -83,6 +87,7 @@ export class MemoryCluster implements Backend {
     this.connection.close();
     const service = await this.ready;
     this.#memberClock.stop();
+    this.#streamClock.stop();
     this.#clientClock.stop();
     // It would wait for ever for requests that are under way.
     void service.stop();

@@ -60,6 +60,14 @@ async function useStream({ connect }: Entrances): Promise<void> {
   const all = ['orders.eu.1', 'orders.eu.2', 'orders.eu.3'];
   expect(await namesIn(consumer.decisions({ pattern: 'orders.eu.>' }), 3)).toEqual(all);
   expect(await namesIn(consumer.decisions({ pattern: 'orders.eu.>', durable: 'billing' }), 3)).toEqual(all);
+  const billing = consumer.decisions({ pattern: 'orders.eu.>', durable: 'billing', unacknowledgedMax: 1 });
+  let hasRefused = false;
+  for await (const { nak } of billing) {
+    if (hasRefused) void billing.drain();
+    else nak({ delayMs: 1 });
+    hasRefused = true;
+  }
+  await billing.drain();
   const mirror = await consumer.mirror('orders.eu.>');
   expect([await mirror.read('orders.eu.1'), await mirror.read('orders.eu.9')]).toEqual(['alice', undefined]);
 

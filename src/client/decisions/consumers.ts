@@ -1,9 +1,10 @@
-import { BadInputError } from '../../contract/errors.ts';
+import { BadInputError, RefusedError } from '../../contract/errors.ts';
 import { respond } from '../../nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
 import {
   type ConsumerConfig,
   type ConsumerInfo,
+  ENDING_TIMEOUT_MS,
   type JetStream,
   NANOSECONDS_PER_MS,
   type Stored,
@@ -15,11 +16,18 @@ export const ACK_WAIT_MS = 10_000;
 /** The time without a pull after which JetStream forgets an ordered consumer. */
 const INACTIVE_MS = 60_000;
 
+/** The default of JetStream for `max_ack_pending`. */
+const UNACKNOWLEDGED_MAX = 1_000;
+
 /** After a restart, nats-server 2.9 reports a slightly later time for the creation of a consumer. */
 const CREATED_SLACK_MS = 1_000;
 
 /** An acknowledgement, in the words of JetStream: done, in progress, deliver again. */
-export type Acknowledgement = '+ACK' | '+WPI' | '-NAK';
+export type Acknowledgement = '+ACK' | '+WPI' | '-NAK' | `-NAK ${string}`;
+
+export function nakAfter(delayMs: number): Acknowledgement {
+  return delayMs === 0 ? '-NAK' : `-NAK ${JSON.stringify({ delay: delayMs * NANOSECONDS_PER_MS })}`;
+}
 
 /** The position of a reader in a stream. */
 export interface Consumer {
@@ -27,6 +35,8 @@ export interface Consumer {
   readonly freshMs: number;
   /** Tells whether the stream has lost its end. If so, the consumer must be opened again. */
   readonly witness: Witness;
+  /** The number of unacknowledged messages at which JetStream delivers no new ones. */
+  readonly unacknowledgedMax: number;
   /** Replaces the position that it was given. Call it before `open`. */
   startAfter(position: Position): void;
   /** Creates the consumer if JetStream does not have it. An existing one continues at its position. */
@@ -34,6 +44,10 @@ export interface Consumer {
   /** Returns whether a message is the next one. If not, some were lost, and the consumer must be opened again. */
   takes(message: Message): boolean;
   acknowledge(messages: Iterable<Message>, as: Acknowledgement): void;
+  /** Returns an error if messages wait behind a limit that nobody has chosen. Never rejects. */
+  errorIfFull(): Promise<RefusedError | undefined>;
+  /** Makes JetStream forget the pulls that nobody listens to. Never rejects. */
+  dropCancelledPulls(): Promise<void>;
   /** Deletes whatever JetStream keeps for this reader alone. Never rejects, and may be called again. */
   close(): Promise<void>;
 }
@@ -56,13 +70,21 @@ export class DurableConsumer implements Consumer {
   #position: Position;
   #isOpen = false;
   #createdMs = 0;
+  readonly #chosenMax: number | undefined;
+  /** The `max_ack_pending` that the consumer was last seen with. It gets the same if it is created again. */
+  #knownMax: number | undefined;
 
-  constructor(stream: JetStream, name: string, subject: string, from: Position) {
+  constructor(stream: JetStream, name: string, subject: string, from: Position, unacknowledgedMax?: number) {
+    this.#chosenMax = unacknowledgedMax;
     this.witness = new Witness(stream);
     this.#stream = stream;
     this.#name = name;
     this.#subject = subject;
     this.#position = from;
+  }
+
+  get unacknowledgedMax(): number {
+    return this.#knownMax !== undefined && this.#knownMax > 0 ? this.#knownMax : Number.POSITIVE_INFINITY;
   }
 
   startAfter(position: Position): void {
@@ -72,6 +94,7 @@ export class DurableConsumer implements Consumer {
   async open(): Promise<ConsumerInfo> {
     const info = (await this.#find()) ?? (await this.#create());
     this.#assertOurs(info.config);
+    await this.#adoptMax(info.config);
     const { stream_seq: floor } = info.ack_floor;
     // JetStream reports 0 until the first message was processed, wherever the consumer began.
     this.#position = this.#isOpen ? Math.max(this.#position ?? 0, floor) : floor;
@@ -90,8 +113,34 @@ export class DurableConsumer implements Consumer {
     for (const message of messages) respond(message, new TextEncoder().encode(as));
   }
 
+  async errorIfFull(): Promise<RefusedError | undefined> {
+    if (this.#chosenMax !== undefined) return undefined;
+    const info = await this.#stream.find(this.#name).catch(() => undefined);
+    if (info?.config.max_ack_pending !== UNACKNOWLEDGED_MAX) return undefined;
+    if (info.num_pending === 0 || info.num_ack_pending < UNACKNOWLEDGED_MAX) return undefined;
+    return new RefusedError(
+      429,
+      `The durable consumer ${this.#name} has ${info.num_ack_pending} unacknowledged decisions, so JetStream holds back the other ${info.num_pending}, and this loop has stopped acknowledging. Nothing was lost. Call ack() sooner, or set the option unacknowledgedMax: with it a loop waits at the limit for any time.`,
+    );
+  }
+
+  /** If nats-server 2.9.10 finds only such a pull for a message that is given back, it keeps that for `ack_wait`. */
+  async dropCancelledPulls(): Promise<void> {
+    // The server checks its pulls when it is asked about the consumer.
+    await this.#stream.find(this.#name, ENDING_TIMEOUT_MS).catch(() => undefined);
+  }
+
   async close(): Promise<void> {
     // The next loop with this name continues with the consumer.
+  }
+
+  /** Sets the chosen limit, but only once, so that loops with different limits do not take turns. */
+  async #adoptMax(config: ConsumerConfig): Promise<void> {
+    const chosen = this.#knownMax === undefined ? this.#chosenMax : undefined;
+    // A request to create a consumer that exists changes its settings, and keeps its position.
+    if (chosen !== undefined && chosen !== config.max_ack_pending)
+      await this.#stream.create({ ...config, max_ack_pending: chosen });
+    this.#knownMax = chosen ?? config.max_ack_pending;
   }
 
   /** Finds the consumer. If the stream has reused sequences, the consumer would skip those messages, so it is deleted. */
@@ -107,12 +156,14 @@ export class DurableConsumer implements Consumer {
   }
 
   async #create(): Promise<ConsumerInfo> {
+    const max = this.#knownMax ?? this.#chosenMax;
     try {
       const info = await this.#stream.create({
         durable_name: this.#name,
         filter_subject: this.#subject,
         ack_policy: 'explicit',
         ack_wait: ACK_WAIT_MS * NANOSECONDS_PER_MS,
+        ...(max !== undefined && { max_ack_pending: max }),
         ...startAfter(await withinStream(this.#stream, this.#subject, this.#position)),
       });
       this.#position = info.delivered.stream_seq;
@@ -137,6 +188,7 @@ export class DurableConsumer implements Consumer {
 /** A consumer that reads a stream in order, for one loop, and keeps its position itself. */
 export class OrderedConsumer implements Consumer {
   readonly freshMs = Number.POSITIVE_INFINITY;
+  readonly unacknowledgedMax = Number.POSITIVE_INFINITY;
   readonly witness: Witness;
   readonly #stream: JetStream;
   readonly #subject: string;
@@ -190,6 +242,14 @@ export class OrderedConsumer implements Consumer {
     // JetStream expects no acknowledgement, and delivers nothing twice.
   }
 
+  async errorIfFull(): Promise<undefined> {
+    // It has no limit.
+  }
+
+  async dropCancelledPulls(): Promise<void> {
+    // It gives nothing back.
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#discard();
     return this.#closed;
@@ -234,6 +294,8 @@ function startAfter(position: Position): Pick<ConsumerConfig, 'deliver_policy' |
 
 /** The position of a message. */
 interface Place extends Stored {
+  /** How often the consumer has delivered this message. */
+  readonly times: number;
   /** The number of the delivery by the consumer. */
   readonly delivery: number;
   /** The number of messages that the consumer has not delivered yet. */
@@ -245,8 +307,14 @@ export function placeOf({ reply = '' }: Message): Place {
   // $JS.ACK.<stream>.<consumer>.<times delivered>.<sequence>.<delivery>.<time>.<pending>
   const tokens = reply.split('.');
   // Some servers insert a domain and an account before the stream.
-  const [sequence, delivery, storedNs = '', pending] = tokens.slice(tokens.length > 9 ? 7 : 5);
+  const [times, sequence, delivery, storedNs = '', pending] = tokens.slice(tokens.length > 9 ? 6 : 4);
   // A number cannot hold the nanoseconds exactly.
   const storedMs = Number(storedNs.slice(0, -6));
-  return { sequence: Number(sequence), delivery: Number(delivery), storedMs, pending: Number(pending) };
+  return {
+    times: Number(times),
+    sequence: Number(sequence),
+    delivery: Number(delivery),
+    storedMs,
+    pending: Number(pending),
+  };
 }

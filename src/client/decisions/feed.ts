@@ -1,211 +1,204 @@
-import { SteleError } from '../../contract/errors.ts';
 import { attempt } from '../../nats-libraries/guarded-callbacks.ts';
 import type { Message } from '../connection.ts';
-import { ACK_WAIT_MS, type Consumer, placeOf } from './consumers.ts';
-import { isOffline, type JetStream } from './jetstream.ts';
+import { ACK_WAIT_MS, type Consumer, nakAfter, placeOf } from './consumers.ts';
+import { Fetcher } from './fetcher.ts';
+import { Hand } from './hand.ts';
+import type { JetStream } from './jetstream.ts';
 
-/**
- * The number of messages to fetch at once. A slow loop fetches fewer, and leaves the rest to others who share its
- * work.
- */
-const MESSAGES_MIN = 16;
-const MESSAGES_MAX = 256;
-/** The time that a loop should need for the messages that it fetched. */
-const FETCHED_MS = 1_000;
 /** The interval between signs of life for fetched messages. */
 const HOLD_MS = ACK_WAIT_MS / 3;
-const PAUSE_MS = 500;
+/** The time for which a loop may wait for a message without settling any, before it is asked why. */
+const STUCK_MS = 20_000;
 
-/** Follows a stream for one loop, and survives the loss of the connection or the consumer. */
+/** Follows a stream for one loop. It takes messages, then it may drain, and then it ends. */
 export class Feed {
   /** Resolves once the loop has received everything that the stream held. */
   readonly caughtUp: Promise<void>;
   readonly #stream: JetStream;
   readonly #consumer: Consumer;
-  #name = '';
-  /** The time at which to open the consumer again. */
-  #dueMs = 0;
-  /** Messages that were fetched and not processed yet. */
-  readonly #held = new Set<Message>();
-  /** Messages that the loop has passed, and has yet to acknowledge by hand. */
-  readonly #passed = new Set<Message>();
+  readonly #hand: Hand;
+  readonly #fetcher: Fetcher;
+  readonly #passed = new WeakSet<Message>();
+  #drained: Promise<void> | undefined;
   #end: { readonly error?: unknown } | undefined;
-  /** Whether messages are being fetched. */
+  #released: Promise<void> | undefined;
+  #isLooping = false;
   #isFetching = false;
-  #messagesMax = MESSAGES_MIN;
-  #fetchedMs = 0;
-  #wake: () => void = () => undefined;
+  #wakeLoop: () => void = () => undefined;
+  #wakeDrain: () => void = () => undefined;
+  #unfollow: () => void = () => undefined;
   #holding: ReturnType<typeof setInterval> | undefined;
-  /** The number of messages that have arrived. */
-  #taken = 0;
   #sayCaughtUp: () => void = () => undefined;
 
   constructor(stream: JetStream, consumer: Consumer) {
     this.#stream = stream;
     this.#consumer = consumer;
+    this.#hand = new Hand(consumer);
+    this.#fetcher = new Fetcher({
+      stream,
+      consumer,
+      hand: this.#hand,
+      onMessage: () => this.#wakeLoop(),
+      onEmpty: () => this.#sayCaughtUp(),
+    });
     this.caughtUp = new Promise((resolve) => {
       this.#sayCaughtUp = resolve;
     });
   }
 
-  /** Opens the consumer at its position, unless the loop has ended. */
-  async open(): Promise<void> {
-    if (this.#end !== undefined) return;
-    try {
-      const { name, num_pending } = await this.#consumer.open();
-      this.#name = name;
-      this.#dueMs = performance.now() + this.#consumer.freshMs;
-      if (num_pending === 0) this.#sayCaughtUp();
-    } catch (error) {
-      // The caller may have ended the loop meanwhile, and then closed the connection.
-      if (this.#end === undefined) throw error;
-    }
+  /** See `Fetcher.open`. */
+  open(): Promise<void> {
+    return this.#fetcher.open();
   }
 
-  /** Opens the consumer for the first time. Waits while it is offline; any other error is for the caller to see. */
+  /** See `Fetcher.start`. */
   start(): Promise<void> {
-    return this.#openDespite(isOffline);
-  }
-
-  /** Ends the loop, with the error if there is one. */
-  end(end: { readonly error?: unknown } = {}): void {
-    this.#end ??= end;
-    clearInterval(this.#holding);
-    void this.#consumer.close();
-    this.#wake();
+    return this.#fetcher.start();
   }
 
   /**
-   * Yields the messages. Those that were not acknowledged when the loop ends are delivered again.
+   * Yields the messages. Those that were not acknowledged when the feed ends are delivered again.
    * @param ack with `auto`, asking for the next one acknowledges the last one, unless the loop has failed meanwhile.
    */
   async *messages(ack: 'auto' | 'manual' = 'auto'): AsyncGenerator<Message, void> {
-    const unfollow = this.#stream.follow({
-      // The server may return without the end of the stream, and reuse its sequences.
-      onLost: () => {
-        this.#dueMs = 0;
-      },
-      // The loop may be busy with a message for any time. It gets the error when it asks for the next one.
-      onClosed: (error) => this.end({ error }),
-    });
-    const hold = () => this.#consumer.acknowledge([...this.#passed, ...this.#held], '+WPI');
-    // If that fails, JetStream delivers the messages again.
-    this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
+    if (this.#isTaking) this.#begin();
     try {
-      while (this.#end === undefined) {
-        // The set also visits messages that arrive meanwhile.
-        for (const message of this.#held) {
-          if (this.#end !== undefined) break;
-          yield message;
-          this.#pass(message, ack);
+      while (this.#isTaking) {
+        const message = this.#hand.give();
+        if (message === undefined) {
+          await this.#more();
+          continue;
         }
-        await this.#more();
+        yield message;
+        if (ack === 'auto') this.#pass(message);
       }
-      if ('error' in this.#end) throw this.#end.error;
+      if (this.#hasFailed) throw this.#end?.error;
     } finally {
-      unfollow();
-      this.end();
-      this.#giveBack();
-      await this.#consumer.close();
+      this.#isLooping = false;
+      // Only manual acknowledgements can follow the loop.
+      if (this.#drained === undefined || (ack === 'auto' && this.#hand.isBusy)) this.end();
+      if (this.#end !== undefined) await this.#release();
     }
   }
 
-  /** Records that the loop has asked for the message after this one. */
-  #pass(message: Message, ack: 'auto' | 'manual'): void {
-    if (!this.#held.delete(message)) return;
-    const hasFailed = this.#end !== undefined && 'error' in this.#end;
-    if (ack === 'auto' && !hasFailed) this.finish(message);
-    else this.#passed.add(message);
+  /** Returns whether a message was acknowledged because the loop asked for the next one. */
+  wasPassed(message: Message): boolean {
+    return this.#passed.has(message);
   }
 
-  /** Acknowledges a message. */
-  finish(message: Message): void {
-    this.#held.delete(message);
-    this.#passed.delete(message);
-    this.#consumer.acknowledge([message], '+ACK');
+  ack(message: Message): void {
+    this.#hand.settle(message, '+ACK');
+    this.#wakeDrain();
     if (placeOf(message).pending === 0) this.#sayCaughtUp();
   }
 
-  /** Waits until there is a message or the loop has ended. */
-  async #more(): Promise<void> {
-    while (this.#held.size === 0 && this.#end === undefined) {
-      const woken = new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-      if (!this.#isFetching) void this.#fetch();
-      await woken;
-    }
+  /** Has a message delivered again after a delay, unless it was given back already. */
+  nak(message: Message, delayMs: number): void {
+    if (this.#hand.isOpen(message)) this.#hand.settle(message, nakAfter(delayMs));
+    this.#wakeDrain();
   }
 
-  /** Fetches messages, which arrive one by one. */
+  get isDraining(): boolean {
+    return this.#drained !== undefined && this.#end === undefined;
+  }
+
+  /** Ends the loop, and ends the feed once the messages that the loop has got are settled. */
+  drain(): Promise<void> {
+    this.#drained ??= this.#drain();
+    return this.#drained;
+  }
+
+  /** Ends the loop and the feed, with the error if there is one. */
+  end(end: { readonly error?: unknown } = {}): void {
+    this.#end ??= end;
+    this.#fetcher.stop();
+    clearInterval(this.#holding);
+    void this.#consumer.close();
+    this.#wakeLoop();
+    this.#wakeDrain();
+    // A loop may be busy with a message, which it acknowledges by asking for the next one.
+    if (!this.#isLooping) void this.#release();
+  }
+
+  get #isTaking(): boolean {
+    return this.#end === undefined && this.#drained === undefined;
+  }
+
+  get #hasFailed(): boolean {
+    return this.#end !== undefined && 'error' in this.#end;
+  }
+
+  #begin(): void {
+    this.#isLooping = true;
+    this.#unfollow = this.#stream.follow({
+      // The server may return without the end of the stream, and reuse its sequences.
+      onLost: () => this.#fetcher.doubt(),
+      // The loop may be busy with a message for any time. It gets the error when it asks for the next one.
+      onClosed: (error) => this.end({ error }),
+    });
+    const hold = () => this.#hand.hold();
+    // If that fails, JetStream delivers the messages again.
+    this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
+  }
+
+  #pass(message: Message): void {
+    if (this.#hasFailed || !this.#hand.isOpen(message)) return;
+    this.#passed.add(message);
+    this.ack(message);
+  }
+
+  /** Waits until there may be a message, or the loop may have ended. */
+  #more(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wakeLoop = resolve;
+      if (!this.#isFetching) void this.#fetch();
+    });
+  }
+
   async #fetch(): Promise<void> {
     this.#isFetching = true;
     try {
-      const isDue = (await this.#consumer.witness.provesDoubtedLoss()) || performance.now() >= this.#dueMs;
-      if (isDue) await this.#openDespite(isRetryable);
-      if (this.#end !== undefined) return;
-      const taken = this.#taken;
-      const { isSound, isVain } = await this.#stream.pull(this.#name, this.#fitMessagesMax(), this.#take);
-      if (!isSound) this.#dueMs = 0;
-      // The messages that were pending may have been retired and purged since.
-      else if (this.#taken === taken) this.#sayCaughtUp();
-      if (this.#end !== undefined) this.#giveBack();
-      else if (isVain) await pause();
+      if (this.#hand.isBusy && this.#hand.stillMs >= STUCK_MS) await this.#assertRoom();
+      await this.#fetcher.fetch();
+      if (this.#end !== undefined) this.#hand.giveBackWaiting();
     } catch (error) {
       this.end({ error });
     } finally {
       this.#isFetching = false;
-      this.#wake();
+      this.#wakeLoop();
     }
   }
 
-  /** Adjusts the number of messages to the time that the loop needed for the last ones. */
-  #fitMessagesMax(): number {
-    const nowMs = performance.now();
-    const wished = this.#messagesMax * (nowMs - this.#fetchedMs < FETCHED_MS ? 2 : 0.5);
-    this.#fetchedMs = nowMs;
-    this.#messagesMax = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
-    return this.#messagesMax;
+  /** Throws if the loop waits for a message that only its own acknowledgements can release. */
+  async #assertRoom(): Promise<void> {
+    const error = await this.#consumer.errorIfFull();
+    if (error !== undefined && this.#isTaking && this.#hand.stillMs >= STUCK_MS) throw error;
   }
 
-  readonly #take = (message: Message): boolean => {
-    const isNext = this.#consumer.takes(message);
-    this.#taken += 1;
-    if (isNext) this.#held.add(message);
-    else this.#dueMs = 0;
-    this.#wake();
-    return isNext;
-  };
-
-  /** Makes JetStream deliver the unprocessed messages again, perhaps to others. */
-  #giveBack(): void {
-    this.#consumer.acknowledge([...this.#passed, ...this.#held], '-NAK');
-    this.#passed.clear();
-    this.#held.clear();
+  async #drain(): Promise<void> {
+    this.#fetcher.stop();
+    this.#wakeLoop();
+    await (this.#fetcher.cancelIdlePull() ?? this.#fetcher.pulled);
+    this.#hand.giveBackWaiting();
+    while (this.#end === undefined && this.#hand.isBusy)
+      await new Promise<void>((resolve) => (this.#wakeDrain = resolve));
+    // The caller may close the connection next.
+    if (!this.#hasFailed) await this.#stream.flush();
+    this.end();
+    if (this.#hasFailed) throw this.#end?.error;
+    await this.#consumer.close();
   }
 
-  /**
-   * Opens the consumer, however long that takes.
-   * @throws SteleError if waiting does not help.
-   */
-  async #openDespite(isPassing: (error: unknown) => boolean): Promise<void> {
-    while (this.#end === undefined) {
-      try {
-        await this.open();
-        return;
-      } catch (error) {
-        if (!isPassing(error)) throw error;
-      }
-      await pause();
-    }
+  /** Gives back all that is not acknowledged. Never rejects. */
+  #release(): Promise<void> {
+    const release = async () => {
+      this.#unfollow();
+      const cancelled = this.#fetcher.cancelIdlePull();
+      if (cancelled !== undefined) await cancelled;
+      this.#hand.giveBackAll();
+      await this.#consumer.close();
+    };
+    this.#released ??= release();
+    return this.#released;
   }
-}
-
-function isRetryable(error: unknown): boolean {
-  return error instanceof SteleError && error.isRetryable;
-}
-
-/** Waits for a random time, because everybody who lost the same server returns at the same moment. */
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS * (0.5 + Math.random())));
 }

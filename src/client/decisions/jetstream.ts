@@ -1,8 +1,10 @@
 import type { StreamAddress } from '../../contract/decisions-stream.ts';
 import { RefusedError } from '../../contract/errors.ts';
+import { isError } from '../../contract/thrown.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { Pulse } from '../../nats-libraries/pulse.ts';
+import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 
 /** Callbacks for changes of a connection. */
@@ -84,7 +86,7 @@ export class ConnectionWatch {
 }
 
 export function closedError(cause?: unknown): RefusedError {
-  const why = cause instanceof Error ? ` (${cause.message})` : '';
+  const why = isError(cause) ? ` (${cause.message})` : '';
   return new RefusedError(
     503,
     `The connection to NATS is closed for good${why}, so no more decisions arrive. Connect again.`,
@@ -93,8 +95,8 @@ export function closedError(cause?: unknown): RefusedError {
 }
 
 const ASK_TIMEOUT_MS = 5_000;
-/** The longest time that the end of a loop waits for its consumer to be deleted. */
-const DISCARD_TIMEOUT_MS = 1_000;
+/** The longest time that the end of a loop waits for a request. */
+export const ENDING_TIMEOUT_MS = 1_000;
 /** The time that a pull waits for its first message. */
 const PULL_MS = 5_000;
 /** The time after which a pull without an answer counts as lost, beyond its own. */
@@ -108,6 +110,8 @@ export interface ConsumerConfig {
   readonly filter_subject?: string;
   readonly ack_policy: 'explicit' | 'none';
   readonly ack_wait?: number;
+  /** -1 stands for no limit. */
+  readonly max_ack_pending?: number;
   readonly deliver_policy: 'new' | 'by_start_sequence';
   readonly opt_start_seq?: number;
   readonly inactive_threshold?: number;
@@ -125,6 +129,8 @@ export interface ConsumerInfo {
   readonly ack_floor: { readonly stream_seq: number };
   /** The number of messages that it has not delivered yet. */
   readonly num_pending: number;
+  /** The number of messages that it has delivered, and that are not acknowledged. */
+  readonly num_ack_pending: number;
 }
 
 /** Identifies a message among all that a stream ever had. */
@@ -168,8 +174,8 @@ export class JetStream {
   }
 
   /** Returns a consumer. Undefined if there is none of this name. */
-  async find(consumer: string): Promise<ConsumerInfo | undefined> {
-    const reply = await this.#ask(`CONSUMER.INFO.${this.#stream}.${consumer}`, {});
+  async find(consumer: string, timeoutMs?: number): Promise<ConsumerInfo | undefined> {
+    const reply = await this.#ask(`CONSUMER.INFO.${this.#stream}.${consumer}`, {}, timeoutMs);
     return reply.error?.err_code === CONSUMER_NOT_FOUND ? undefined : this.#checked(reply);
   }
 
@@ -185,7 +191,7 @@ export class JetStream {
 
   /** Deletes a consumer that JetStream would forget anyway, so a failure does not matter. */
   async discard(consumer: string): Promise<void> {
-    await this.#ask(`CONSUMER.DELETE.${this.#stream}.${consumer}`, {}, DISCARD_TIMEOUT_MS).catch(() => undefined);
+    await this.#ask(`CONSUMER.DELETE.${this.#stream}.${consumer}`, {}, ENDING_TIMEOUT_MS).catch(() => undefined);
   }
 
   /** Returns the sequence of the last message on a subject: 0 if there is none, undefined if JetStream does not say. */
@@ -206,8 +212,14 @@ export class JetStream {
    * Pulls the messages that are there, or waits for the next one. Never rejects.
    * @param take gets each message as it arrives, because JetStream may send the next one only after an
    * acknowledgement. Returns whether it wants more.
+   * @param signal cancels the pull.
    */
-  async pull(consumer: string, messagesMax: number, take: (message: Message) => boolean): Promise<PullEnd> {
+  async pull(
+    consumer: string,
+    messagesMax: number,
+    take: (message: Message) => boolean,
+    signal?: AbortSignal,
+  ): Promise<PullEnd> {
     const startedMs = performance.now();
     let count = 0;
     const endOf = (isSound: boolean) => ({
@@ -219,8 +231,13 @@ export class JetStream {
     // Messages keep their own subjects, which needs a separate inbox.
     const options = { maxWait: PULL_MS + PULL_SLACK_MS, noMux: true };
     const pull = () => this.#connection.requestMany(subject, bytesOf(request), options);
+    let letGo: () => void = () => undefined;
     try {
-      for await (const message of await ask(this.#connection, pull)) {
+      const messages: AsyncIterable<Message> & { stop?(): void } = await ask(this.#connection, pull);
+      // `stop` is missing in the libraries' types.
+      if (signal?.aborted) messages.stop?.();
+      else letGo = onAbort(signal, () => messages.stop?.());
+      for await (const message of messages) {
         // A message without an acknowledgement subject reports the end of the pull.
         if (!message.reply) return endOf(PULL_ENDS.has(message.headers?.code));
         count += 1;
@@ -229,8 +246,21 @@ export class JetStream {
       }
     } catch {
       // The next request about the consumer finds out.
+    } finally {
+      letGo();
     }
     return endOf(false);
+  }
+
+  /** Waits until the server has read all that was sent, and its earlier messages have arrived. Never rejects. */
+  async flush(waitMs = ASK_TIMEOUT_MS): Promise<void> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const flush = async () => await this.#connection.flush();
+    await Promise.race([
+      flush().catch(() => undefined),
+      new Promise((resolve) => (timer = setTimeout(resolve, waitMs))),
+    ]);
+    clearTimeout(timer);
   }
 
   async #ask(verb: string, body: object, timeout = ASK_TIMEOUT_MS): Promise<ApiResponse> {

@@ -6,9 +6,13 @@ import { subscriptionOver } from '../loops.ts';
 import type { DecisionsOptions } from '../options.ts';
 import type { Decided, Decisions, KeptDecision } from '../outcomes.ts';
 import { decidedIn, type Watched } from './announcements.ts';
-import { DurableConsumer, OrderedConsumer, type Position, placeOf } from './consumers.ts';
+import { DurableConsumer, OrderedConsumer, type Position } from './consumers.ts';
 import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
+import { type AckMode, keptDecisionOf } from './kept-decision.ts';
+
+/** A loop sends a sign of life for each of its unacknowledged decisions every few seconds. */
+const UNACKNOWLEDGED_LIMIT = 100_000;
 
 /** Says where the stream keeps some decisions, and how to read them. */
 export interface Kept extends Watched {
@@ -21,16 +25,17 @@ export interface Kept extends Watched {
 
 /** Reads the stream of decisions. Before the loop begins, it only asks where the stream ends, for `from: 'now'`. */
 export function readDecisions(connection: Connection, kept: Kept, options: DecisionsOptions): Decisions {
-  const { durable, from = 'start', ack = 'auto', signal } = options;
+  const { durable, from = 'start', ack = 'auto', unacknowledgedMax, signal } = options;
   signal?.throwIfAborted();
   const stream = new JetStream(connection, kept.stream);
   const position = positionOf(from);
   if (durable !== undefined) assertDurable(durable);
   assertAck(ack, durable);
+  if (unacknowledgedMax !== undefined) assertUnacknowledgedMax(unacknowledgedMax, durable);
   const consumer =
     durable === undefined
       ? new OrderedConsumer(stream, kept.subject, position)
-      : new DurableConsumer(stream, durable, kept.subject, position);
+      : new DurableConsumer(stream, durable, kept.subject, position, unacknowledgedMax);
   // If that request fails, the consumer begins at the end of the stream, or reports why it cannot.
   const started =
     from === 'now' ? stream.lastSequence(kept.subject).then((last) => consumer.startAfter(last)) : undefined;
@@ -43,33 +48,40 @@ export function readDecisions(connection: Connection, kept: Kept, options: Decis
     letGo();
     feed.end();
   };
-  return subscriptionOver(decisionsIn(feed, kept, ack, started), stop, signal);
+  const drain = () => {
+    const drained = feed.drain().finally(stop);
+    // If nobody observes the promise when it rejects, that must not end the process.
+    drained.catch(() => undefined);
+    return drained;
+  };
+  const items = decisionsIn(feed, kept, { ack, isDurable: durable !== undefined }, started);
+  // A drain goes on after its loop.
+  const onLeft = () => feed.isDraining || stop();
+  return Object.assign(subscriptionOver(items, stop, signal, onLeft), { drain });
 }
 
 async function* decisionsIn(
   feed: Feed,
   { nameIn, decode, shape }: Kept,
-  ack: 'auto' | 'manual',
+  mode: AckMode,
   started: Promise<void> | undefined,
 ): AsyncGenerator<KeptDecision, void> {
   await started;
   await feed.start();
-  for await (const message of feed.messages(ack)) {
-    const finish = () => feed.finish(message);
+  for await (const message of feed.messages(mode.ack)) {
     const decided = decidedIn(message, nameIn, decode);
     // The message is not from a member.
     if (decided === undefined) {
-      finish();
+      feed.ack(message);
       continue;
     }
     const shaped = await shape(decided).catch((error: unknown) => {
       // A value that does not fit never will, so the next loop must skip it. Any other error may pass.
-      if (ValueError.is(error) && error.register === decided.name) finish();
+      if (ValueError.is(error) && error.register === decided.name) feed.ack(message);
+      else if (feed.isDraining) feed.nak(message, 0);
       throw error;
     });
-    const decision = { ...shaped, sequence: placeOf(message).sequence };
-    // Programs that do not use `ack` may compare or clone their decisions.
-    yield Object.defineProperty(decision, 'ack', { value: finish, enumerable: ack === 'manual' });
+    yield keptDecisionOf(shaped, message, feed, mode);
   }
 }
 
@@ -93,6 +105,13 @@ function assertAck(ack: unknown, durable: string | undefined): void {
   if (ack === 'auto' || (ack === 'manual' && durable !== undefined)) return;
   throw new BadInputError(
     `The option ack is ${shown(ack)}. It must be "auto", or "manual" together with the option durable.`,
+  );
+}
+
+function assertUnacknowledgedMax(max: number, durable: string | undefined): void {
+  if (Number.isInteger(max) && max >= 1 && max <= UNACKNOWLEDGED_LIMIT && durable !== undefined) return;
+  throw new BadInputError(
+    `The option unacknowledgedMax is ${typeof max === 'number' ? max : shown(max)}. It must be a whole number from 1 to ${UNACKNOWLEDGED_LIMIT}, together with the option durable.`,
   );
 }
 

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { type ConsumerConfig, type ConsumerInfo, NANOSECONDS_PER_MS } from '../../client/decisions/jetstream.ts';
 import type { Clock } from '../../ports.ts';
 import { type Broker, expressionOf, type Published, statusMessage } from './broker.ts';
@@ -6,8 +7,6 @@ export interface StoredMessage extends Published {
   readonly sequence: number;
   readonly storedMs: number;
 }
-
-export type ConsumerSettings = ConsumerConfig & { readonly max_ack_pending?: number };
 
 export interface PullRequest {
   readonly batch: number;
@@ -18,9 +17,11 @@ export interface PullRequest {
 interface ConsumerParts {
   readonly broker: Broker;
   readonly clock: Clock;
+  /** Measures the delays of `-NAK`. */
+  readonly delayClock: Clock;
   readonly stream: string;
   readonly name: string;
-  readonly config: ConsumerSettings;
+  readonly config: ConsumerConfig;
 }
 
 /** A message that was delivered and not acknowledged yet. */
@@ -28,8 +29,8 @@ interface Unacknowledged {
   readonly message: StoredMessage;
   /** The number of its deliveries. */
   times: number;
-  /** Makes it due again. */
-  timer?: unknown;
+  /** Cancels the timer that makes it due again. */
+  cancel?: () => void;
 }
 
 interface Pull {
@@ -56,6 +57,7 @@ export class MemoryConsumer {
   readonly #due = new Set<Unacknowledged>();
   /** The pulls that wait for a message, by their inbox. */
   readonly #pulls = new Map<string, Pull>();
+  #config: ConsumerConfig & { readonly max_ack_pending: number };
   #lastSequence: number;
   #deliveries = 0;
 
@@ -65,6 +67,7 @@ export class MemoryConsumer {
   ) {
     const { filter_subject = '>', opt_start_seq: start = stream.lastSequence + 1 } = parts.config;
     this.#parts = parts;
+    this.#config = { max_ack_pending: UNACKNOWLEDGED_MAX, ...parts.config };
     this.#filter = expressionOf(filter_subject);
     this.#lastSequence = Math.min(start - 1, stream.lastSequence);
     this.#new = new Set(
@@ -77,12 +80,21 @@ export class MemoryConsumer {
     return {
       name: this.#parts.name,
       created: this.#created,
-      config: this.#parts.config,
+      config: this.#config,
       delivered: { stream_seq: this.#lastSequence },
       ack_floor: { stream_seq: firstOpen - 1 },
       num_pending: this.#new.size,
+      num_ack_pending: this.#unacknowledged.size,
       num_waiting: this.#pulls.size,
     };
+  }
+
+  /** Changes the limit of unacknowledged messages. Returns false, and changes nothing, if other settings differ. */
+  update({ max_ack_pending = UNACKNOWLEDGED_MAX, ...others }: ConsumerConfig): boolean {
+    if (!isDeepStrictEqual({ ...this.#config, max_ack_pending }, { ...others, max_ack_pending })) return false;
+    this.#config = { ...this.#config, max_ack_pending };
+    this.#servePulls();
+    return true;
   }
 
   /** Takes a new message of the stream. */
@@ -109,6 +121,7 @@ export class MemoryConsumer {
     if (open === undefined) return;
     if (kind === '+WPI') this.#awaitAcknowledgement(open);
     else if (kind === '-NAK') this.#due.add(open);
+    else if (kind.startsWith('-NAK ')) this.#redeliver(open, this.#parts.delayClock, JSON.parse(kind.slice(5)).delay);
     else this.#finish(open);
     this.#servePulls();
   }
@@ -116,7 +129,7 @@ export class MemoryConsumer {
   /** Tells the waiting pulls that the consumer is deleted. */
   end(): void {
     for (const inbox of this.#pulls.keys()) this.#endPull(inbox, CONSUMER_DELETED);
-    for (const { timer } of this.#unacknowledged.values()) this.#parts.clock.clearTimeout(timer);
+    for (const { cancel } of this.#unacknowledged.values()) cancel?.();
   }
 
   #servePulls(): void {
@@ -149,21 +162,23 @@ export class MemoryConsumer {
   #takeNext(): Unacknowledged | undefined {
     const [due] = this.#due;
     if (due !== undefined && this.#due.delete(due)) return due;
-    const { max_ack_pending: limit = UNACKNOWLEDGED_MAX } = this.#parts.config;
-    const [message] = this.#unacknowledged.size < limit ? this.#new : [];
+    const [message] = this.#unacknowledged.size < this.#config.max_ack_pending ? this.#new : [];
     return message !== undefined && this.#new.delete(message) ? { message, times: 0 } : undefined;
   }
 
   #awaitAcknowledgement(open: Unacknowledged): void {
-    const { clock, config } = this.#parts;
-    const onTimeUp = () => this.acknowledge(open.message.sequence, '-NAK');
     this.#unacknowledged.set(open.message.sequence, open);
-    clock.clearTimeout(open.timer);
-    open.timer = clock.setTimeout(onTimeUp, (config.ack_wait ?? ACK_WAIT_NS) / NANOSECONDS_PER_MS);
+    this.#redeliver(open, this.#parts.clock, this.#config.ack_wait ?? ACK_WAIT_NS);
+  }
+
+  #redeliver(open: Unacknowledged, clock: Clock, delayNs: number): void {
+    open.cancel?.();
+    const timer = clock.setTimeout(() => this.acknowledge(open.message.sequence, '-NAK'), delayNs / NANOSECONDS_PER_MS);
+    open.cancel = () => clock.clearTimeout(timer);
   }
 
   #finish(open: Unacknowledged): void {
-    this.#parts.clock.clearTimeout(open.timer);
+    open.cancel?.();
     this.#due.delete(open);
     this.#unacknowledged.delete(open.message.sequence);
   }

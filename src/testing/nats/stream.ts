@@ -1,8 +1,8 @@
-import { isDeepStrictEqual } from 'node:util';
+import type { ConsumerConfig } from '../../client/decisions/jetstream.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import type { Clock } from '../../ports.ts';
 import { type Broker, expressionOf, type Published } from './broker.ts';
-import { type ConsumerSettings, MemoryConsumer, type PullRequest, type StoredMessage } from './consumer.ts';
+import { MemoryConsumer, type PullRequest, type StoredMessage } from './consumer.ts';
 
 const NO_CONSUMER = { error: { code: 404, err_code: 10_014, description: 'consumer not found' } };
 const NO_MESSAGE = { error: { code: 404, err_code: 10_037, description: 'no message found' } };
@@ -18,20 +18,24 @@ type MessageRequest = { readonly seq: number; readonly next_by_subj?: string } |
 export class MemoryStream {
   readonly #broker: Broker;
   readonly #clock: Clock;
+  readonly #delayClock: Clock;
   readonly #name: string;
   /** The messages by their subjects, in the order of their sequences. */
   readonly #messages = new Map<string, StoredMessage>();
   readonly #consumers = new Map<string, MemoryConsumer>();
   #created = 0;
+  #lastStoredMs = 0;
   #lastSequence = 0;
 
-  constructor(broker: Broker, clock: Clock, name: string, subject: string) {
+  /** @param delayClock measures the delays of `-NAK`. Unlike `clock`, it may skip ahead without a loop losing messages. */
+  constructor(broker: Broker, clock: Clock, name: string, subject: string, delayClock = clock) {
+    this.#delayClock = delayClock;
     this.#broker = broker;
     this.#clock = clock;
     this.#name = name;
     broker.subscribe({ subject, receive: (message) => this.#answer(message.reply, this.#store(message)) });
     broker.subscribe({ subject: `$JS.ACK.${name}.>`, receive: (message) => this.#acknowledge(message) });
-    const create = ({ config }: { config: ConsumerSettings }) => this.#create(config);
+    const create = ({ config }: { config: ConsumerConfig }) => this.#create(config);
     this.#serve(`CONSUMER.CREATE.${name}`, create);
     this.#serve(`CONSUMER.DURABLE.CREATE.${name}.*`, create);
     this.#serve(`CONSUMER.INFO.${name}.*`, (_, consumer) => this.#consumers.get(consumer)?.info ?? NO_CONSUMER);
@@ -85,7 +89,9 @@ export class MemoryStream {
   #store(message: Published): object {
     if (this.#messages.has(message.subject)) return { ...DUPLICATE, stream: this.#name };
     this.#lastSequence += 1;
-    const stored = { ...message, sequence: this.#lastSequence, storedMs: Date.now() };
+    // Readers rely on times that rise, and a test may set its clock back.
+    this.#lastStoredMs = Math.max(this.#lastStoredMs, Date.now());
+    const stored = { ...message, sequence: this.#lastSequence, storedMs: this.#lastStoredMs };
     this.#messages.set(stored.subject, stored);
     for (const consumer of this.consumers) consumer.offer(stored);
     return { stream: this.#name, seq: stored.sequence };
@@ -98,14 +104,17 @@ export class MemoryStream {
     return { message: { subject, seq, time: new Date(storedMs).toISOString() } };
   }
 
-  #create(config: ConsumerSettings): object {
+  #create(config: ConsumerConfig): object {
     this.#created += 1;
     const name = config.durable_name ?? `ephemeral=${this.#created}`;
     const consumer =
       this.#consumers.get(name) ??
-      new MemoryConsumer({ broker: this.#broker, clock: this.#clock, stream: this.#name, name, config }, this);
+      new MemoryConsumer(
+        { broker: this.#broker, clock: this.#clock, delayClock: this.#delayClock, stream: this.#name, name, config },
+        this,
+      );
     this.#consumers.set(name, consumer);
-    return isDeepStrictEqual(consumer.info.config, config) ? consumer.info : OTHER_SETTINGS;
+    return consumer.update(config) ? consumer.info : OTHER_SETTINGS;
   }
 
   #delete(name: string): object {

@@ -174,10 +174,10 @@ export class StreamCalls {
    * Counts the messages up to a position. A server moves it past other subjects when it likes, and before the first
    * acknowledgement nats-server 2.9 has the floor at 0, where later releases have it at the start.
    */
-  #shown(reader: Reader, { config, delivered, ack_floor, num_pending }: ConsumerInfo) {
+  #shown(reader: Reader, { config, delivered, ack_floor, num_pending, num_ack_pending: open }: ConsumerInfo) {
     const passed = this.#names.slice(0, delivered.stream_seq).filter(matcherOf(reader.pattern)).length;
     const done = [...(this.#open.get(reader)?.delivered ?? [])].filter((one) => one <= ack_floor.stream_seq).length;
-    return { subject: config.filter_subject, policy: config.ack_policy, passed, done, pending: num_pending };
+    return { subject: config.filter_subject, policy: config.ack_policy, passed, done, pending: num_pending, open };
   }
 }
 

@@ -1,6 +1,7 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type ConsumerConfig, NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
+import { nakAfter } from '../../../src/client/decisions/consumers.ts';
+import { NANOSECONDS_PER_MS } from '../../../src/client/decisions/jetstream.ts';
 import { Broker } from '../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
@@ -64,11 +65,44 @@ test('both deliver a message again to a waiting pull once its time is up', async
   expect(messages).toMatchObject([{ sequence: 1, times: 2 }]);
 });
 
+test('both deliver a message again after the delay of a nak, and count it as unacknowledged meanwhile', async () => {
+  const pair = await newPair();
+  const { messages } = await pair.call('pulling', '', async (side) => {
+    await side.create('d', { ...DURABLE, ack_wait: 1e13, max_ack_pending: 2 });
+    for (const name of ['a', 'b', 'c']) await side.publish(name, '', true);
+    await side.pull('d', 2);
+    await side.acknowledge('d', 1, nakAfter(3_600_000));
+    await side.acknowledge('d', 2, nakAfter(50));
+    return await side.pull('d', 1);
+  });
+  expect(messages).toMatchObject([{ sequence: 2, times: 2 }]);
+  expect(await pair.call('pulling in vain', '', (side) => side.pullBriefly('d'))).toBe(408);
+});
+
+test('both change the limit of a durable, and keep its position', async () => {
+  const pair = await newPair();
+  const limitAfter = (max: number | undefined) =>
+    pair.call('creating', `${max}`, async (side) => {
+      await side.create('d', { ...DURABLE, ack_wait: 1e13, ...(max && { max_ack_pending: max }) });
+      return (await side.find('d'))?.config.max_ack_pending;
+    });
+  expect(await limitAfter(undefined)).toBe(1_000);
+  await pair.call('pulling', '', async (side) => {
+    for (const name of ['a', 'b', 'c', 'd']) await side.publish(name, '', true);
+    return await side.pull('d', 2);
+  });
+  expect(await limitAfter(1)).toBe(1);
+  await pair.call('acknowledging', '', (side) => side.acknowledge('d', 1, '+ACK'));
+  expect(await pair.call('pulling in vain', '', (side) => side.pullBriefly('d'))).toBe(408);
+  expect(await limitAfter(2)).toBe(2);
+  expect((await pair.call('pulling', '', (side) => side.pull('d', 1))).messages).toMatchObject([{ sequence: 3 }]);
+});
+
 test('both leave a removed message out, whether it was acknowledged, delivered or waiting', async () => {
   const pair = await newPair();
   const state = () => pair.read('the state', async (side) => (await side.find('d'))?.num_pending);
   await pair.call('preparing', '', async (side) => {
-    await side.create('d', { ...DURABLE, ack_wait: 1e13, max_ack_pending: 3 } as ConsumerConfig);
+    await side.create('d', { ...DURABLE, ack_wait: 1e13, max_ack_pending: 3 });
     for (let number = 1; number <= 8; number += 1) await side.publish(`a.${number}`, '', true);
     await side.pull('d', 3);
     await side.acknowledge('d', 1, '+ACK');

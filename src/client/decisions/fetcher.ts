@@ -1,0 +1,177 @@
+import { SteleError } from '../../contract/errors.ts';
+import type { Message } from '../connection.ts';
+import { type Consumer, placeOf } from './consumers.ts';
+import type { Hand } from './hand.ts';
+import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';
+
+/**
+ * The number of messages to fetch at once. A slow loop fetches fewer, and leaves the rest to others who share its
+ * work.
+ */
+const MESSAGES_MIN = 16;
+const MESSAGES_MAX = 256;
+/** The time that a loop should need for the messages that it fetched. */
+const FETCHED_MS = 1_000;
+const PAUSE_MS = 500;
+
+interface FetcherParts {
+  readonly stream: JetStream;
+  readonly consumer: Consumer;
+  readonly hand: Hand;
+  /** Called for each message that is added to the hand. */
+  readonly onMessage: () => void;
+  /** Called when the stream has no message for the consumer. */
+  readonly onEmpty: () => void;
+}
+
+/** Pulls the messages of a consumer into a hand, and survives the loss of the connection or the consumer. */
+export class Fetcher {
+  readonly #parts: FetcherParts;
+  #name = '';
+  /** The time at which to open the consumer again. */
+  #dueMs = 0;
+  #messagesMax = MESSAGES_MIN;
+  #fetchedMs = 0;
+  /** The number of messages that have arrived. */
+  #taken = 0;
+  /** Whether the consumer had no further messages when it was last heard of. */
+  #isEmpty = false;
+  #pulling: Promise<unknown> | undefined;
+  readonly #cancelling = new AbortController();
+  #isStopped = false;
+
+  constructor(parts: FetcherParts) {
+    this.#parts = parts;
+  }
+
+  /** Resolves once no pull is open. */
+  get pulled(): Promise<unknown> {
+    return this.#pulling ?? Promise.resolve();
+  }
+
+  /** Opens the consumer at its position, unless the fetcher has stopped. */
+  async open(): Promise<void> {
+    if (this.#isStopped) return;
+    try {
+      const { name, num_pending } = await this.#parts.consumer.open();
+      this.#name = name;
+      this.#dueMs = performance.now() + this.#parts.consumer.freshMs;
+      this.#isEmpty = false;
+      if (num_pending === 0) this.#noteEmpty();
+    } catch (error) {
+      // The caller may have ended the loop meanwhile, and then closed the connection.
+      if (!this.#isStopped) throw error;
+    }
+  }
+
+  /** Opens the consumer for the first time. Waits while it is offline; any other error is for the caller to see. */
+  start(): Promise<void> {
+    return this.#openDespite(isOffline);
+  }
+
+  /** Makes the next fetch open the consumer again. */
+  doubt(): void {
+    this.#dueMs = 0;
+  }
+
+  /**
+   * Fetches messages, which arrive one by one.
+   * @throws SteleError if waiting does not help.
+   */
+  async fetch(): Promise<void> {
+    const { consumer } = this.#parts;
+    const isDue = (await consumer.witness.provesDoubtedLoss()) || performance.now() >= this.#dueMs;
+    if (isDue) await this.#openDespite(isRetryable);
+    if (this.#isStopped) return;
+    const taken = this.#taken;
+    const pulling = this.#pull();
+    this.#pulling = pulling;
+    const { isSound, isVain } = await pulling;
+    this.#pulling = undefined;
+    if (!isSound) this.doubt();
+    // The messages that were pending may have been retired and purged since.
+    else if (this.#taken === taken) this.#noteEmpty();
+    if (isVain && !this.#isStopped) await pause();
+  }
+
+  /** Begins no more pulls. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /**
+   * Cancels a pull that only waits, because it would take the messages that are given back. Any other one is left to
+   * end by itself: messages on their way to a cancelled pull come again only after the consumer's `ack_wait`.
+   * @returns undefined if there is nothing to wait for.
+   */
+  cancelIdlePull(): Promise<unknown> | undefined {
+    if (this.#pulling === undefined || !(this.#isFull || this.#isEmpty)) return undefined;
+    const cancel = () => {
+      this.#cancelling.abort();
+      return this.pulled;
+    };
+    return this.#isFull ? cancel() : this.#parts.stream.flush(ENDING_TIMEOUT_MS).then(cancel);
+  }
+
+  async #pull(): Promise<PullEnd> {
+    const { stream, consumer } = this.#parts;
+    const end = await stream.pull(this.#name, this.#fitMessagesMax(), this.#take, this.#cancelling.signal);
+    if (this.#cancelling.signal.aborted) await consumer.dropCancelledPulls();
+    return end;
+  }
+
+  /** Whether JetStream sends no new message before one of the hand is acknowledged. */
+  get #isFull(): boolean {
+    return this.#parts.hand.size >= this.#parts.consumer.unacknowledgedMax;
+  }
+
+  #noteEmpty(): void {
+    this.#isEmpty = true;
+    this.#parts.onEmpty();
+  }
+
+  /** Adjusts the number of messages to the time that the loop needed for the last ones. */
+  #fitMessagesMax(): number {
+    const nowMs = performance.now();
+    const wished = this.#messagesMax * (nowMs - this.#fetchedMs < FETCHED_MS ? 2 : 0.5);
+    this.#fetchedMs = nowMs;
+    this.#messagesMax = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
+    return this.#messagesMax;
+  }
+
+  readonly #take = (message: Message): boolean => {
+    const { consumer, hand, onMessage } = this.#parts;
+    this.#taken += 1;
+    if (!consumer.takes(message)) return false;
+    this.#isEmpty = placeOf(message).pending === 0;
+    hand.add(message);
+    onMessage();
+    if (this.#isStopped && this.#isFull) this.#cancelling.abort();
+    return true;
+  };
+
+  /**
+   * Opens the consumer, however long that takes.
+   * @throws SteleError if waiting does not help.
+   */
+  async #openDespite(isPassing: (error: unknown) => boolean): Promise<void> {
+    while (!this.#isStopped) {
+      try {
+        await this.open();
+        return;
+      } catch (error) {
+        if (!isPassing(error)) throw error;
+      }
+      await pause();
+    }
+  }
+}
+
+function isRetryable(error: unknown): boolean {
+  return error instanceof SteleError && error.isRetryable;
+}
+
+/** Waits for a random time, because everybody who lost the same server returns at the same moment. */
+function pause(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS * (0.5 + Math.random())));
+}
