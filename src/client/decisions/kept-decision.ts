@@ -30,7 +30,7 @@ export function keptDecisionOf(decided: Decided, message: Message, feed: Feed, m
   // Programs that do not use these may compare or clone their decisions.
   return Object.defineProperties(
     { ...decided, sequence },
-    { ack: { value: ack, enumerable: mode.ack === 'manual' }, nak: { value: nak }, deliveries: { value: times } },
+    { ack: { value: ack, enumerable: mode.ack === 'manual' }, nak: { value: nak }, deliveries: { value: () => times } },
   );
 }
 
