@@ -97,7 +97,8 @@ async function passTime(registers: TestRegisters): Promise<void> {
   assert.equal((await run()).isReplay, true);
 
   const names: string[] = [];
-  for await (const { name } of registers.list('pay.>')) names.push(name);
+  // The registers of a key are below a token with a time.
+  for await (const { name } of registers.list('pay.>')) if (/^pay\.[\da-f]{8}-/.test(name)) names.push(name);
   assert.notEqual(names.length, 0);
   await registers.passTime(4 * DAY_MS);
   for (const name of names) await assert.rejects(registers.read(name), RetiredError);
