@@ -123,10 +123,12 @@ export class Client implements RegisterClient {
     return { outcome: 'won', name, value: won, bytes, ballot: answer.ballot, winner: opId, opId };
   }
 
-  async encodeExactly(name: string, value: unknown): Promise<Uint8Array> {
+  async encodeExactly(name: string, value: unknown, options?: { readonly mayConvert?: boolean }): Promise<Uint8Array> {
     this.#assertCall(name, {});
     const outgoing = new Outgoing(this.#shared.codec, name, value);
-    await outgoing.assertExact(this.#shape?.schema);
+    const schema = this.#shape?.schema;
+    if (options?.mayConvert !== true) await outgoing.assertExact(schema);
+    else if (schema !== undefined) await outgoing.fit(schema);
     return outgoing.bytes;
   }
 

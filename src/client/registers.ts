@@ -175,11 +175,12 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
 
   /**
    * Returns the bytes that `write` would store for a value, if a read returns that value unchanged. It sends nothing.
+   * @param options `mayConvert` also accepts a value that would come back changed, as `write` does.
    * @throws BadInputError as `write` does, and for a value that would come back changed, such as a `Date` under JSON.
    * @example
    * await registers.write('orders.17', await registers.encodeExactly('orders.17', order));
    */
-  encodeExactly(name: string, value: Input): Promise<Uint8Array>;
+  encodeExactly(name: string, value: Input, options?: { readonly mayConvert?: boolean }): Promise<Uint8Array>;
 
   /**
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
