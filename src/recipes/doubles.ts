@@ -23,10 +23,10 @@ export function clientOf(registers: Registers): RegisterClient | undefined {
 
 /**
  * Takes a value as it is now, in a form to pass to `write`.
- * @throws BadInputError if a read would not return the same value.
+ * @throws BadInputError if `write` would refuse it.
  */
-export async function exactly(registers: Registers, name: string, value: unknown): Promise<unknown> {
-  return (await clientOf(registers)?.encodeExactly(name, value)) ?? value;
+export async function snapshotOf(registers: Registers, name: string, value: unknown): Promise<unknown> {
+  return (await clientOf(registers)?.encodeExactly(name, value, { mayConvert: true })) ?? value;
 }
 
 /** Returns the registers without a schema, for the notes of a recipe. */

@@ -1,6 +1,6 @@
 import { type Registers, ValueError } from '../index.ts';
 import { assertFunction } from './arguments.ts';
-import { exactly, type Found, findIn, untyped } from './doubles.ts';
+import { type Found, findIn, snapshotOf, untyped } from './doubles.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 
 /**
@@ -10,9 +10,9 @@ import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
  * The handler can run more than once: two calls may start before either has a result, or a process may die before it
  * writes its result. So pass the key to the systems that the handler changes. If the handler throws, the next call runs
  * it again. Use a new key for each request: a second request with the same key gets the result of the first.
- * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none.
- * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored or would come back changed,
- * as a `Date` would. It does not run again.
+ * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none. Every call gets the
+ * stored form, in which a `Date` is text.
+ * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
  * @throws the errors of the handler, `Registers.find` and `Registers.write`. Calling again is safe.
  * @example
  * const receipt = await withIdempotencyKey(registers, `payments.${key}`, () => charge(card, amount, key));
@@ -33,7 +33,7 @@ async function keep(registers: Registers, key: string, result: unknown): Promise
   try {
     const kind = kindOfBytes(result);
     if (kind !== undefined) return await registers.write(key, result, { opId: `${MARK}${kind}/${randomHex()}` });
-    return await registers.write(key, await exactly(registers, key, withPlainZeros(result)));
+    return await registers.write(key, await snapshotOf(registers, key, withPlainZeros(result)));
   } catch (error) {
     const reason = whyNeverWritten(error);
     if (reason === undefined) throw error;

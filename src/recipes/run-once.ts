@@ -1,6 +1,6 @@
 import { type CallOptions, type Registers, SteleError } from '../index.ts';
 import { assertFunction, assertText } from './arguments.ts';
-import { exactly, untyped } from './doubles.ts';
+import { snapshotOf, untyped } from './doubles.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 import { retirementIn } from './retired.ts';
 
@@ -14,6 +14,7 @@ type Ending<Result> = { readonly result?: Result } | { readonly error: string };
  * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
  * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
  * @param worker the name of the worker, for the investigation of a job that does not end.
+ * @param work Every caller gets the stored form of its result, in which a `Date` is text.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and the write of the end. `signal`
  * ends the first two, but does not stop the job.
  * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
@@ -37,7 +38,8 @@ export async function runOnce<Result>(
   const { outcome } = await registers.write(`${job}.started`, worker, options);
   if (outcome === 'lost')
     return resultOf((await registers.waitFor(ended, { timeoutMs, signal })).value as Ending<Result>);
-  const end = async (ending: object) => registers.write(ended, await exactly(registers, ended, ending), { timeoutMs });
+  const end = async (ending: object) =>
+    registers.write(ended, await snapshotOf(registers, ended, ending), { timeoutMs });
   const ending = await Promise.resolve().then(work).then(endingOf).catch(failureOf);
   const { value } = await end(ending).catch((error: unknown) => {
     if ((SteleError.is(error) && error.isRetryable) || retirementIn(error) !== undefined) throw error;

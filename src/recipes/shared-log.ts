@@ -1,6 +1,6 @@
 import { BadInputError, type CallOptions, type Registers, RetiredError } from '../index.ts';
 import { assertCount, assertOptions, assertText, refuse } from './arguments.ts';
-import { exactly } from './doubles.ts';
+import { snapshotOf } from './doubles.ts';
 import { Appender } from './log-appender.ts';
 import { Cells } from './log-cells.ts';
 
@@ -35,12 +35,13 @@ export class SharedLog<Entry> {
 
   /**
    * Appends entries after those of all earlier calls, and returns their positions. Concurrent calls share their writes.
-   * @throws BadInputError if an entry would not come back unchanged, as a `Date` would not. Nothing is appended then.
+   * Readers get the stored form, in which a `Date` is text.
+   * @throws BadInputError if `write` would refuse an entry. Nothing is appended then.
    */
   async append(entries: readonly Entry[]): Promise<number[]> {
     if (!Array.isArray(entries)) refuse('The argument entries', entries, 'an array, also for a single entry');
     const name = this.#cells.nameOf(0);
-    const contents = Array.from(entries, (entry) => exactly(this.#registers, name, [entry]));
+    const contents = Array.from(entries, (entry) => snapshotOf(this.#registers, name, [entry]));
     return await this.#appender.append(await Promise.all(contents));
   }
 

@@ -18,12 +18,8 @@ beforeEach(() => {
   world.member.writes.length = 0;
 });
 
-/** Returns a value as it is expected back: with 0 for -0. */
-function kept(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(kept);
-  if (Object(value) !== value || Object.getPrototypeOf(value) !== Object.prototype) return value === 0 ? 0 : value;
-  return Object.fromEntries(Object.entries(value as object).map(([key, member]) => [key, kept(member)]));
-}
+/** Returns what JSON makes of a member of an object. */
+const kept = (value: unknown): unknown => JSON.parse(JSON.stringify({ value })).value;
 
 async function entriesOf<Entry>(log: recipes.SharedLog<Entry>): Promise<Entry[]> {
   const entries: Entry[] = [];
@@ -55,11 +51,11 @@ describe.each([
   ['withIdempotencyKey', idempotent],
   ['runOnce', once],
 ])('%s', (_, recipe) => {
-  test('gives every caller the result that was returned, or tells every caller that it is lost', () =>
+  test('gives every caller what JSON makes of the result, or tells every caller that it is lost', () =>
     fc.assert(
-      fc.asyncProperty(ANY_VALUE, async (result) => {
-        const got = await thrice(recipe, result);
-        if (!got.every(isLoss)) expect(got).toEqual(Array(3).fill(kept(result)));
+      fc.asyncProperty(ANY_VALUE, async (value) => {
+        const got = await thrice(recipe, { value });
+        if (!got.every(isLoss)) expect(got).toEqual(Array(3).fill(kept({ value })));
       }),
       SEEDED,
     ));
@@ -72,9 +68,9 @@ describe.each([
       { ...SEEDED, numRuns: 30 },
     ));
 
-  test('names a Date inside a result, unless the codec keeps it', async () => {
+  test('gives every caller a Date as text, unless the codec keeps it', async () => {
     const result = { at: new Date(0) };
-    for (const got of await thrice(recipe, result)) expect(String(got)).toMatch(/\.at is a Date/);
+    expect(await thrice(recipe, result)).toEqual(Array(3).fill({ at: '1970-01-01T00:00:00.000Z' }));
     const keeping = createRegisters(world.client, { codec: { encode: serialize, decode: deserialize } });
     expect(await thrice(recipe, result, keeping)).toEqual(Array(3).fill(result));
   });
@@ -161,23 +157,27 @@ test('commit and fateOf refuse their arguments, or agree', () =>
   ));
 
 describe('SharedLog', () => {
-  test('refuses all entries of a call, or returns all of them', () =>
+  test('refuses all entries of a call, or returns what JSON makes of all of them', () =>
     fc.assert(
       fc.asyncProperty(fc.array(ANY_VALUE, { minLength: 1, maxLength: 2 }), async (entries) => {
         const name = nextName('logs');
         const positions = await unlessRefused(() => new recipes.SharedLog(registers, name).append(entries));
-        expect(await entriesOf(new recipes.SharedLog(registers, name))).toEqual(positions === undefined ? [] : entries);
+        expect(await entriesOf(new recipes.SharedLog(registers, name))).toEqual(
+          positions === undefined ? [] : kept(entries),
+        );
       }),
       SEEDED,
     ));
 
   test('takes entries as they are at the call', async () => {
     const log = new recipes.SharedLog(registers, nextName('logs'));
-    const entries = [{ amounts: [5] }];
+    const at = new Date(0);
+    const entries = [{ amounts: [5] }, { at }];
     const appending = log.append(entries);
+    at.setTime(1);
     spoil(entries);
     await appending;
-    expect(await entriesOf(log)).toEqual([{ amounts: [5] }]);
+    expect(await entriesOf(log)).toEqual([{ amounts: [5] }, { at: '1970-01-01T00:00:00.000Z' }]);
   });
 
   test('takes one write for each of 300 concurrent appends, and keeps their order', async () => {

@@ -114,7 +114,6 @@ test.each([
 test.each([
   ['large', 'x'.repeat(70_000), /larger than a register/],
   ['larger than a message', new Uint8Array(2_000_000), /larger than a register/],
-  ['changed by JSON', { at: new Date(0) }, /Date/],
   ['no JSON', { total: 1n }, /bigint/],
 ])('a result that is %s is an error for all, and the handler does not run again', async (_, result, why) => {
   await expect(call(() => result, { leaseMs: 1 })).rejects.toThrow(why);

@@ -98,7 +98,6 @@ describe('withIdempotencyKey', () => {
 
 describe('a result that no register can hold', () => {
   test.each([
-    ['a Date', () => new Date(), /a Date, which JSON gives back as text/],
     ['a BigInt', () => 1n, /bigint/],
     ['undefined', () => undefined, /undefined/],
     ['a Map', () => ({ paid: new Map() }), /Map/],
@@ -182,7 +181,7 @@ describe('runOnce', () => {
       () => Promise.reject(Object.assign(new Error(), { message: undefined })),
       /job failed/,
     ],
-    ['has a result that cannot be written', async () => new Date(), /JSON/],
+    ['has a result that cannot be written', async () => new Map(), /JSON/],
   ])('tells everybody that it %s', async (what, work, message) => {
     const job = `jobs.${what.replaceAll(' ', '-')}`;
     await expect(runOnce<unknown>(registers, job, 'a', work)).rejects.toThrow(message);

@@ -1,5 +1,5 @@
 import { type Decided, type Registers, SteleError, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
-import { exactly } from '../doubles.ts';
+import { snapshotOf } from '../doubles.ts';
 import { whyNeverWritten, withPlainZeros } from '../results.ts';
 import { isBytes } from './fingerprint.ts';
 
@@ -73,7 +73,7 @@ export class Steps {
     try {
       const value = isBytes(result)
         ? bytesOf({ type: 'bytes' }, result)
-        : await exactly(this.registers, this.nameOf(number), withPlainZeros({ result }));
+        : await snapshotOf(this.registers, this.nameOf(number), withPlainZeros({ result }));
       return await this.#write(number, value, untilMs);
     } catch (error) {
       const reason = whyNeverWritten(error);
