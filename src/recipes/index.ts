@@ -1,7 +1,15 @@
 export { type Claim, claim } from './claim.ts';
 export { commit, type Fate, fateOf } from './commit.ts';
+export { type IdempotentEndpointOptions, idempotentEndpoint } from './http/endpoint.ts';
+export { expressIdempotency } from './http/express.ts';
+export { fastifyIdempotency } from './http/fastify.ts';
+export { honoIdempotency } from './http/hono.ts';
+export { type IdempotentListenerOptions, idempotentListener } from './http/listener.ts';
+export type { HttpIdempotencyOptions } from './http/options.ts';
+export { type HttpProblem, problemOf } from './http/problems.ts';
+export type { HttpResponse } from './http/responses.ts';
+export { idempotentRunOf } from './http/runs.ts';
 export { withIdempotencyKey } from './idempotency-key.ts';
-export { type IdempotentEndpointOptions, idempotentEndpoint } from './idempotent/endpoint.ts';
 export { InProgressError, KeyReusedError, ResultNotKeptError } from './idempotent/errors.ts';
 export type {
   IdempotencyOptions,

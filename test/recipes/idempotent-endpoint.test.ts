@@ -103,15 +103,57 @@ test('the error of a handler goes to the framework, and the key is 409 during it
   await expectProblem(pay(request()), 409, '1');
 });
 
-test('a response that is too large is 500 for all, without a second run', async () => {
-  const handler = vi.fn(() => new Response(new Uint8Array(65_536)));
-  for (const _ of [1, 2]) await expectProblem(endpoint(handler, { leaseMs: 1 })(request()), 500);
+test('a response that is too large reaches its runner, and is 500 for all others, without a second run', async () => {
+  const handler = vi.fn(() => new Response(new Uint8Array(66_000)));
+  const pay = endpoint(handler, { leaseMs: 1 });
+  expect((await (await pay(request())).arrayBuffer()).byteLength).toBe(66_000);
+  await expectProblem(pay(request()), 500);
   expect(handler).toHaveBeenCalledTimes(1);
+});
+
+test('a body that was read before needs payloadOf, and an error says so', async () => {
+  const used = async () => {
+    const given = request();
+    await given.text();
+    return given;
+  };
+  await expect(endpoint(() => expect.unreachable())(await used())).rejects.toThrow(/read before.*payloadOf/);
+  const reading = endpoint(() => expect.unreachable(), { payloadOf: (given) => given.text() });
+  await expect(reading(await used())).rejects.toThrow(TypeError);
+  const pay = endpoint(() => new Response('paid'), { payloadOf: () => ({ amount: 20 }) });
+  expect(await (await pay(await used())).text()).toBe('paid');
+  expect((await pay(await used())).headers.get('Idempotent-Replayed')).toBe('true');
+});
+
+test('payloadOf may return a form', async () => {
+  const pay = endpoint(() => new Response('paid'), { payloadOf: (given) => given.formData() });
+  const statusOf = async (text: string) => {
+    const body = new FormData();
+    body.set('scan', new Blob([text]), 'scan.txt');
+    return (await pay(request({ body: body as never }))).status;
+  };
+  expect([await statusOf('a'), await statusOf('a'), await statusOf('b')]).toEqual([200, 200, 422]);
+});
+
+test('a body without an end is read up to the limit, also if a function of the options would read it', async () => {
+  let pulled = 0;
+  const body = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1_000).fill(++pulled)) });
+  const endless = new Request('http://a.test/pay', { method: 'POST', body, duplex: 'half' });
+  const pay = endpoint(() => expect.unreachable(), { bodyBytesMax: 10_000, keyOf: (given) => given.text() });
+  await expectProblem(pay(endless), 413);
+  expect(pulled).toBeLessThan(20);
+});
+
+test('a safe method needs a key unless passSafeMethods is set', async () => {
+  const get = (options = {}) => endpoint(() => new Response('list'), options)(new Request('http://a.test/pay'));
+  expect([(await get()).status, (await get({ passSafeMethods: true })).status]).toEqual([400, 200]);
 });
 
 test('invalid options are refused when the endpoint is made, and a missing caller before the handler runs', async () => {
   const handler = () => expect.unreachable();
   expect(() => endpoint(handler, { scope: 'a b' })).toThrow(BadInputError);
   expect(() => endpoint(handler, { callerOf: undefined as never })).toThrow(/callerOf/);
+  const invalid = { releaseOn: ['5'], replayHeaders: 'Location', bodyBytesMax: -1, isKeyOptional: 1, onUnavailable: 1 };
+  for (const [name, value] of Object.entries(invalid)) expect(() => endpoint(handler, { [name]: value })).toThrow(name);
   await expect(endpoint(handler, { callerOf: () => null as never })(request())).rejects.toThrow(/caller/);
 });

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { isDeepStrictEqual } from 'node:util';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BadInputError, RefusedError, UnknownOutcomeError } from '../../src/index.ts';
 import {
   type IdempotencyOptions,
@@ -115,10 +116,21 @@ test.each([
   ['large', 'x'.repeat(70_000), /larger than a register/],
   ['larger than a message', new Uint8Array(2_000_000), /larger than a register/],
   ['no JSON', { total: 1n }, /bigint/],
-])('a result that is %s is an error for all, and the handler does not run again', async (_, result, why) => {
-  await expect(call(() => result, { leaseMs: 1 })).rejects.toThrow(why);
-  await sleep(5);
-  await expect(call(mustNotRun)).rejects.toThrow(ResultNotKeptError);
+])(
+  'a result that is %s reaches its runner, is an error for all others, and is not made again',
+  async (_, result, why) => {
+    const outcome = await call(() => result, { leaseMs: 1 });
+    expect([isDeepStrictEqual(outcome.result, result), outcome.isReplay]).toEqual([true, false]);
+    await sleep(5);
+    await expect(call(mustNotRun)).rejects.toThrow(ResultNotKeptError);
+    await expect(call(mustNotRun)).rejects.toThrow(why);
+  },
+);
+
+test('every call gets a Date as text, also the runner of a result that is too large', async () => {
+  const [at, text, large] = [new Date(0), '1970-01-01T00:00:00.000Z', 'x'.repeat(70_000)];
+  for (const handler of [() => ({ at }), mustNotRun]) expect((await call(handler)).result).toEqual({ at: text });
+  expect((await call(() => ({ at, large }), { key: 'large' })).result).toEqual({ at: text, large });
 });
 
 test('a handler that throws keeps its lease', async () => {
@@ -199,12 +211,121 @@ test.each([1, 2].flatMap((step) => [true, false].map((takesEffect) => ({ step, t
   },
 );
 
-test('a claim that stays unknown runs nothing, and is taken over', async () => {
-  registers.failNextWrite({ outcome: 'unknown', takesEffect: true });
-  registers.failNextWrite({ outcome: 'refused' });
-  await expect(call(mustNotRun, { leaseMs: 30 })).rejects.toThrow(UnknownOutcomeError);
-  registers.failNextWrite({ outcome: 'unknown', takesEffect: true, pattern: 'pay.*.2' });
-  expect(await call(() => 'done')).toMatchObject({ attempt: 2, isReplay: false });
+test.each([20, 21])(
+  'a claim that stays unknown runs nothing, and blocks no retry here (amount: %i)',
+  async (amount) => {
+    registers.failNextWrite({ outcome: 'unknown', takesEffect: true });
+    registers.failNextWrite({ outcome: 'refused' });
+    await expect(call(mustNotRun)).rejects.toThrow(UnknownOutcomeError);
+    registers.failNextWrite({ outcome: 'unknown', takesEffect: true, pattern: 'pay.*.2' });
+    expect(await call(() => 'done', { waitMs: 0, payload: { amount } })).toMatchObject({ attempt: 2, isReplay: false });
+  },
+);
+
+test('a result that could not be written is written by the next call of its process', async () => {
+  const handler = async () => {
+    vi.spyOn(registers, 'write').mockRejectedValue(new UnknownOutcomeError('', 'No majority.'));
+    return 'done';
+  };
+  await expect(call(handler, { leaseMs: 1 })).rejects.toThrow(UnknownOutcomeError);
+  vi.restoreAllMocks();
+  expect(await call(mustNotRun)).toMatchObject({ result: 'done', attempt: 1, isReplay: true });
+});
+
+test('a release that could not be written is written by the next call of its process', async () => {
+  registers.failNextWrite({ outcome: 'refused', pattern: 'pay.*.2' });
+  await expect(call(fail, { releaseOnError: true })).rejects.toThrow('The bank is down.');
+  expect(await call(() => 'done', { waitMs: 0 })).toMatchObject({ attempt: 2 });
+});
+
+test('a released key takes any request, again and again, and then belongs to the one that has a result', async () => {
+  for (const payload of [1, 2, 2, 1]) {
+    await expect(call(fail, { payload, releaseOnError: true })).rejects.toThrow('The bank is down.');
+  }
+  const slow = await startSlow({ payload: 3 });
+  await expect(call(mustNotRun, { payload: 1 })).rejects.toThrow(KeyReusedError);
+  slow.end('three');
+  expect(await slow.outcome).toMatchObject({ attempt: 5, isReplay: false });
+  expect(await call(mustNotRun, { payload: 3 })).toMatchObject({ result: 'three', attempt: 5 });
+  for (const payload of [1, 2, 4]) await expect(call(mustNotRun, { payload })).rejects.toThrow(KeyReusedError);
+});
+
+test('of different requests that race for a released key, one runs', async () => {
+  await expect(call(fail, { payload: 0, releaseOnError: true })).rejects.toThrow('The bank is down.');
+  const payloads = [1, 0, 2, 3];
+  const outcomes = await Promise.allSettled(payloads.map((payload) => call(() => payload, { payload })));
+  const winner = outcomes.findIndex(({ status }) => status === 'fulfilled');
+  const reused = { reason: expect.any(KeyReusedError) };
+  expect(outcomes).toMatchObject(payloads.map((result, index) => (index === winner ? { value: { result } } : reused)));
+  expect(winner).not.toBe(-1);
+});
+
+test('forms and files are payloads, and their content counts', async () => {
+  const form = (text: string) => {
+    const data = new FormData();
+    data.set('scan', new Blob([text]), 'scan.txt');
+    return data;
+  };
+  const payloads = [form, (text: string) => ({ file: new Blob([text]) }), (text: string) => new URLSearchParams(text)];
+  for (const [index, payloadOf] of payloads.entries()) {
+    await call(() => 'done', { key: `${index}`, payload: payloadOf('a') });
+    expect(await call(mustNotRun, { key: `${index}`, payload: payloadOf('a') })).toMatchObject({ isReplay: true });
+    await expect(call(mustNotRun, { key: `${index}`, payload: payloadOf('b') })).rejects.toThrow(KeyReusedError);
+  }
+});
+
+describe('a lease that is renewed', () => {
+  const RENEWED = { leaseMs: 30_000, leaseMsMax: 120_000 };
+  beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] }));
+  afterEach(() => void vi.useRealTimers());
+
+  /** Lets time pass, and waits for each renewal that the handler's lease is to get. */
+  async function pass(tensOfSeconds: number, id: string, renewed = tensOfSeconds): Promise<void> {
+    for (let number = 1; number <= tensOfSeconds; number += 1) {
+      await vi.advanceTimersByTimeAsync(10_000);
+      while (number <= renewed && (await registers.find(`pay.${id}.1.${number}`)) === undefined);
+    }
+  }
+
+  /** Starts a handler, which ends as `ending` does. Returns the id of its key. */
+  const start = (ending: Promise<unknown>) =>
+    new Promise<string>((resolve) => {
+      call(({ id }) => {
+        resolve(id);
+        return ending;
+      }, RENEWED).catch(() => undefined);
+    });
+
+  /** Returns the attempt that a call gets to run; undefined if the key is in progress. */
+  async function takeOver(): Promise<number | undefined> {
+    const end: { attempt?: number | undefined } = {};
+    call(({ attempt }) => attempt, { waitMs: 0 }).then(
+      ({ result }) => Object.assign(end, { attempt: result }),
+      () => Object.assign(end, { attempt: undefined }),
+    );
+    while (!('attempt' in end)) await registers.find('other').then(() => vi.advanceTimersByTimeAsync(50));
+    return end.attempt;
+  }
+
+  test('outlasts leaseMs while the handler runs', async () => {
+    await pass(7, await start(new Promise(() => undefined)));
+    expect(await takeOver()).toBeUndefined();
+  });
+
+  test('ends at leaseMsMax', async () => {
+    await pass(13, await start(new Promise(() => undefined)), 11);
+    expect(await takeOver()).toBe(2);
+  });
+
+  test('ends a term after its last renewal', async () => {
+    const failing = new AbortController();
+    const id = await start(new Promise((_, reject) => failing.signal.addEventListener('abort', reject)));
+    await pass(4, id);
+    failing.abort();
+    expect(await takeOver()).toBeUndefined();
+    await pass(4, id, 0);
+    expect(await takeOver()).toBe(2);
+  });
 });
 
 test('a refused claim runs nothing, and a refused result is written again', async () => {
@@ -221,6 +342,12 @@ test('invalid options write nothing', async () => {
     ...[undefined, '', 'a b', '_a', 'a.', 'a'.repeat(161)].map((scope) => ({ scope })),
     ...[new Map(), { a: new Set() }, 1n, [Number.NaN], () => 1, circle].map((payload) => ({ payload })),
     ...[{ caller: undefined }, { key: '' }, { key: 17 }, { leaseMs: 0 }, { waitMs: -1 }, { releaseOnError: 'yes' }],
+    ...[
+      { leaseMsMax: 29_999 },
+      { earlier: { scope: 'pay' } },
+      { earlier: 'old' },
+      { earlier: { scope: 'a', keep: 1 } },
+    ],
   ];
   for (const options of invalid) {
     await expect(call(mustNotRun, options as Partial<IdempotencyOptions>)).rejects.toThrow(BadInputError);

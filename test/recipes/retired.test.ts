@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { BadInputError, RetiredError, UnknownOutcomeError } from '../../src/index.ts';
+import { BadInputError, RetiredError } from '../../src/index.ts';
 import {
   claim,
   commit,
@@ -185,6 +185,40 @@ describe('idempotency keys that are kept for an hour', () => {
     },
   );
 
+  test.each(['0123456789abcdef0123456789', '01FFFFFFFFFFFFFFFFFFFFFFFF', '01000000000000000000004711'])(
+    'may be text such as %s, which only looks like an old ULID',
+    async (key) => {
+      expect(await call(key)).toMatchObject({ result: 'paid', isReplay: false });
+      expect(await call(key, mustNotRun)).toMatchObject({ result: 'paid', isReplay: true });
+    },
+  );
+
+  test.each(['03ff0000-0000-7000-8000-0123456789ab', '03ZZZZZZZZ0000000000000ABC'])(
+    'lose their result in time, although the time in %s is far ahead',
+    async (key) => {
+      setClock(0);
+      await call(key, () => 'secret');
+      setClock(HOUR_MS);
+      expect(await call(key, mustNotRun)).toMatchObject({ result: 'secret', isReplay: true });
+      const covered = await coveredAt(HOUR_MS + 6 * MINUTE_MS);
+      const holders: string[] = [];
+      for await (const { name, value } of registers.list('pay.>', { values: true })) {
+        if (JSON.stringify(value).includes('secret')) holders.push(name);
+      }
+      expect(holders).toHaveLength(1);
+      expect(covered).toContain(holders[0]);
+    },
+  );
+
+  test('give the runner its result if they expire while it runs', async () => {
+    const handler = async () => {
+      await registers.retire('pay');
+      return { at: new Date(0) };
+    };
+    expect(await call('cart 17', handler)).toMatchObject({ result: { at: new Date(0).toJSON() }, isReplay: false });
+    await expect(call('cart 17', mustNotRun)).rejects.toThrow(RetiredError);
+  });
+
   test('fit into names with the longest scope, also for a takeover', async () => {
     const scope = 'a'.repeat(160);
     await call('cart 17', undefined, scope);
@@ -199,10 +233,7 @@ describe('idempotency keys that are kept for an hour', () => {
         write(...call).finally(() => registers.retire('pay')),
       );
     };
-    await expect(call('cart 17', handler)).rejects.toMatchObject({
-      code: UnknownOutcomeError.code,
-      isRetryable: false,
-    });
+    expect(await call('cart 17', handler)).toMatchObject({ result: undefined, isReplay: false });
   });
 
   test.each(['forever', '0d', '1w', 7, null])('are not kept for %j', (keep) => {
@@ -220,5 +251,5 @@ test('the members retire a key with a time by themselves, and it never runs agai
   await expect.poll(statusOf, { timeout: 25_000, interval: 200 }).toBe(410);
   // On a busy machine, the key may expire before its first request.
   expect(handler.mock.calls.length).toBeLessThanOrEqual(1);
-  expect(await registers.retire('pay', { dryRun: true })).toMatchObject({ covered: 0 });
+  expect(await registers.retire('pay', { dryRun: true })).toEqual({ covered: 1, examples: ['pay.idempotency.keep'] });
 });

@@ -13,7 +13,7 @@ export class KeyReusedError extends SteleError {
   readonly code = KeyReusedError.code;
 }
 
-/** The handler ran, now or earlier, but no register can hold its result. It does not run again. */
+/** The handler ran in another call, but no register can hold its result. It does not run again. */
 export class ResultNotKeptError extends SteleError {
   static override readonly code = 'STELE_RESULT_NOT_KEPT';
   readonly code = ResultNotKeptError.code;

@@ -1,24 +1,47 @@
 import { BadInputError } from '../../index.ts';
 
-/** Returns the SHA-256 of bytes, in hex. */
-async function hashOf(bytes: Uint8Array): Promise<string> {
-  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new Uint8Array(bytes)));
+/** Node hashes small inputs much faster on the spot than through Web Crypto, which uses another thread. */
+const nodeCrypto = globalThis.process?.getBuiltinModule?.('node:crypto');
+const SMALL_BYTES = 65_536;
+const UTF8 = new TextEncoder();
+
+/** Returns the SHA-256 of bytes or text, in hex. */
+async function hashOf(data: Uint8Array | string): Promise<string> {
+  if (nodeCrypto && data.length < SMALL_BYTES) return nodeCrypto.createHash('sha256').update(data).digest('hex');
+  const bytes = typeof data === 'string' ? UTF8.encode(data) : new Uint8Array(data);
+  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
   return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
+/** The fingerprints of a request. Two requests are the same if they agree in either. */
+export interface Fingerprints {
+  /** The only one that releases before 0.3.0 compare. */
+  readonly fingerprint: string;
+  /** Leaves out what may differ in a retry, such as the boundary of a form. */
+  readonly alias?: string | undefined;
+}
+
+export function isSameRequest(one: Fingerprints, other: Fingerprints): boolean {
+  return one.fingerprint === other.fingerprint || (one.alias !== undefined && one.alias === other.alias);
+}
+
 /**
- * Returns a hash of bytes or of JSON, whatever the order of the properties. Fingerprints are stored, so the same value
- * must have the same one in every release.
+ * Returns a hash of bytes, or of JSON that may contain forms and files, whatever the order of the properties.
+ * Fingerprints are stored, so the same value must have the same one in every release.
  * @throws BadInputError for a value that JSON would confuse with others, such as a Map.
  */
 export async function fingerprintOf(value: unknown): Promise<string> {
   if (isBytes(value)) return `bytes:${await hashOf(value)}`;
+  const files: Blob[] = [];
+  let json: string;
   try {
-    return await hashOf(new TextEncoder().encode(JSON.stringify(value, canonical) ?? ''));
+    json = JSON.stringify(value, (_, member) => canonical(member, files)) ?? '';
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new BadInputError(`The payload is neither JSON nor a Uint8Array, so the handler did not run: ${why}`, error);
+    throw new BadInputError(`The payload is neither JSON, a form nor bytes, so the handler did not run: ${why}`, error);
   }
+  for (const file of files) json += `\n${await hashOf(new Uint8Array(await file.arrayBuffer()))}`;
+  return await hashOf(json);
 }
 
 /** Recognizes bytes, also those of another realm. */
@@ -26,12 +49,25 @@ export function isBytes(value: unknown): value is Uint8Array {
   return tagOf(value) === 'Uint8Array';
 }
 
-const tagOf = (value: unknown) => Object.prototype.toString.call(value).slice('[object '.length, -1);
+export const tagOf = (value: unknown) => Object.prototype.toString.call(value).slice('[object '.length, -1);
 const PLAIN = ['Array', 'String', 'Boolean', 'Null', 'Undefined'];
 
-function canonical(_: string, value: unknown): unknown {
+/** Returns what stands for a value in JSON. Adds the content that JSON cannot hold to `files`. */
+function canonical(value: unknown, files: Blob[]): unknown {
   const tag = tagOf(value);
   if (PLAIN.includes(tag) || Number.isFinite(value)) return value;
-  if (tag !== 'Object') throw new TypeError(`It contains ${tag === 'Number' ? value : `a ${tag}`}.`);
-  return Object.fromEntries(Object.entries(value as object).sort(([one], [other]) => (one < other ? -1 : 1)));
+  switch (tag) {
+    case 'Object':
+      return Object.fromEntries(Object.entries(value as object).sort(([one], [other]) => (one < other ? -1 : 1)));
+    case 'FormData':
+    case 'URLSearchParams':
+      return [tag, ...(value as Iterable<unknown>)];
+    case 'Blob':
+    case 'File':
+    case 'ArrayBuffer':
+    case 'Uint8Array':
+      return [files.push(new Blob([value as Blob])), (value as File).name, (value as File).type];
+    default:
+      throw new TypeError(`It contains ${tag === 'Number' ? value : `a ${tag}`}.`);
+  }
 }

@@ -1,20 +1,24 @@
 import { BadInputError } from '../../index.ts';
 
-/** The options that `runIdempotent` and `idempotentEndpoint` share. */
+/** The options that `runIdempotent` and the middleware share. */
 export interface IdempotencySettings {
   /** The name below which the registers are, such as `payments`. Up to 160 characters. */
   readonly scope: string;
   /** The time after which another call may take over from one without a result. 30,000 ms by default. */
   readonly leaseMs?: number | undefined;
+  /** Renews the lease while the handler runs, until it has lasted this long. By default it is not renewed. */
+  readonly leaseMsMax?: number | undefined;
   /** The time that a call waits for the result of another. 5,000 ms by default; 0 does not wait. */
   readonly waitMs?: number | undefined;
-  /** Whether a handler that throws ends its lease at once. `false` by default. */
+  /** Whether a handler that throws frees its key at once, for any payload. `false` by default. */
   readonly releaseOnError?: boolean | undefined;
   /**
    * The least time for which a key is remembered, such as `'7d'` (units: s, m, h, d). Then its registers are retired.
-   * For ever by default. Adding or changing it forgets keys, as a new scope does.
+   * For ever by default. A scope refuses any other `keep` than its first: to change it, use `earlier`.
    */
   readonly keep?: string | undefined;
+  /** The scope and the `keep` that this service had before. Their keys are still recognized. */
+  readonly earlier?: { readonly scope: string; readonly keep?: string | undefined } | undefined;
 }
 
 export interface IdempotencyOptions extends IdempotencySettings {
@@ -22,7 +26,7 @@ export interface IdempotencyOptions extends IdempotencySettings {
   readonly caller: string;
   /** Any text that is not empty. */
   readonly key: string;
-  /** The request, as JSON or a Uint8Array. All calls with the key must have the same. */
+  /** The request, as JSON, a FormData or bytes. All calls with the key must have the same. */
   readonly payload: unknown;
 }
 
@@ -52,20 +56,34 @@ const DURATION_MS_MAX = 2_147_483_647;
 export function parseSettings({
   scope,
   leaseMs = 30_000,
+  leaseMsMax = leaseMs,
   waitMs = 5_000,
   releaseOnError = false,
   keep,
+  earlier,
 }: IdempotencySettings) {
-  if (typeof scope !== 'string' || !SCOPE.test(scope)) {
-    throw badOption('scope', 'the name of a register of up to 160 characters, such as "payments"');
-  }
+  assertScope('', { scope, keep });
+  if (earlier !== undefined) assertScope('earlier.', Object(earlier));
+  if (earlier?.scope === scope) throw badOption('earlier.scope', 'another name than scope');
   assertDuration('leaseMs', leaseMs, 1);
+  assertDuration('leaseMsMax', leaseMsMax, leaseMs);
   assertDuration('waitMs', waitMs, 0);
   if (typeof releaseOnError !== 'boolean') throw badOption('releaseOnError', 'true or false');
-  if (keep !== undefined && !(keepMsOf(keep) > 0)) {
-    throw badOption('keep', 'a whole number from 1 with the unit s, m, h or d, such as "7d", or left out');
+  return { scope, leaseMs, leaseMsMax, waitMs, releaseOnError, keep, earlier };
+}
+
+export type Settings = ReturnType<typeof parseSettings>;
+
+/** The settings that determine the names of a key's registers. */
+export type Scope = Pick<IdempotencySettings, 'scope' | 'keep'>;
+
+function assertScope(prefix: string, { scope, keep }: Scope): void {
+  if (typeof scope !== 'string' || !SCOPE.test(scope)) {
+    throw badOption(`${prefix}scope`, 'the name of a register of up to 160 characters, such as "payments"');
   }
-  return { scope, leaseMs, waitMs, releaseOnError, keep };
+  if (keep !== undefined && !(keepMsOf(keep) > 0)) {
+    throw badOption(`${prefix}keep`, 'a whole number from 1 with the unit s, m, h or d, such as "7d", or left out');
+  }
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -1,7 +1,3 @@
-import type { Registers } from '../../index.ts';
-import { untyped } from '../doubles.ts';
-import { keepMsOf } from './options.ts';
-
 /*
  * With `keep`, the chain of a key is below a token with a time, `<scope>.<token>.<hash>`, so that a mark retires it.
  *
@@ -16,31 +12,25 @@ import { keepMsOf } from './options.ts';
 /** Keys with a time from 2004 to 2109. Text that only looks like a UUIDv7 or a ULID rarely begins in this way. */
 const UUID_7 = /^0[1-3][\da-f]{6}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
 const ULID = /^0[1-3][\dA-HJKMNP-TV-Z]{24}$/i;
+const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+/** No release has run a key that had expired by this time, which is after all ULIDs that consist of hex digits. */
+const FIRST_EXPIRY_MS = Date.UTC(2024, 0);
 
 /** The allowance for the difference between two clocks and the time of two writes, unless `keep` is shorter. */
-const MARGIN_MS = 300_000;
-/** The hex digits of the id that fit into a name beside the token: 128 bits. */
-const HASH_DIGITS = 32;
+export const MARGIN_MS = 300_000;
+/** How the token of a period ends. */
+export const PERIOD_END = '-7000-8000-000000000000';
 
-interface KeptKey {
-  readonly scope: string;
-  readonly keep: string;
-  readonly key: string;
-  readonly id: string;
-}
-
-/** Returns the name below which the chain of a key is. */
-export async function chainOf(registers: Registers, { scope, keep, key, id }: KeptKey): Promise<string> {
-  const nameAt = (token: string) => `${scope}.${token}.${id.slice(0, HASH_DIGITS)}`;
-  if (UUID_7.test(key) || ULID.test(key)) return nameAt(key);
-  const periods = periodsAt(Date.now(), keepMsOf(keep));
-  let winner: Uint8Array = new TextEncoder().encode(periods[0]);
-  for (const period of periods) winner = (await untyped(registers).write(nameAt(period), winner)).bytes;
-  return nameAt(new TextDecoder().decode(winner));
+/** Returns the time in a UUIDv7 or a ULID. Undefined for other text, and for text that is too old to be a ULID in use. */
+export function timeIn(key: string, keepMs: number): number | undefined {
+  if (UUID_7.test(key)) return Number.parseInt(key.slice(0, 8) + key.slice(9, 13), 16);
+  if (!ULID.test(key)) return undefined;
+  const timeMs = [...key.slice(0, 10).toUpperCase()].reduce((time, digit) => 32 * time + ULID_DIGITS.indexOf(digit), 0);
+  return timeMs + keepMs < FIRST_EXPIRY_MS ? undefined : timeMs;
 }
 
 /** Returns the tokens of the present period and the next. Their times are the margin after their ends. */
-function periodsAt(nowMs: number, keepMs: number): readonly [string, string] {
+export function periodsAt(nowMs: number, keepMs: number): readonly [string, string] {
   const marginMs = Math.min(keepMs, MARGIN_MS);
   const periodMs = keepMs + marginMs;
   const endMs = (Math.floor(nowMs / periodMs) + 1) * periodMs;
@@ -48,7 +38,7 @@ function periodsAt(nowMs: number, keepMs: number): readonly [string, string] {
 }
 
 /** Returns the least UUIDv7 of a time. Unlike a date, it can stand for a period of any length. */
-function tokenOf(timeMs: number): string {
+export function tokenOf(timeMs: number): string {
   const hex = timeMs.toString(16).padStart(12, '0');
-  return `${hex.slice(0, 8)}-${hex.slice(8)}-7000-8000-000000000000`;
+  return `${hex.slice(0, 8)}-${hex.slice(8)}${PERIOD_END}`;
 }

@@ -1,22 +1,40 @@
 import { type Decided, type Registers, SteleError, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
 import { snapshotOf } from '../doubles.ts';
 import { whyNeverWritten, withPlainZeros } from '../results.ts';
-import { isBytes } from './fingerprint.ts';
+import { type Fingerprints, isBytes } from './fingerprint.ts';
 
 /*
  * The history of a key is a chain of registers: `<name>.1`, `<name>.2`, … The first one is a claim. The one after a
  * claim holds either the end of that attempt or the claim of a successor. So an attempt that was taken over cannot
  * store a result, and the result is always that of the highest attempt.
+ *
+ * All claims of a chain are for the request of the first. In the place of a claim, a forward ends the chain, and names
+ * the one in which the history continues.
  */
 
+export interface Chain {
+  readonly name: string;
+  /** The id that the handler gets. */
+  readonly id: string;
+}
+
 /** The right to run the handler. */
-export interface ClaimNote {
+export interface ClaimNote extends Fingerprints {
   readonly type: 'claim';
   readonly attempt: number;
-  readonly fingerprint: string;
   /** On the wall clock of the runner. */
   readonly startedMs: number;
+  /** The longest that the lease can last. */
   readonly leaseMs: number;
+  /** The length of each term, if the lease is renewed. */
+  readonly termMs?: number | undefined;
+  /** Makes this note a forward. */
+  readonly forward?: Chain;
+}
+
+/** Returns a forward. Releases before 0.3.0 take it for a claim whose lease never ends, so they run nothing. */
+export function forwardTo(forward: Chain, { fingerprint }: Fingerprints): ClaimNote {
+  return { type: 'claim', attempt: 1, fingerprint, startedMs: 0, leaseMs: Number.MAX_SAFE_INTEGER, forward };
 }
 
 /** A record of this recipe. It is stored as one line of JSON, whatever the codec. Raw bytes follow `bytes`. */
@@ -39,13 +57,15 @@ const NOTE = '{"stele/recipes":';
 const RETRY_PAUSE_MS = 250;
 
 /** Reads and writes the chain of one key. */
-export class Steps {
+export class Steps implements Chain {
   readonly registers: Registers;
   readonly name: string;
+  readonly id: string;
 
-  constructor(registers: Registers, name: string) {
+  constructor(registers: Registers, { name, id }: Chain) {
     this.registers = registers;
     this.name = name;
+    this.id = id;
   }
 
   nameOf(number: number): string {
@@ -64,8 +84,8 @@ export class Steps {
   }
 
   /** Writes a note. Returns the step, which may be that of another call. */
-  note(number: number, note: Note): Promise<Step> {
-    return this.#write(number, bytesOf(note), 0);
+  note(number: number, note: Note, opId?: string): Promise<Step> {
+    return this.#write(number, bytesOf(note), 0, opId);
   }
 
   /** Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`. */
@@ -83,8 +103,7 @@ export class Steps {
   }
 
   /** Repeats an unknown outcome at least once: a claim whose writer gave up blocks the key for a whole lease. */
-  async #write(number: number, value: unknown, untilMs: number): Promise<Step> {
-    const opId = crypto.randomUUID();
+  async #write(number: number, value: unknown, untilMs: number, opId: string = crypto.randomUUID()): Promise<Step> {
     let doubt: UnknownOutcomeError | undefined;
     for (let tries = 1; ; tries += 1) {
       try {

@@ -1,0 +1,61 @@
+import { BadInputError } from '../../index.ts';
+import { type Fingerprints, fingerprintOf, isBytes } from '../idempotent/fingerprint.ts';
+
+/** The body of a request: its bytes, or what a parser has made of them. */
+export type Body = { readonly bytes: Uint8Array; readonly type: string | undefined } | { readonly parsed: unknown };
+
+const UTF8 = new TextEncoder();
+/** Each part costs a hash. In a form with more, the rest counts with its boundaries. */
+const PARTS_MAX = 10_000;
+const BOUNDARY = /^multipart\/.*;\s*boundary=(?:"([^"]+)"|([^\s;]+))/i;
+
+/** Returns the fingerprints of a body. The first is that of its bytes, as far as they are known. */
+export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
+  if ('parsed' in body) {
+    const { parsed } = body;
+    if (typeof parsed === 'string') return { fingerprint: await fingerprintOf(UTF8.encode(parsed)) };
+    const alias = await fingerprintOf(parsed);
+    if (isBytes(parsed) || hasFiles(parsed)) return { fingerprint: alias };
+    // Most clients send JSON in this form, so the key is also recognized by a copy that reads the bytes.
+    return { fingerprint: await fingerprintOf(UTF8.encode(JSON.stringify(parsed))), alias };
+  }
+  const fingerprint = await fingerprintOf(body.bytes);
+  const [, quoted, boundary = quoted] = BOUNDARY.exec(body.type ?? '') ?? [];
+  if (boundary === undefined) return { fingerprint };
+  // A client draws a new boundary each time that it sends a form.
+  const parts = split(body.bytes, UTF8.encode(`--${boundary}`));
+  return { fingerprint, alias: await fingerprintOf(await eachFingerprint(parts)) };
+}
+
+/** Returns whether a value has parts whose content `JSON.stringify` leaves out. */
+function hasFiles(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || isBytes(value)) return false;
+  return Symbol.toStringTag in value || Object.values(value).some(hasFiles);
+}
+
+async function eachFingerprint(parts: Iterable<Uint8Array>): Promise<string[]> {
+  const fingerprints: string[] = [];
+  for (const part of parts) fingerprints.push(await fingerprintOf(part));
+  return fingerprints;
+}
+
+/** Yields the parts around each delimiter that begins a line. */
+function* split(bytes: Uint8Array, delimiter: Uint8Array): Generator<Uint8Array> {
+  let start = 0;
+  for (let line = 0, parts = 0; parts < PARTS_MAX; ) {
+    if (delimiter.every((byte, index) => bytes[line + index] === byte)) {
+      yield bytes.subarray(start, line);
+      start = line + delimiter.length;
+      parts += 1;
+    }
+    line = bytes.indexOf(0x0a, line) + 1;
+    if (line === 0) break;
+  }
+  yield bytes.subarray(start);
+}
+
+export function bodyIsGone(): BadInputError {
+  return new BadInputError(
+    'The handler did not run: the body of the request was read before, so a retry cannot be compared with it. Pass the option payloadOf, which returns the parsed body with its files, or read the body later.',
+  );
+}

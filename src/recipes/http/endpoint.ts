@@ -1,0 +1,55 @@
+import type { Registers } from '../../index.ts';
+import type { IdempotentRun } from '../idempotent/options.ts';
+import { type Body, bodyIsGone } from './bodies.ts';
+import { copyOf, isUnread, peekAtRequest } from './fetch-request.ts';
+import { Guard } from './guard.ts';
+import { assertFunction, type HttpIdempotencyOptions } from './options.ts';
+import { readResponse, toResponse } from './responses.ts';
+import { keylessRun } from './runs.ts';
+
+/** Each function gets a copy of the request, and the further arguments of the endpoint. */
+export interface IdempotentEndpointOptions<Rest extends unknown[] = []>
+  extends HttpIdempotencyOptions<[request: Request, ...rest: Rest]> {
+  /** Returns the identity of the caller, which you have authenticated before. */
+  readonly callerOf: (request: Request, ...rest: Rest) => string | Promise<string>;
+  /** Returns the key. The header `Idempotency-Key` by default. */
+  readonly keyOf?: ((request: Request, ...rest: Rest) => string | null | Promise<string | null>) | undefined;
+  /** Returns what must be equal in a retry, beside method, path and query. The body by default. */
+  readonly payloadOf?: ((request: Request, ...rest: Rest) => unknown) | undefined;
+}
+
+/**
+ * Wraps a handler of the Fetch standard in `runIdempotent`. Replays have the status, headers and body of the first
+ * response, and the header `Idempotent-Replayed: true`.
+ *
+ * It answers 400 without a key, 413 for a body over the limit, and as `problemOf` says. Other errors are thrown.
+ * @throws BadInputError for an invalid option.
+ * @example
+ * const pay = idempotentEndpoint(registers, { scope: 'payments', callerOf }, async (request, { id }) =>
+ *   Response.json(await charge(await request.json(), id)),
+ * );
+ */
+export function idempotentEndpoint<Rest extends unknown[] = []>(
+  registers: Registers,
+  options: IdempotentEndpointOptions<Rest>,
+  handler: (request: Request, run: IdempotentRun, ...rest: Rest) => Response | Promise<Response>,
+): (request: Request, ...rest: Rest) => Promise<Response> {
+  const guard = new Guard<[Request, ...Rest]>(registers, options, false);
+  assertFunction('handler', handler);
+  return async (request, ...rest) => {
+    let body: Body | undefined;
+    const answer = await guard.answer({
+      method: request.method,
+      url: request.url,
+      keyHeader: request.headers.get('Idempotency-Key') ?? undefined,
+      presetHeaders: [],
+      args: () => [isUnread(request) ? copyOf(request) : request, ...rest],
+      async buffer(bytesMax) {
+        body = await peekAtRequest(request, bytesMax);
+      },
+      body: () => body ?? Promise.reject(bodyIsGone()),
+      run: async (run) => await readResponse(await handler(request, run, ...rest)),
+    });
+    return answer === undefined ? await handler(request, keylessRun(), ...rest) : toResponse(answer);
+  };
+}

@@ -1,0 +1,53 @@
+import type { Registers } from '../../index.ts';
+import type { IdempotentRun } from '../idempotent/options.ts';
+import { Guard } from './guard.ts';
+import type { NodeRequest } from './node-request.ts';
+import type { NodeResponse } from './node-response.ts';
+import { serve } from './node-serve.ts';
+import { assertFunction, type HttpIdempotencyOptions } from './options.ts';
+import { keylessRun } from './runs.ts';
+
+export interface IdempotentListenerOptions<Request, Response>
+  extends HttpIdempotencyOptions<[request: Request, response: Response]> {
+  /** Answers an error of the handler or of the service. By default it is printed, and the client gets 500. */
+  readonly onError?: ((error: unknown, request: Request, response: Response) => void) | undefined;
+}
+
+/**
+ * Wraps a listener of `node:http`, so that it runs once for each `Idempotency-Key`, and its response is replayed.
+ * @throws BadInputError for an invalid option.
+ * @example
+ * createServer(idempotentListener(registers, { scope: 'payments', callerOf }, pay)).listen(3000);
+ */
+export function idempotentListener<
+  Request extends NodeRequest = NodeRequest,
+  Response extends NodeResponse = NodeResponse,
+>(
+  registers: Registers,
+  options: IdempotentListenerOptions<Request, Response>,
+  handler: (request: Request, response: Response, run: IdempotentRun) => unknown,
+): (request: Request, response: Response) => void {
+  const guard = new Guard(registers, options);
+  const { onError = answerWith500 } = options;
+  assertFunction('handler', handler);
+  assertFunction('onError', onError);
+  const listen = async (request: Request, response: Response) => {
+    let handling: Promise<unknown> | undefined;
+    const handle = async (run: IdempotentRun) => await handler(request, response, run);
+    const isAnswered = await serve(guard, [request, response], (run, fail) => {
+      handling = handle(run);
+      handling.catch(fail);
+    });
+    if (!isAnswered) await handle(keylessRun());
+    // A handler can still fail after the end of its response.
+    else await handling;
+  };
+  return (request, response) => void listen(request, response).catch((error) => onError(error, request, response));
+}
+
+function answerWith500(error: unknown, _: NodeRequest, response: NodeResponse): void {
+  console.error(error);
+  if (response.writableEnded) return;
+  if (response.headersSent) response.destroy();
+  else Object.assign(response, { statusCode: 500 }).end();
+}

@@ -1,0 +1,85 @@
+import { RefusedError, SteleError } from '../../index.ts';
+import { InProgressError, KeyReusedError, ResultNotKeptError } from '../idempotent/errors.ts';
+import type { IdempotencySettings } from '../idempotent/options.ts';
+import { retirementIn } from '../retired.ts';
+import type { HttpResponse } from './responses.ts';
+
+/** An error as in RFC 9457. Its sentence is for the client, so it tells nothing about the registers. */
+export interface HttpProblem {
+  readonly status: number;
+  readonly title: string;
+  readonly detail: string;
+}
+
+export const NO_KEY: HttpProblem = {
+  status: 400,
+  title: 'Bad Request',
+  detail: 'This request needs an idempotency key, such as the header Idempotency-Key.',
+};
+const IN_PROGRESS: HttpProblem = {
+  status: 409,
+  title: 'Conflict',
+  detail: 'A request with this idempotency key is in progress. Send it again later.',
+};
+const EXPIRED: HttpProblem = {
+  status: 410,
+  title: 'Gone',
+  detail:
+    'This idempotency key has expired. A request with it may have been carried out: check before you use a new key.',
+};
+const REUSED: HttpProblem = {
+  status: 422,
+  title: 'Unprocessable Content',
+  detail: 'This idempotency key was used for another request. Use a new key.',
+};
+const NOT_KEPT: HttpProblem = {
+  status: 500,
+  title: 'Internal Server Error',
+  detail: 'The request was carried out, but its response is too large to keep. Do not send it again with a new key.',
+};
+const UNAVAILABLE: HttpProblem = {
+  status: 503,
+  title: 'Service Unavailable',
+  detail: 'The outcome of the request is not known yet. Send it again with the same idempotency key.',
+};
+
+/** Ends a request whose body is over the limit. */
+export class BodyTooLarge extends Error {
+  constructor(bytesMax: number) {
+    super(`The body of this request is larger than ${bytesMax} bytes. The request was not carried out.`);
+  }
+}
+
+/**
+ * Returns the status and the body with which the middleware answers an error of `runIdempotent`: 409, 410, 422, 500 or
+ * 503. Undefined for a mistake of the service, which it should log and answer with 500.
+ * @param settings those of the call. They tell an expired key from a retired name that the handler has met.
+ * @example
+ * const problem = problemOf(error, { scope: 'payments' });
+ * if (problem !== undefined) response.status(problem.status).json(problem);
+ */
+export function problemOf(error: unknown, settings?: IdempotencySettings): HttpProblem | undefined {
+  if (error instanceof BodyTooLarge) return { status: 413, title: 'Content Too Large', detail: error.message };
+  const retired = retirementIn(error)?.register;
+  if (retired !== undefined) {
+    const isKey =
+      settings === undefined || [settings, settings.earlier].some((one) => one && retired.startsWith(`${one.scope}.`));
+    return isKey ? EXPIRED : undefined;
+  }
+  if (InProgressError.is(error)) return IN_PROGRESS;
+  if (KeyReusedError.is(error)) return REUSED;
+  if (ResultNotKeptError.is(error)) return NOT_KEPT;
+  const isUnavailable = SteleError.is(error) && (error.isRetryable || (RefusedError.is(error) && error.status === 503));
+  return isUnavailable ? UNAVAILABLE : undefined;
+}
+
+export function responseTo(problem: HttpProblem): HttpResponse {
+  const headers: [string, string][] = [['content-type', 'application/problem+json']];
+  if (problem === IN_PROGRESS || problem === UNAVAILABLE) headers.push(['retry-after', '1']);
+  return { status: problem.status, statusText: '', headers, body: new TextEncoder().encode(JSON.stringify(problem)) };
+}
+
+/** Returns an error to hand to a framework. Those answer with an error's `status`, but a refusal is not the client's fault. */
+export function forFramework(error: unknown): unknown {
+  return RefusedError.is(error) && error.status !== 500 ? new RefusedError(500, error.message, error) : error;
+}

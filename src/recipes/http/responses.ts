@@ -1,0 +1,84 @@
+import { joinLine, splitLine } from '../idempotent/steps.ts';
+
+/** Headers as pairs, because `Set-Cookie` can repeat. The names are in lower case. */
+export type HeaderPairs = [name: string, value: string][];
+
+/** A whole response, in every framework. */
+export interface HttpResponse {
+  readonly status: number;
+  readonly statusText: string;
+  readonly headers: HeaderPairs;
+  readonly body: Uint8Array;
+}
+
+/** RFC 9110 §7.6.1: these concern one connection. */
+const HOP_BY_HOP = ['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade'];
+
+const headerIn = (headers: HeaderPairs, wanted: string) => headers.find(([name]) => name === wanted)?.[1];
+
+export function withoutHopByHop(headers: HeaderPairs): HeaderPairs {
+  const named =
+    headerIn(headers, 'connection')
+      ?.toLowerCase()
+      .split(/\s*,\s*/) ?? [];
+  return headers.filter(([name]) => !HOP_BY_HOP.includes(name) && !named.includes(name));
+}
+
+/**
+ * Removes the headers that describe how a response travelled to `fetch`, which has joined its chunks and decoded it.
+ * @param isFetched whether that is known. A copy of such a response only shows it in its headers.
+ */
+export function portable(response: HttpResponse, isFetched = false): HttpResponse {
+  const { headers, body } = response;
+  const hasOtherLength = Number(headerIn(headers, 'content-length') ?? body.length) !== body.length;
+  const isDecoded =
+    headerIn(headers, 'content-encoding') === 'gzip'
+      ? body[0] !== 0x1f || body[1] !== 0x8b
+      : isFetched || hasOtherLength || headerIn(headers, 'transfer-encoding') !== undefined;
+  const isWrong = (name: string) =>
+    (name === 'content-length' && hasOtherLength) || (name === 'content-encoding' && isDecoded);
+  return { ...response, headers: withoutHopByHop(headers).filter(([name]) => !isWrong(name)) };
+}
+
+/** Reads a `Response` of the Fetch standard. */
+export async function readResponse(response: Response): Promise<HttpResponse> {
+  // `Response.error()` has the status 0, with which no response can be built again.
+  if (!(response?.status >= 200)) {
+    throw new TypeError('The handler of an idempotent endpoint must return a Response of HTTP.');
+  }
+  const { status, statusText, url } = response;
+  const headers = [...response.headers];
+  return portable({ status, statusText, headers, body: new Uint8Array(await response.arrayBuffer()) }, Boolean(url));
+}
+
+export function toResponse({ body, ...head }: HttpResponse): Response {
+  // Statuses such as 204 allow no body, not even an empty one.
+  return new Response(body.length === 0 ? null : (body as Uint8Array<ArrayBuffer>), head);
+}
+
+/** Returns the stored form, which is the same in every release. */
+export function bytesOf({ status, statusText, headers, body }: HttpResponse): Uint8Array {
+  return joinLine({ status, statusText, headers }, body);
+}
+
+/** Reads a stored response, and marks it as a replay. Releases before 0.3.0 stored all headers. */
+export function replayOf(bytes: Uint8Array): HttpResponse {
+  const { line, rest: body } = splitLine<Omit<HttpResponse, 'body'>>(bytes);
+  const response = portable({ ...line, body });
+  return { ...response, headers: overlaid(response.headers, [['idempotent-replayed', 'true']]) };
+}
+
+/** Returns the headers of both lists. Those of the second replace those of the first, except for cookies. */
+export function overlaid(below: HeaderPairs, above: HeaderPairs): HeaderPairs {
+  return [...below.filter(([name]) => name === 'set-cookie' || headerIn(above, name) === undefined), ...above];
+}
+
+export function joinBytes(chunks: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return bytes;
+}

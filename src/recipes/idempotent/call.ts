@@ -1,0 +1,210 @@
+import { BadInputError, type Registers, UnknownOutcomeError } from '../../index.ts';
+import { clientOf } from '../doubles.ts';
+import { sentenceOfLoss } from '../results.ts';
+import { retirementIn } from '../retired.ts';
+import { firstChainOf, type KeyedRequest } from './chains.ts';
+import { InProgressError, KeyReusedError, ResultNotKeptError } from './errors.ts';
+import { isBytes, isSameRequest } from './fingerprint.ts';
+import { type ClaimStep, holdLease, leaseLeftMs } from './lease.ts';
+import type { IdempotentOutcome, IdempotentRun, Settings } from './options.ts';
+import { Recent } from './recent.ts';
+import { type Chain, forwardTo, type Step, Steps } from './steps.ts';
+
+interface CallRequest<Result = unknown> extends KeyedRequest {
+  readonly handler: (run: IdempotentRun) => Result | Promise<Result>;
+  /** Returns whether an error of the handler frees the key, also without `releaseOnError`. */
+  readonly releases?: (error: unknown) => boolean;
+}
+
+/** Does the work of `runIdempotent`, with checked arguments. */
+export async function call<Result>(
+  registers: Registers,
+  settings: Settings,
+  request: CallRequest<Result>,
+): Promise<IdempotentOutcome<Result>> {
+  const steps = new Steps(registers, await firstChainOf(registers, settings, request));
+  return (await new Call(steps, settings, request).outcome()) as IdempotentOutcome<Result>;
+}
+
+/** The least time in which the write of a result is retried, also after the lease. */
+const END_MS_MIN = 1_000;
+const RELEASED = { type: 'released' } as const;
+
+/**
+ * The ends of attempts that this process could not write, by the id of their claim's write. The next call that meets
+ * such a claim writes its end, and so neither waits for the lease nor runs the handler again.
+ */
+const unwritten = new Recent<typeof RELEASED | { readonly type: 'result'; readonly result: unknown }>(1_000);
+
+/** One call, which walks along the steps of its key. It runs the handler at most once. */
+class Call {
+  readonly #settings: Settings;
+  readonly #request: CallRequest;
+  /** The chains that this call has left. */
+  readonly #left: string[] = [];
+  #steps: Steps;
+  /** Whether the present chain is for the request of this call. */
+  #isSame = true;
+  #attempt = 0;
+  #hasRun = false;
+  /** The beginning of the lease that this call last asked for, and the end of its wait, by `performance.now()`. */
+  #claimedMs = 0;
+  #waitEndMs: number | undefined;
+
+  constructor(steps: Steps, settings: Settings, request: CallRequest) {
+    this.#steps = steps;
+    this.#settings = settings;
+    this.#request = request;
+  }
+
+  async outcome(): Promise<IdempotentOutcome<unknown>> {
+    let step = await this.#claim(1);
+    for (;;) {
+      if (step.number === 1) this.#isSame = step.type === 'claim' && isSameRequest(step, this.#request);
+      if (step.type === 'claim') step = await this.#afterClaim(step);
+      else if (step.type === 'released') step = await this.#afterRelease(step);
+      else if (!this.#isSame) throw this.#reused();
+      else if (step.type === 'result') break;
+      else throw this.#notKept(step.reason);
+    }
+    return { result: step.result, isReplay: !step.isOurs, attempt: this.#attempt, id: this.#steps.id };
+  }
+
+  async #afterClaim(claim: ClaimStep): Promise<Step> {
+    if (claim.forward !== undefined) return await this.#enter(claim.forward);
+    this.#attempt = claim.attempt;
+    if (claim.isOurs) return await this.#run(claim);
+    const next = claim.number + 1;
+    const end = unwritten.get(claim.winner);
+    if (end !== undefined) {
+      const step = await (end.type === 'result' ? this.#steps.end(next, end.result, 0) : this.#steps.note(next, end));
+      unwritten.delete(claim.winner);
+      return { ...step, isOurs: false };
+    }
+    if (this.#isSame) return await this.#follow(next, claim);
+    return (await this.#steps.find(next)) ?? Promise.reject(this.#reused());
+  }
+
+  /** Claims a released key. Another request takes a chain of its own, so that the first never gets its result. */
+  #afterRelease({ number }: Step): Promise<Step> {
+    if (this.#hasRun) return this.#follow(number + 1);
+    if (this.#isSame) return this.#claim(number + 1);
+    const { name, id } = this.#steps;
+    const own = { name: `${name.replace(/-\d+$/, '')}-${this.#attempt + 1}`, id };
+    return this.#steps.note(number + 1, forwardTo(own, this.#request));
+  }
+
+  #enter(chain: Chain): Promise<Step> {
+    this.#left.push(this.#steps.name);
+    if (this.#left.includes(chain.name)) {
+      throw new BadInputError(`The handler did not run: two scopes name each other as earlier, at ${chain.name}.`);
+    }
+    this.#steps = new Steps(this.#steps.registers, chain);
+    return this.#hasRun ? this.#follow(1) : this.#claim(1);
+  }
+
+  async #claim(number: number): Promise<Step> {
+    const { fingerprint, alias } = this.#request;
+    const { leaseMs, leaseMsMax } = this.#settings;
+    const lease = { startedMs: Date.now(), leaseMs: leaseMsMax, termMs: leaseMsMax > leaseMs ? leaseMs : undefined };
+    const claim = { type: 'claim', attempt: this.#attempt + 1, fingerprint, alias, ...lease } as const;
+    const opId = crypto.randomUUID();
+    this.#claimedMs = performance.now();
+    try {
+      return await this.#steps.note(number, claim, opId);
+    } catch (error) {
+      if (UnknownOutcomeError.is(error)) unwritten.set(opId, RELEASED);
+      throw error;
+    }
+  }
+
+  /** Runs the handler. Returns the next step: its result, or the claim of a successor. */
+  async #run(claim: ClaimStep): Promise<Step> {
+    this.#hasRun = true;
+    this.#waitEndMs = undefined;
+    const letGo = holdLease(this.#steps, claim, this.#claimedMs);
+    const run = async () => await this.#request.handler({ attempt: claim.attempt, id: this.#steps.id });
+    return await run()
+      .then(
+        (result) => this.#end(claim, result),
+        (error: unknown) => this.#fail(claim, error),
+      )
+      .finally(letGo);
+  }
+
+  /** Writes the result. The runner also gets one that no register can hold, or whose key has expired meanwhile. */
+  async #end({ number, winner }: ClaimStep, result: unknown): Promise<Step> {
+    const untilMs = Math.max(this.#claimedMs + this.#settings.leaseMs, performance.now() + END_MS_MIN);
+    try {
+      const step = await this.#steps.end(number + 1, result, untilMs);
+      if (step.type !== 'not-kept' || !step.isOurs) return step;
+    } catch (error) {
+      if (retirementIn(error) === undefined) {
+        unwritten.set(winner, { type: 'result', result });
+        throw error;
+      }
+    }
+    return {
+      type: 'result',
+      result: await storedFormOf(this.#steps, result),
+      number: number + 1,
+      winner,
+      isOurs: true,
+    };
+  }
+
+  /** Throws the error of the handler, unless it was taken over: then fencing may be the cause, and another has the result. */
+  async #fail({ number, winner }: ClaimStep, error: unknown): Promise<Step> {
+    const isReleased = this.#settings.releaseOnError || this.#request.releases?.(error);
+    const found = isReleased ? this.#steps.note(number + 1, RELEASED) : this.#steps.find(number + 1);
+    const step = await found.catch(() => undefined);
+    if (step === undefined && isReleased) unwritten.set(winner, RELEASED);
+    if (step === undefined || step.isOurs) throw error;
+    return step;
+  }
+
+  /** Waits for a step of another call, and takes over if the lease of the claim before it ends first. */
+  async #follow(number: number, claim?: ClaimStep): Promise<Step> {
+    this.#waitEndMs ??= performance.now() + this.#settings.waitMs;
+    let next = await this.#steps.find(number);
+    while (next === undefined) {
+      const mayTakeOver = claim !== undefined && !this.#hasRun;
+      const leaseMs = mayTakeOver ? await leaseLeftMs(this.#steps, claim) : Number.POSITIVE_INFINITY;
+      if (leaseMs === 0) return await this.#claim(number);
+      const waitMs = this.#waitEndMs - performance.now();
+      if (waitMs <= 0) {
+        throw new InProgressError(
+          `Attempt ${this.#attempt} of ${this.#steps.name} has no result yet. Call again later with the same key.`,
+        );
+      }
+      next = await this.#steps.waitFor(number, Math.min(leaseMs, waitMs));
+    }
+    return next;
+  }
+
+  #reused(): KeyReusedError {
+    return new KeyReusedError(
+      `The idempotency key of ${this.#steps.name} was used with another payload, so the handler did not run. Use a new key for each request.`,
+    );
+  }
+
+  #notKept(reason: string): ResultNotKeptError {
+    return new ResultNotKeptError(
+      `The handler for ${this.#steps.name} ran, and is not run again. ${sentenceOfLoss(reason)}`,
+    );
+  }
+}
+
+/** Returns a result that was not stored as a read would have returned it, or as it is if it cannot be encoded. */
+async function storedFormOf({ registers, name }: Steps, result: unknown): Promise<unknown> {
+  const client = clientOf(registers);
+  if (client === undefined || isBytes(result)) return result;
+  const converted = async () => {
+    const bytes = await client.encodeExactly(name, { result }, { mayConvert: true });
+    return (JSON.parse(new TextDecoder().decode(bytes)) as { result?: unknown }).result;
+  };
+  return await client
+    .encodeExactly(name, { result })
+    .then(() => result, converted)
+    .catch(() => result);
+}

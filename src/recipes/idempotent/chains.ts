@@ -1,0 +1,60 @@
+import type { Registers } from '../../index.ts';
+import { untyped } from '../doubles.ts';
+import { retirementIn } from '../retired.ts';
+import { type Fingerprints, fingerprintOf } from './fingerprint.ts';
+import { keepMsOf, type Scope, type Settings } from './options.ts';
+import { MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
+import { ensureScope } from './scopes.ts';
+import { type Chain, forwardTo, Steps } from './steps.ts';
+
+/*
+ * Every copy of a service must meet the others in the first register of a chain. So a key that is to be stored elsewhere
+ * than an earlier release or an earlier scope would store it first takes that register, with a forward.
+ */
+
+/** The hex digits of the id that fit into a name beside the token: 128 bits. */
+const HASH_DIGITS = 32;
+
+export interface KeyedRequest extends Fingerprints {
+  readonly caller: string;
+  readonly key: string;
+}
+
+/** Returns the chain at which the history of a key begins. */
+export async function firstChainOf(registers: Registers, settings: Settings, request: KeyedRequest): Promise<Chain> {
+  const { scope, keep, earlier } = settings;
+  const own = await chainIn(registers, settings, request);
+  if (keep !== undefined && isFarAhead(request.key, keepMsOf(keep))) {
+    const soon = { name: nameAt(scope, tokenOf(Date.now() + MARGIN_MS), own.id), id: own.id };
+    await new Steps(registers, own).note(1, forwardTo(soon, request));
+  }
+  if (earlier === undefined) return own;
+  try {
+    const before = await chainIn(registers, earlier, request);
+    await new Steps(registers, before).note(1, forwardTo(own, request));
+    return before;
+  } catch (error) {
+    // The forward of a key with a time expires with the earlier `keep`, which may be the shorter one.
+    if (retirementIn(error) === undefined || (await new Steps(registers, own).find(1)) === undefined) throw error;
+    return own;
+  }
+}
+
+/** Returns whether a mark would reach the time in a key much later than `keep` from now. */
+function isFarAhead(key: string, keepMs: number): boolean {
+  return (timeIn(key, keepMs) ?? 0) > Date.now() + Math.max(keepMs, MARGIN_MS);
+}
+
+/** Returns the chain of a key in one scope. `periods.ts` explains the names under `keep`. */
+async function chainIn(registers: Registers, { scope, keep }: Scope, { caller, key }: KeyedRequest): Promise<Chain> {
+  await ensureScope(registers, { scope, keep });
+  const id = await fingerprintOf([scope, caller, key]);
+  if (keep === undefined) return { name: `${scope}.${id}`, id };
+  if (timeIn(key, keepMsOf(keep)) !== undefined) return { name: nameAt(scope, key, id), id };
+  const periods = periodsAt(Date.now(), keepMsOf(keep));
+  let winner: Uint8Array = new TextEncoder().encode(periods[0]);
+  for (const period of periods) winner = (await untyped(registers).write(nameAt(scope, period, id), winner)).bytes;
+  return { name: nameAt(scope, new TextDecoder().decode(winner), id), id };
+}
+
+const nameAt = (scope: string, token: string, id: string) => `${scope}.${token}.${id.slice(0, HASH_DIGITS)}`;
