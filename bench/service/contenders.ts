@@ -11,6 +11,17 @@ export const FULL = { inFlight: [1, 64, 1_024, 10_000] };
 /** Stele with a cache that has every register that is read. */
 export const WARM = 'stele-warm';
 export const BURST = 100_000;
+export const ROUTE_IN_FLIGHT = 256;
+export const PLUGIN = 'stele-route';
+export const BY_HAND = 'jetstream-route';
+const ROUTES: Record<string, Pick<Contender, 'id' | 'label' | 'note'>> = {
+  stele: { id: PLUGIN, label: 'Fastify with the plugin', note: 'a route behind `fastifyIdempotency`' },
+  'jetstream-durable': {
+    id: BY_HAND,
+    label: 'Fastify with JetStream KV',
+    note: 'the same route, which creates a claim and updates it with the result',
+  },
+};
 
 /** More heap than this ends the load process, and with it the turn. */
 export const HEAP_MAX_MIB = 1_024;
@@ -52,4 +63,10 @@ export function warmed(stele: Contender): Contender {
 /** The same servers, called by a service that makes all its calls at once. */
 export function atOnce(stele: Contender): Contender {
   return { ...stele, load: { ...stele.load, count: BURST } };
+}
+
+/** The same servers, behind a Fastify route that takes idempotency keys. Only stele and durable JetStream have one. */
+export function behindRoute(contender: Contender): Contender[] {
+  const route = ROUTES[contender.id];
+  return route === undefined ? [] : [{ ...contender, ...route, load: { ...contender.load, system: route.id } }];
 }

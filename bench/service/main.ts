@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { commonOptions, systemOptions } from '../peers/options.ts';
+import { commonOptions, systemOptions, wholeNumbers } from '../peers/options.ts';
 import { onSite } from '../peers/site.ts';
 import { compareServices, type Options } from './compare.ts';
 import { FULL, SYSTEMS } from './contenders.ts';
@@ -7,7 +7,9 @@ import { FULL, SYSTEMS } from './contenders.ts';
 const MORE = `
 One Node process stands for a service: it awaits 1, 64, 1,024 and 10,000 calls at once, of stele through its library, of a
 JetStream KV that syncs every write through nats, and of etcd through etcd3. They take turns, a few seconds each, round after
-round. Then it makes 100,000 calls of stele at once. Where one answer is wrong or missing there is no figure, and exit code 1.
+round. Then it makes 100,000 calls of stele at once. A Fastify route takes 256 first requests at once, with stele's plugin and
+with JetStream KV by hand, and then a million keys that expire. Where one answer is wrong or missing there is no figure, and
+exit code 1.
 
 Examples:
   npm run build && npm run bench:service
@@ -23,6 +25,11 @@ const program = new Command('bench:service')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
 for (const option of [...systemOptions(SYSTEMS), ...commonOptions('service', FULL)]) program.addOption(option);
+program.option(
+  '--expiring-keys <n>',
+  'keys for the memory under keep; 0 skips it (default: 1000000; quick: 5000)',
+  (text) => wholeNumbers(0)(text)[0],
+);
 
 const options = program.parse().opts<Options>();
 process.exitCode = await onSite(options.work, (site) => compareServices(site, options));

@@ -1,17 +1,21 @@
 import { cellOf } from '../peers/report/figures.ts';
-import { GOAL_HEAD, type Goal, goal, goalCells } from '../peers/report/goals.ts';
-import { figure, table } from '../peers/report/markdown.ts';
+import { GOAL_HEAD, type Goal, goal, goalCells, verdict } from '../peers/report/goals.ts';
+import { figure, table, times } from '../peers/report/markdown.ts';
 import type { Figures } from '../peers/report/peers-report.ts';
 import { clientTable, failureLines, operationTable, ratioTables } from '../peers/report/tables.ts';
-import { BURST, HEAP_MAX_MIB, WARM } from './contenders.ts';
+import { BURST, BY_HAND, HEAP_MAX_MIB, PLUGIN, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
+import { KEEP, type MemorySample } from './expiring.ts';
 
 const MIB_BYTES = 1_048_576;
+/** Memory is flat if its peak in the second half of the keys is at most this many times that in the first. */
+const FLAT = 1.15;
 
 export interface ServiceReport extends Figures {
   readonly startedAt: string;
   readonly machine: string;
   readonly contenders: readonly { id: string; label: string; note: string }[];
   readonly missing: readonly string[];
+  readonly memory: readonly MemorySample[];
 }
 
 const GOALS: readonly Goal[] = [
@@ -21,13 +25,16 @@ const GOALS: readonly Goal[] = [
   { words: 'p50 of creates', operation: 'create', inFlight: 1, peer: 'etcd', name: 'p50Ms', ratio: 1 },
   goal('first reads', 'read', 1_024, 'jetstream-durable', 3),
   { ...goal('reads of what was read before', 'read', 1_024, 'jetstream-durable', 50), own: WARM },
+  { ...goal('first requests to the Fastify plugin', 'create', ROUTE_IN_FLIGHT, BY_HAND, 1.5), own: PLUGIN },
 ];
 
 /** Writes the report in words and tables. */
 export function serviceMarkdown(report: ServiceReport): string {
   const { startedAt, machine, extent, missing, contenders, cells } = report;
   const { seconds, rounds, inFlight } = extent;
-  const called = contenders.filter(({ id }) => id !== WARM);
+  const routes = contenders.filter(({ id }) => id === PLUGIN || id === BY_HAND);
+  const readers = contenders.filter((one) => !routes.includes(one));
+  const called = readers.filter(({ id }) => id !== WARM);
   const section = (operation: 'create' | 'read', rows: typeof contenders) => [
     operationTable(rows, cells, operation, inFlight),
     '',
@@ -50,11 +57,19 @@ export function serviceMarkdown(report: ServiceReport): string {
     ...section('create', called),
     '## Reads of keys that exist: calls a second (p50 ms, p99 ms), by calls at once',
     '',
-    ...section('read', contenders),
+    ...section('read', readers),
+    '## An idempotent route: first requests a second (p50 ms, p99 ms)',
+    '',
+    operationTable(routes, cells, 'create', [ROUTE_IN_FLIGHT]),
+    '',
+    `Memory in MiB, with random keys and \`keep: '${KEEP}'\`:`,
+    '',
+    table(['keys', 'heap of the service', 'largest member'], report.memory.map(sampleCells)),
+    '',
     ...failureLines(cells),
     '## What it should reach',
     '',
-    table(GOAL_HEAD, [...GOALS.map((one) => goalCells(report, one)), burstCells(report)]),
+    table(GOAL_HEAD, [...GOALS.map((one) => goalCells(report, one)), burstCells(report), memoryCells(report)]),
     '',
   ].join('\n');
 }
@@ -69,4 +84,20 @@ function burstCells({ cells }: ServiceReport): string[] {
   const seconds = Math.max(...burst.turns.map((turn) => turn.figure.seconds));
   const bytes = Math.max(...burst.turns.map((turn) => turn.figure.memoryPeakBytes ?? Number.NaN));
   return [what, wanted, `all won in ${figure(seconds)} s, process ≤ ${figure(bytes / MIB_BYTES)} MiB`, 'reached'];
+}
+
+function sampleCells({ keys, serviceBytes, memberBytes }: MemorySample): string[] {
+  return [keys.toLocaleString('en'), figure(serviceBytes / MIB_BYTES), figure(memberBytes / MIB_BYTES)];
+}
+
+function memoryCells({ memory }: ServiceReport): string[] {
+  const what = `memory over ${(memory.at(-1)?.keys ?? 0).toLocaleString('en')} keys with keep, second half ÷ first`;
+  const wanted = `≤ ${FLAT} ×`;
+  if (memory.length === 0) return [what, wanted, 'not measured', ''];
+  const growthOf = (bytes: number[]) =>
+    Math.max(...bytes.slice(bytes.length / 2)) / Math.max(...bytes.slice(0, bytes.length / 2));
+  const service = growthOf(memory.map(({ serviceBytes }) => serviceBytes));
+  const member = growthOf(memory.map(({ memberBytes }) => memberBytes));
+  const worst = Math.max(service, member);
+  return [what, wanted, `service ${times(service)}, member ${times(member)}`, verdict(worst, worst <= FLAT)];
 }

@@ -4,6 +4,7 @@ import { peakMemoryBytes } from '../../peers/cpu.ts';
 import { connectEtcd } from './etcd.ts';
 import { connectJetStream } from './jetstream.ts';
 import { parseOptions } from './options.ts';
+import { connectRoute } from './route.ts';
 import { connectStele } from './stele.ts';
 
 const MS_PER_SECOND = 1_000;
@@ -11,7 +12,13 @@ const MS_PER_SECOND = 1_000;
 const FIRST_IN_FLIGHT = 256;
 /** Reads jump about among the keys that exist: a prime, so that they meet every key before they come back to one. */
 const READ_STRIDE = 7_919;
-const CONNECT = { stele: connectStele, jetstream: connectJetStream, etcd: connectEtcd };
+const CONNECT = {
+  stele: connectStele,
+  jetstream: connectJetStream,
+  etcd: connectEtcd,
+  'stele-route': connectRoute,
+  'jetstream-route': connectRoute,
+};
 
 const options = parseOptions();
 const { prefix, inFlight, count, isWarm } = options;
