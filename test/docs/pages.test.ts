@@ -21,7 +21,7 @@ afterAll(async () => {
   await jetStream?.remove();
 });
 
-test.each(['README.md', 'docs/GUIDE.md', 'docs/RECIPES.md', 'docs/DECISIONS.md'])(
+test.each(['README.md', 'docs/GUIDE.md', 'docs/RECIPES.md', 'docs/IDEMPOTENCY.md', 'docs/DECISIONS.md'])(
   'the examples of %s run as they stand, one after the other, and print what their comments say',
   async (path) => {
     const examples = blocksOf(path, 'ts').join('\n');
@@ -54,7 +54,7 @@ test('the first session of README prints what README and its picture show: run `
 });
 
 test('every recipe that is exported has its place on its page', async () => {
-  const page = readPage('docs/RECIPES.md');
+  const page = readPage('docs/RECIPES.md') + readPage('docs/IDEMPOTENCY.md');
   for (const name of Object.keys(await import('../../src/recipes/index.ts'))) {
     const shown = name.endsWith('Error') ? `\`${name}\`` : `recipes.${name}(`.replace('SharedLog(', 'SharedLog<');
     expect(page).toContain(shown);
