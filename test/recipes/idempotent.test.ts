@@ -181,7 +181,7 @@ function shiftClock(byMs: number): void {
 // The runner has one second of real time for its answer, which a stalled machine can miss.
 test('a clock that is an hour ahead does not take over from a runner within its lease', { retry: 2 }, async () => {
   const { outcome, end } = await startSlow();
-  await sleep(150);
+  await sleep(350);
   shiftClock(3_600_000);
   await expect(call(mustNotRun, { waitMs: 0 })).rejects.toThrow(InProgressError);
   end('done');

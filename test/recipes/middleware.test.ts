@@ -232,6 +232,17 @@ describe.each(Object.keys(FRAMEWORKS) as Framework[])('%s', (framework) => {
     expect(await send({ key: 'other' })).toMatchObject({ status: 500, body: expect.stringMatching(/^handled.*NATS/) });
   });
 
+  test('runs the retry of an upload that broke off', async () => {
+    const { handle, send } = await start();
+    const headers = { 'Idempotency-Key': 'cart-17', 'Content-Type': 'text/csv', Expect: '100-continue' };
+    const upload = requestOf(send.url, { method: 'POST', headers }).on('error', () => undefined);
+    await once(upload, 'continue');
+    upload.write('half', () => upload.destroy());
+    await new Promise((resolve) => upload.once('close', resolve));
+    expect(await send({ body: 'half and the rest' })).toMatchObject({ status: 201, isReplay: false });
+    expect(handle).toHaveBeenCalledTimes(1);
+  });
+
   test('keeps the response for a client that has left', async () => {
     const leaving = new AbortController();
     const { handle, send } = await start({}, async (body) => {
@@ -316,6 +327,23 @@ describe('a handler of Express', () => {
     expect(await send({ headers: { 'Accept-Encoding': 'br' } })).toMatchObject({ body });
     const replay = await send({ headers: { 'Accept-Encoding': 'identity' } });
     expect([replay.body, replay.headers.get('Content-Encoding')]).toEqual([body, null]);
+  });
+
+  test('does not run without the body that Node has dropped when its client left', async () => {
+    const [leaving, seen] = [new AbortController(), new Set<IncomingMessage>()];
+    const callerOf = async (request: express.Request) => {
+      if (seen.add(request).size > 1) return 'ann';
+      leaving.abort();
+      await new Promise((resolve) => request.once('close', resolve));
+      return 'ann';
+    };
+    const guard = recipes.expressIdempotency(registers, { ...OPTIONS, callerOf });
+    const send = await clientOf(
+      express().post('/pay', guard, express.json(), ({ body }, response) => void response.json(body)),
+    );
+    await expect(send({ signal: leaving.signal })).rejects.toThrow(/abort/);
+    await expect.poll(async () => (await registers.retire('pay', { dryRun: true })).covered).toBe(2);
+    expect(await send()).toMatchObject({ status: 200, body: '{"amount":20}', isReplay: false });
   });
 
   test('may fail after its response, which stands', async () => {

@@ -1,5 +1,11 @@
 import { BadInputError } from '../../index.ts';
-import { type Fingerprints, fingerprintOf, isBytes } from '../idempotent/fingerprint.ts';
+import {
+  type Fingerprints,
+  fingerprintOf,
+  fingerprintOfTexts,
+  fingerprintOfUtf8,
+  isBytes,
+} from '../idempotent/fingerprint.ts';
 
 /** The body of a request: its bytes, or what a parser has made of them. */
 export type Body = { readonly bytes: Uint8Array; readonly type: string | undefined } | { readonly parsed: unknown };
@@ -13,18 +19,18 @@ const BOUNDARY = /^multipart\/.*;\s*boundary=(?:"([^"]+)"|([^\s;]+))/i;
 export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
   if ('parsed' in body) {
     const { parsed } = body;
-    if (typeof parsed === 'string') return { fingerprint: await fingerprintOf(UTF8.encode(parsed)) };
-    const alias = await fingerprintOf(parsed);
+    if (typeof parsed === 'string') return { fingerprint: await fingerprintOfUtf8(parsed) };
+    const alias = await fingerprintOf(parsed).catch((error: unknown) => Promise.reject(bodyIsGone(error)));
     if (isBytes(parsed) || hasFiles(parsed)) return { fingerprint: alias };
     // Most clients send JSON in this form, so the key is also recognized by a copy that reads the bytes.
-    return { fingerprint: await fingerprintOf(UTF8.encode(JSON.stringify(parsed))), alias };
+    return { fingerprint: await fingerprintOfUtf8(JSON.stringify(parsed)), alias };
   }
   const fingerprint = await fingerprintOf(body.bytes);
   const [, quoted, boundary = quoted] = BOUNDARY.exec(body.type ?? '') ?? [];
   if (boundary === undefined) return { fingerprint };
   // A client draws a new boundary each time that it sends a form.
   const parts = split(body.bytes, UTF8.encode(`--${boundary}`));
-  return { fingerprint, alias: await fingerprintOf(await eachFingerprint(parts)) };
+  return { fingerprint, alias: await fingerprintOfTexts(await eachFingerprint(parts)) };
 }
 
 /** Returns whether a value has parts whose content `JSON.stringify` leaves out. */
@@ -54,8 +60,9 @@ function* split(bytes: Uint8Array, delimiter: Uint8Array): Generator<Uint8Array>
   yield bytes.subarray(start);
 }
 
-export function bodyIsGone(): BadInputError {
+export function bodyIsGone(cause?: unknown): BadInputError {
   return new BadInputError(
     'The handler did not run: the body of the request was read before, so a retry cannot be compared with it. Pass the option payloadOf, which returns the parsed body with its files, or read the body later.',
+    cause,
   );
 }

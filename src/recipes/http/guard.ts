@@ -1,11 +1,11 @@
 import type { Registers } from '../../index.ts';
 import { call } from '../idempotent/call.ts';
 import type { KeyedRequest } from '../idempotent/chains.ts';
-import { type Fingerprints, fingerprintOf } from '../idempotent/fingerprint.ts';
+import { type Fingerprints, fingerprintOf, fingerprintOfTexts } from '../idempotent/fingerprint.ts';
 import { badOption, type IdempotentRun } from '../idempotent/options.ts';
 import { type Body, fingerprintsOf } from './bodies.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
-import { forFramework, NO_KEY, problemOf, responseTo } from './problems.ts';
+import { BodyLost, forFramework, NO_KEY, problemOf, responseTo } from './problems.ts';
 import { bytesOf, type HeaderPairs, type HttpResponse, overlaid, replayOf } from './responses.ts';
 
 /** One request, as the layer of a framework presents it. */
@@ -27,8 +27,8 @@ export interface Exchange<Args extends unknown[]> {
   run(run: IdempotentRun): Promise<HttpResponse>;
 }
 
-/** Thrown by `Exchange.run` to free the key. */
-export class Release extends Error {}
+/** Frees the key of a response that is not to be kept. */
+class Release extends Error {}
 
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS', 'TRACE'];
 
@@ -83,7 +83,8 @@ export class Guard<Args extends unknown[]> {
       if (isReleasing(own)) throw new Release();
       return bytesOf({ ...own, headers: this.#keptOf(own.headers, exchange.presetHeaders) });
     };
-    const releases = (error: unknown) => error instanceof Release || (!own && isReleasing(responseFor(error)));
+    const releases = (error: unknown) =>
+      error instanceof Release || error instanceof BodyLost || (!own && isReleasing(responseFor(error)));
     try {
       const { result, isReplay } = await call(this.#registers, settings, { ...request, handler, releases });
       return own === undefined || isReplay ? withPreset(exchange, replayOf(result)) : own;
@@ -106,7 +107,7 @@ export class Guard<Args extends unknown[]> {
       payloadOf === undefined
         ? await fingerprintsOf(await exchange.body())
         : { fingerprint: await fingerprintOf(await payloadOf(...exchange.args())) };
-    const ofRequest = (ofBody: string) => fingerprintOf([method, pathname + search, ofBody]);
+    const ofRequest = (ofBody: string) => fingerprintOfTexts([method, pathname + search, ofBody]);
     return { fingerprint: await ofRequest(fingerprint), alias: alias && (await ofRequest(alias)) };
   }
 }

@@ -1,6 +1,6 @@
 import { type Body, bodyIsGone } from './bodies.ts';
-import { type Exchange, Release } from './guard.ts';
-import { BodyTooLarge } from './problems.ts';
+import type { Exchange } from './guard.ts';
+import { BodyLost, BodyTooLarge } from './problems.ts';
 import type { HttpResponse } from './responses.ts';
 
 /** The part of an `IncomingMessage` that the middleware uses. */
@@ -46,7 +46,7 @@ export function exchangeOf<Args extends unknown[]>(request: NodeRequest, layer: 
     body: () => (bytes === undefined ? parsedBodyOf(request, layer.parsed, type) : { bytes, type }),
     async run(run) {
       // Node has dropped the body, and the handler's complaint about that must not become the response of the key.
-      if (bytes !== undefined && bytes.length > 0 && request.destroyed && !request.readableEnded) throw aborted();
+      if (bytes !== undefined && bytes.length > 0 && request.destroyed && !request.readableEnded) throw new BodyLost();
       // Later middleware must not compress the response: a retry may not accept that encoding.
       const accepted = headers['accept-encoding'];
       if (accepted === undefined) return await layer.run(run);
@@ -64,8 +64,6 @@ export function closingIfUnread(request: NodeRequest, response: HttpResponse): H
   return { ...response, headers: [...response.headers, ['connection', 'close']] };
 }
 
-const aborted = () => Object.assign(new Release('The client left before its request could run.'), { status: 400 });
-
 /** Returns whether the last byte of a body is in the buffer of its stream. No public property says so for HTTP/2. */
 function hasArrived(request: NodeRequest): boolean {
   return (request as { _readableState?: { ended: boolean } })._readableState?.ended === true;
@@ -79,7 +77,7 @@ async function peek(request: NodeRequest, bytesMax: number): Promise<Uint8Array>
   // Lets Node parse the rest of the packet first: a listener for `readable` ends a stream that turns out to be empty.
   await undefined;
   while (request.readableLength > 0 || !hasArrived(request)) {
-    if (request.destroyed) throw aborted();
+    if (request.destroyed) throw new BodyLost();
     const chunk = request.readableLength > 0 ? request.read() : null;
     if (chunk === null) await untilReadable(request);
     else chunks.push(chunk);

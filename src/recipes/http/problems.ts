@@ -50,6 +50,13 @@ export class BodyTooLarge extends Error {
   }
 }
 
+/** Ends a request whose client has left before the handler could get its body. */
+export class BodyLost extends Error {
+  constructor() {
+    super('The connection ended too early. The request was not carried out.');
+  }
+}
+
 /**
  * Returns the status and the body with which the middleware answers an error of `runIdempotent`: 409, 410, 422, 500 or
  * 503. Undefined for a mistake of the service, which it should log and answer with 500.
@@ -60,6 +67,7 @@ export class BodyTooLarge extends Error {
  */
 export function problemOf(error: unknown, settings?: IdempotencySettings): HttpProblem | undefined {
   if (error instanceof BodyTooLarge) return { status: 413, title: 'Content Too Large', detail: error.message };
+  if (error instanceof BodyLost) return { status: 400, title: 'Bad Request', detail: error.message };
   const retired = retirementIn(error)?.register;
   if (retired !== undefined) {
     const isKey =

@@ -1,7 +1,7 @@
 import type { Registers } from '../../index.ts';
 import { untyped } from '../doubles.ts';
 import { retirementIn } from '../retired.ts';
-import { type Fingerprints, fingerprintOf } from './fingerprint.ts';
+import { type Fingerprints, fingerprintOfTexts } from './fingerprint.ts';
 import { keepMsOf, type Scope, type Settings } from './options.ts';
 import { MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
 import { ensureScope } from './scopes.ts';
@@ -48,7 +48,7 @@ function isFarAhead(key: string, keepMs: number): boolean {
 /** Returns the chain of a key in one scope. `periods.ts` explains the names under `keep`. */
 async function chainIn(registers: Registers, { scope, keep }: Scope, { caller, key }: KeyedRequest): Promise<Chain> {
   await ensureScope(registers, { scope, keep });
-  const id = await fingerprintOf([scope, caller, key]);
+  const id = await fingerprintOfTexts([scope, caller, key]);
   if (keep === undefined) return { name: `${scope}.${id}`, id };
   if (timeIn(key, keepMsOf(keep)) !== undefined) return { name: nameAt(scope, key, id), id };
   const periods = periodsAt(Date.now(), keepMsOf(keep));

@@ -7,7 +7,7 @@ const UTF8 = new TextEncoder();
 
 /** Returns the SHA-256 of bytes or text, in hex. */
 async function hashOf(data: Uint8Array | string): Promise<string> {
-  if (nodeCrypto && data.length < SMALL_BYTES) return nodeCrypto.createHash('sha256').update(data).digest('hex');
+  if (nodeCrypto && data.length < SMALL_BYTES) return nodeCrypto.hash('sha256', data);
   const bytes = typeof data === 'string' ? UTF8.encode(data) : new Uint8Array(data);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
   return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -42,6 +42,16 @@ export async function fingerprintOf(value: unknown): Promise<string> {
   }
   for (const file of files) json += `\n${await hashOf(new Uint8Array(await file.arrayBuffer()))}`;
   return await hashOf(json);
+}
+
+/** Returns the fingerprint of the bytes of a text. */
+export async function fingerprintOfUtf8(text: string): Promise<string> {
+  return `bytes:${await hashOf(text)}`;
+}
+
+/** Returns the same as `fingerprintOf`, with less work. */
+export function fingerprintOfTexts(texts: readonly string[]): Promise<string> {
+  return hashOf(JSON.stringify(texts));
 }
 
 /** Recognizes bytes, also those of another realm. */

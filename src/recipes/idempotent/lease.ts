@@ -25,8 +25,8 @@ interface Term extends Pick<ClaimStep, 'winner' | 'startedMs' | 'leaseMs'> {
 
 /** The time that a runner has for its answer. */
 const ANSWER_MS = 1_000;
-/** The time before a runner listens for the question, so that quick handlers cost no subscription. */
-const LISTEN_AFTER_MS = 100;
+/** The time before a runner listens for the question, so that quick handlers cost no subscription, even under load. */
+const LISTEN_AFTER_MS = 300;
 /** A lease outlasts the loss of one renewal. */
 const RENEWALS_A_TERM = 3;
 const NOTHING = new Uint8Array();

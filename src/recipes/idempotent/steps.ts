@@ -55,6 +55,8 @@ export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'
 /** How a note begins. Other results are wrapped in `{ result }`, so none begins like this. */
 const NOTE = '{"stele/recipes":';
 const RETRY_PAUSE_MS = 250;
+const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder();
 
 /** Reads and writes the chain of one key. */
 export class Steps implements Chain {
@@ -135,8 +137,9 @@ export async function decidedWithin(
 }
 
 /** Joins one line of JSON and the bytes after it. */
-export function joinLine(line: object, rest: Uint8Array = new Uint8Array()): Uint8Array {
-  const head = new TextEncoder().encode(`${JSON.stringify(line)}\n`);
+export function joinLine(line: object, rest?: Uint8Array): Uint8Array {
+  const head = ENCODER.encode(`${JSON.stringify(line)}\n`);
+  if (rest === undefined) return head;
   const bytes = new Uint8Array(head.length + rest.length);
   bytes.set(head);
   bytes.set(rest, head.length);
@@ -146,7 +149,7 @@ export function joinLine(line: object, rest: Uint8Array = new Uint8Array()): Uin
 /** Splits what `joinLine` has joined. */
 export function splitLine<Line>(bytes: Uint8Array) {
   const end = bytes.indexOf(0x0a);
-  const line = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end))) as Line;
+  const line = JSON.parse(DECODER.decode(bytes.subarray(0, end))) as Line;
   return { line, rest: new Uint8Array(bytes.subarray(end + 1)) };
 }
 
@@ -154,7 +157,7 @@ const bytesOf = (note: Note, rest?: Uint8Array) => joinLine({ 'stele/recipes': n
 
 function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
   const place = { number, winner, isOurs };
-  if (new TextDecoder().decode(bytes.subarray(0, NOTE.length)) !== NOTE) {
+  if (DECODER.decode(bytes.subarray(0, NOTE.length)) !== NOTE) {
     return { type: 'result', result: (value as { readonly result?: unknown }).result, ...place };
   }
   const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);
