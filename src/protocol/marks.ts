@@ -9,6 +9,8 @@ const UUID_7 = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]
 const ULID = /^[0-7][0-9A-HJKMNP-TV-Z]{25}$/i;
 const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const ULID_TIME_DIGITS = 10;
+/** The ULID dates from 2016, and the UUIDv7 is younger. Stored rules depend on this time, so it must never change. */
+const FIRST_ID_MS = Date.UTC(2016, 0);
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -31,15 +33,28 @@ export function periodIn(token: string): { readonly startMs: number; readonly en
   return { startMs, endMs: startMs + (hour === undefined ? DAY_MS : HOUR_MS) };
 }
 
-/** Returns the time of a UUIDv7 or a ULID, or the last millisecond of a date. Undefined for any other token. */
-export function timeIn(token: string): number | undefined {
-  if (UUID_7.test(token)) return Number.parseInt(token.slice(0, 8) + token.slice(9, 13), 16);
-  if (ULID.test(token)) {
-    const digits = [...token.slice(0, ULID_TIME_DIGITS).toUpperCase()];
-    return digits.reduce((time, digit) => 32 * time + ULID_DIGITS.indexOf(digit), 0);
-  }
+/**
+ * Returns the time of a UUIDv7 or a ULID, or the last millisecond of a date. Undefined for any other token.
+ * @param isStrict whether an id counts only if a generator can have made it.
+ */
+export function timeIn(token: string, isStrict: boolean): number | undefined {
+  const idMs = timeOfId(token);
+  if (idMs !== undefined) return !isStrict || (idMs >= FIRST_ID_MS && hasOneCase(token)) ? idMs : undefined;
   const period = periodIn(token);
   return period && period.endMs - 1;
+}
+
+function timeOfId(token: string): number | undefined {
+  if (UUID_7.test(token)) return Number.parseInt(token.slice(0, 8) + token.slice(9, 13), 16);
+  if (!ULID.test(token)) return undefined;
+  const digits = [...token.slice(0, ULID_TIME_DIGITS).toUpperCase()];
+  return digits.reduce((time, digit) => 32 * time + ULID_DIGITS.indexOf(digit), 0);
+}
+
+/** Returns false for an id in mixed case, and for a ULID without a letter, which is a padded number. */
+function hasOneCase(id: string): boolean {
+  const [hasUpper, hasLower] = [/[A-Z]/.test(id), /[a-z]/.test(id)];
+  return hasUpper ? !hasLower : hasLower || id.includes('-');
 }
 
 /**

@@ -1,24 +1,50 @@
 import { broken } from './invariant.ts';
 import { type Change, isRetirementEntry, type RegisterState, retirementEntryOf } from './register.ts';
-import type { Retirement, Retirements } from './retirement.ts';
+import type { Retirement, Retirements, RuleOfKind } from './retirement.ts';
 
 /* The log of retirement as registers. The value of an entry is a JSON array of rules. */
 
-const KINDS: readonly string[] = ['name', 'number', 'time', 'keep'] satisfies Retirement['kind'][];
+/**
+ * Strict time marks that differ only in their names, as the log has them. Releases before 0.3.0 stop at this kind,
+ * instead of covering more than it does.
+ */
+type StrictMarks = Omit<RuleOfKind<'time'>, 'kind' | 'name' | 'isStrict'> & {
+  readonly kind: 'strict';
+  readonly names: string[];
+};
+type StoredRule = Retirement | StrictMarks;
+
+const KINDS: readonly string[] = ['name', 'number', 'time', 'keep', 'strict'] satisfies StoredRule['kind'][];
 /** The most entries that are loaded or copied at once. */
 const ENTRIES_AT_ONCE = 256;
 
 export function encodeEntry(rules: readonly Retirement[]): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify(rules));
+  const stored: StoredRule[] = [];
+  const strict = new Map<string, StrictMarks>();
+  for (const rule of rules) {
+    if (rule.kind !== 'time' || !rule.isStrict) {
+      stored.push(rule);
+      continue;
+    }
+    const { kind: _kind, isStrict: _isStrict, name, ...shared } = rule;
+    const key = JSON.stringify(shared);
+    const marks = strict.get(key) ?? { kind: 'strict', ...shared, names: [] };
+    if (marks.names.push(name) === 1) stored.push(marks);
+    strict.set(key, marks);
+  }
+  return new TextEncoder().encode(JSON.stringify(stored));
 }
 
 /** @throws InvariantError for a kind of rule that this release does not know. Overlooking it would open names again. */
 export function decodeEntry(value: Uint8Array): readonly Retirement[] {
-  const rules: readonly Retirement[] = JSON.parse(new TextDecoder().decode(value));
-  const unknown = rules.find(({ kind }) => !KINDS.includes(kind));
-  if (unknown !== undefined)
-    broken(`A rule of retirement is of the kind "${unknown.kind}", which a later release made`);
-  return rules;
+  const stored: readonly StoredRule[] = JSON.parse(new TextDecoder().decode(value));
+  return stored.flatMap((rule): Retirement | Retirement[] => {
+    if (!KINDS.includes(rule.kind))
+      broken(`A rule of retirement is of the kind "${rule.kind}", which a later release made`);
+    if (rule.kind !== 'strict') return rule;
+    const { names, ...shared } = rule;
+    return names.map((name) => ({ ...shared, kind: 'time', name, isStrict: true }));
+  });
 }
 
 /** Lists the registers of the entries after a number, up to `last` or as many as are handled at once. */

@@ -13,16 +13,37 @@ import type { RegisterState } from './register.ts';
  * register must have applied the rules of that store first. docs/PROTOCOL.md has the argument.
  */
 
+/** When a rule was requested, by the members' clocks, and what the request said of its sender. Nobody checks that. */
+export interface Origin {
+  readonly atMs: number;
+  readonly by?: string | undefined;
+}
+
+/** The history of a rule. It never affects what the rule covers, so earlier releases may ignore it. */
+interface History {
+  /** Absent for a move of a mark, and for a rule that a release before 0.3.0 made. */
+  readonly made?: Origin | undefined;
+  /** Only a table sets it: the rule has been as it is since this entry of the log, at the latest. */
+  readonly entry?: number | undefined;
+}
+
 /** A rule of retirement. A mark covers `<name>.<token>` and all names below that, for tokens before the mark. */
-export type Retirement =
+export type Retirement = History &
   /** Covers a name, and all names below it. */
-  | { readonly kind: 'name'; readonly name: string }
-  /** A mark for tokens that consist of the stem and a number. */
-  | { readonly kind: 'number'; readonly name: string; readonly stem: string; readonly before: number }
-  /** A mark for tokens with a time, in milliseconds since 1970. */
-  | { readonly kind: 'time'; readonly name: string; readonly before: number }
-  /** Covers nothing itself: the members keep the name's time mark this far behind the present. Null stops that. */
-  | { readonly kind: 'keep'; readonly name: string; readonly keepMs: number | null };
+  (
+    | { readonly kind: 'name'; readonly name: string }
+    /** A mark for tokens that consist of the stem and a number. */
+    | { readonly kind: 'number'; readonly name: string; readonly stem: string; readonly before: number }
+    /**
+     * A mark for tokens with a time, in milliseconds since 1970. A strict one covers less: see `timeIn`. Releases before
+     * 0.3.0 would overlook `isStrict`, so store or send such a rule only where they refuse it, as `encodeEntry` does.
+     */
+    | { readonly kind: 'time'; readonly name: string; readonly before: number; readonly isStrict?: boolean | undefined }
+    /** Covers nothing itself: the members keep the name's time mark this far behind the present. Null stops that. */
+    | { readonly kind: 'keep'; readonly name: string; readonly keepMs: number | null }
+  );
+
+export type RuleOfKind<Kind extends Retirement['kind']> = Extract<Retirement, { readonly kind: Kind }>;
 
 /** The most rules, without those of the kind `keep`. A mark counts once, however often it moves. */
 export const RETIREMENTS_MAX = 250_000;
@@ -35,28 +56,36 @@ export interface Retired {
   readonly entries: number;
   /** The number of rules: see `RETIREMENTS_MAX`. */
   readonly size: number;
-  /** How long registers are kept, for each name whose mark the members move. */
+  /** How long registers are kept, for each name whose mark the members move. A keep ends when its name is retired. */
   readonly keeps: ReadonlyMap<string, number>;
   /** Returns whether a name is retired. The cost depends on the name only, not on the number of rules. */
   covers(name: string): boolean;
   /** Returns the mark of a name: for numbers after a stem, or for times if no stem is given. */
   markOf(name: string, stem?: string): number | undefined;
+  /** Returns whether the time mark of a name is strict. Undefined if it has none. */
+  isStrict(name: string): boolean | undefined;
+  /** Returns the time that the mark of a name reads in a token. Undefined if it reads none, or there is no time mark. */
+  timeOf(name: string, token: string): number | undefined;
   /** Lists rules that have the same effect as the whole log. */
   rules(): Iterable<Retirement>;
+  /** Lists the same rules in one group for each name, without the first groups. Later entries only add groups at the end. */
+  groups(skipped: number): Iterable<readonly Retirement[]>;
 }
 
-interface Marks {
-  time?: number;
-  numbers?: Map<string, number>;
+/** The rules for one name. One for the whole name replaces the others. */
+interface Group {
+  whole?: RuleOfKind<'name'>;
+  time?: RuleOfKind<'time'>;
+  numbers?: Map<string, RuleOfKind<'number'>>;
+  keep?: RuleOfKind<'keep'> | undefined;
 }
-
-/** Stands for the marks of a name that is retired as a whole. */
-const WHOLE: Marks = Object.freeze({});
 
 /** The rules of a log, as a table. */
 export class Retirements implements Retired {
-  readonly keeps = new Map<string, number>();
-  readonly #marks = new Map<string, Marks>();
+  readonly #groups = new Map<string, Group>();
+  readonly #keeps = new Map<string, number>();
+  /** Whether the keeps were checked after the last entry. A check for each entry would slow down a start. */
+  #areKeepsChecked = true;
   #entries = 0;
   #size = 0;
 
@@ -68,71 +97,108 @@ export class Retirements implements Retired {
     return this.#size;
   }
 
+  get keeps(): ReadonlyMap<string, number> {
+    if (this.#areKeepsChecked) return this.#keeps;
+    for (const name of this.#keeps.keys()) if (this.covers(name)) this.#keeps.delete(name);
+    this.#areKeepsChecked = true;
+    return this.#keeps;
+  }
+
   /**
    * Applies the next entry of the log.
    * @param entries the number of entries that the rules stand for, if they are the `rules()` of another table.
    */
   apply(rules: Iterable<Retirement>, entries = 1): void {
-    for (const rule of rules) this.#add(rule);
     this.#entries += entries;
+    for (const rule of rules) this.#add({ ...rule, entry: rule.entry ?? this.#entries });
+    this.#areKeepsChecked = false;
   }
 
   covers(name: string): boolean {
     if (this.#size === 0) return false;
     for (let end = endOfToken(name, 0); ; ) {
-      const marks = this.#marks.get(name.slice(0, end));
-      if (marks === WHOLE) return true;
+      const group = this.#groups.get(name.slice(0, end));
+      if (group?.whole !== undefined) return true;
       if (end === name.length) return false;
       const start = end + 1;
       end = endOfToken(name, start);
-      if (marks !== undefined && isBefore(name.slice(start, end), marks)) return true;
+      if (group !== undefined && isBefore(name.slice(start, end), group)) return true;
     }
   }
 
   markOf(name: string, stem?: string): number | undefined {
-    const marks = this.#marks.get(name);
-    return stem === undefined ? marks?.time : marks?.numbers?.get(stem);
+    const group = this.#groups.get(name);
+    return (stem === undefined ? group?.time : group?.numbers?.get(stem))?.before;
+  }
+
+  isStrict(name: string): boolean | undefined {
+    const time = this.#groups.get(name)?.time;
+    return time && time.isStrict === true;
+  }
+
+  timeOf(name: string, token: string): number | undefined {
+    const isStrict = this.isStrict(name);
+    return isStrict === undefined ? undefined : timeIn(token, isStrict);
   }
 
   /** Returns whether a name has any mark. */
   hasMarks(name: string): boolean {
-    return this.#marks.has(name);
+    return countOf(this.#groups.get(name) ?? {}) > 0;
   }
 
   *rules(): Generator<Retirement> {
-    for (const [name, marks] of this.#marks) {
-      if (marks === WHOLE) yield { kind: 'name', name };
-      if (marks.time !== undefined) yield { kind: 'time', name, before: marks.time };
-      for (const [stem, before] of marks.numbers ?? []) yield { kind: 'number', name, stem, before };
+    for (const group of this.groups(0)) yield* group;
+  }
+
+  *groups(skipped: number): Generator<readonly Retirement[]> {
+    let at = 0;
+    for (const [name, group] of this.#groups) {
+      at += 1;
+      if (at <= skipped) continue;
+      const keep = this.keeps.has(name) ? group.keep : undefined;
+      yield [group.whole, group.time, ...(group.numbers?.values() ?? []), keep].filter((rule) => rule !== undefined);
     }
-    for (const [name, keepMs] of this.keeps) yield { kind: 'keep', name, keepMs };
   }
 
   #add(rule: Retirement): void {
     const { name } = rule;
-    const marks = this.#marks.get(name) ?? {};
-    if (marks === WHOLE) return;
-    if (rule.kind === 'keep') {
-      if (rule.keepMs === null) this.keeps.delete(name);
-      else this.keeps.set(name, rule.keepMs);
-      return;
-    }
-    const moved = rule.kind === 'name' ? WHOLE : withMark(marks, rule);
-    this.#marks.set(name, moved);
-    this.#size += countOf(moved) - countOf(marks);
-    if (moved === WHOLE) this.keeps.delete(name);
+    const group = this.#groups.get(name) ?? {};
+    if (group.whole !== undefined) return;
+    const changed = withRule(group, rule);
+    this.#groups.set(name, changed);
+    this.#size += countOf(changed) - countOf(group);
+    if (rule.kind !== 'keep') return;
+    if (rule.keepMs === null) this.#keeps.delete(name);
+    else this.#keeps.set(name, rule.keepMs);
   }
 }
 
-/** A mark only moves forward. */
-function withMark(marks: Marks, rule: Extract<Retirement, { readonly before: number }>): Marks {
-  if (rule.kind === 'time') return { ...marks, time: Math.max(marks.time ?? 0, rule.before) };
-  const before = Math.max(marks.numbers?.get(rule.stem) ?? 0, rule.before);
-  return { ...marks, numbers: new Map(marks.numbers).set(rule.stem, before) };
+function withRule(group: Group, rule: Retirement): Group {
+  switch (rule.kind) {
+    case 'name':
+      return { whole: rule };
+    case 'keep':
+      return { ...group, keep: rule };
+    case 'number': {
+      const mark = further(group.numbers?.get(rule.stem), rule);
+      return { ...group, numbers: new Map(group.numbers).set(rule.stem, mark) };
+    }
+    case 'time': {
+      // No log mixes the two forms for a name. Elsewhere the wider one counts, so that no name opens again.
+      const { isStrict: _, ...mark } = further(group.time, rule);
+      const isStrict = rule.isStrict && (group.time ?? rule).isStrict;
+      return { ...group, time: isStrict ? { ...mark, isStrict } : mark };
+    }
+  }
 }
 
-function countOf(marks: Marks): number {
-  return marks === WHOLE ? 1 : (marks.time === undefined ? 0 : 1) + (marks.numbers?.size ?? 0);
+/** A mark only moves forward, and keeps the origin of its last request. */
+function further<Mark extends RuleOfKind<'time' | 'number'>>(earlier: Mark | undefined, later: Mark): Mark {
+  return earlier !== undefined && earlier.before >= later.before ? earlier : { ...earlier, ...later };
+}
+
+function countOf({ whole, time, numbers }: Group): number {
+  return (whole === undefined ? 0 : 1) + (time === undefined ? 0 : 1) + (numbers?.size ?? 0);
 }
 
 function endOfToken(name: string, start: number): number {
@@ -140,11 +206,11 @@ function endOfToken(name: string, start: number): number {
   return dot === -1 ? name.length : dot;
 }
 
-function isBefore(token: string, { time, numbers }: Marks): boolean {
-  if (time !== undefined && (timeIn(token) ?? time) < time) return true;
+function isBefore(token: string, { time, numbers }: Group): boolean {
+  if (time !== undefined && (timeIn(token, time.isStrict === true) ?? time.before) < time.before) return true;
   if (numbers === undefined) return false;
   const numbered = numberIn(token);
-  return numbered !== undefined && numbered.number < (numbers.get(numbered.stem) ?? 0);
+  return numbered !== undefined && numbered.number < (numbers.get(numbered.stem)?.before ?? 0);
 }
 
 /**

@@ -6,9 +6,9 @@ const HOUR_MS = 3_600_000;
 test.each(['018f3c1e-7a2b-7c3d-8e4f-0123456789ab', '01HX7ZZZZZ0000000000000000', '2026-11-01'])(
   'a token has the time of %s only if it has nothing around it',
   (token) => {
-    expect([token, `0${token}`, `x${token}`, `${token}0`, `${token}T`].map((one) => timeIn(one) !== undefined)).toEqual(
-      [true, false, false, false, false],
-    );
+    expect(
+      [token, `0${token}`, `x${token}`, `${token}0`, `${token}T`].map((one) => timeIn(one, true) !== undefined),
+    ).toEqual([true, false, false, false, false]);
   },
 );
 
