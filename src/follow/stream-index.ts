@@ -1,4 +1,4 @@
-import { numberIn, timeIn } from '../protocol/marks.ts';
+import { numberIn } from '../protocol/marks.ts';
 import { type Retired, type Retirement, Retirements } from '../protocol/retirement.ts';
 
 /*
@@ -163,7 +163,7 @@ export class StreamIndex {
   }
 
   #read(scope: string, token: string): readonly [form: string, value: number] {
-    const time = markOf(this.rules, scope, TIME) > 0 ? timeIn(token) : undefined;
+    const time = markOf(this.rules, scope, TIME) > 0 ? this.rules.timeOf(scope, token) : undefined;
     if (time !== undefined) return [TIME, time];
     const numbered = numberIn(token);
     const hasMark = numbered !== undefined && markOf(this.rules, scope, numbered.stem) > 0;

@@ -24,7 +24,8 @@ export class AppliedRules extends Retirements {
   /** Reads the snapshot. If it is missing or damaged, no entry is applied yet. */
   static async fromSnapshot(database: Database): Promise<AppliedRules> {
     const applied = new AppliedRules();
-    const { entries, rules } = (await readRecord<Snapshot>(database, RECORD.rules)) ?? { entries: 0, rules: [] };
+    const read = (id: typeof RECORD.table | typeof RECORD.rules) => readRecord<Snapshot>(database, id);
+    const { entries, rules } = (await read(RECORD.table)) ?? (await read(RECORD.rules)) ?? { entries: 0, rules: [] };
     applied.apply(rules, entries);
     applied.#snapshotEntries = entries;
     return applied;
@@ -62,7 +63,7 @@ export class AppliedRules extends Retirements {
   /** Returns the statement that saves the present rules. */
   takeSnapshot(): string {
     this.#snapshotEntries = this.entries;
-    return sqlToWrite(RECORD.rules, { entries: this.entries, rules: [...this.rules()] } satisfies Snapshot);
+    return sqlToWrite(RECORD.table, { entries: this.entries, rules: [...this.rules()] } satisfies Snapshot);
   }
 
   #isNew(rule: Retirement): boolean {

@@ -1,8 +1,13 @@
 import type { Database } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
 
-/** The rows of the table `retirement`. Each has JSON with a checksum. Rows with higher ids are temporary. */
-export const RECORD = { progress: 1, rules: 2 } as const;
+/**
+ * The rows of the table `retirement`. Each has JSON with a checksum. Rows with higher ids are temporary.
+ *
+ * `rules` is the snapshot of releases before 0.3.0. They must never read `table`, because they would take its strict marks
+ * for wider ones. They read the log instead, and refuse the store at the first strict mark.
+ */
+export const RECORD = { table: 0, progress: 1, rules: 2 } as const;
 
 type RecordId = (typeof RECORD)[keyof typeof RECORD];
 

@@ -1,4 +1,4 @@
-import { numberIn, timeIn } from '../../protocol/marks.ts';
+import { numberIn } from '../../protocol/marks.ts';
 import { epochOfCarryover, isOfSystem } from '../../protocol/register.ts';
 import type { AppliedRules } from './applied-rules.ts';
 
@@ -52,7 +52,7 @@ export class Witnesses {
   }
 
   #noteToken(name: string, parent: string, token: string): void {
-    const time = this.#rules.markOf(parent) === undefined ? undefined : timeIn(token);
+    const time = this.#rules.timeOf(parent, token);
     if (time !== undefined) this.#note(name, parent, undefined, time);
     const numbered = numberIn(token);
     if (numbered !== undefined && this.#rules.markOf(parent, numbered.stem) !== undefined) {
