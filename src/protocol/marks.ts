@@ -70,9 +70,15 @@ const SPEED_MAX = 1.25;
 /** The longest that a mark which lags waits for its next move. */
 const LAGGING_PAUSE_MS = 60_000;
 
-/** Returns how far a mark moves at a time. Each move is an entry of the log, which is kept for ever. */
+/** Each step divides the next, so marks with different steps move together, in one entry of the log. */
+const STEPS_MS = [5, 15, 60, 180, 360, 720].map((seconds) => 1_000 * seconds);
+/** A shorter keep moves every second. */
+const STEPPED_KEEP_MS = 10_000;
+
+/** Returns how far a mark moves at a time: a tenth of its keep, rounded up. The log keeps each move for ever. */
 export function stepOf(keepMs: number): number {
-  return Math.min(HOUR_MS, Math.max(1_000, keepMs / 10));
+  if (keepMs < STEPPED_KEEP_MS) return 1_000;
+  return STEPS_MS.find((stepMs) => 10 * stepMs >= keepMs) ?? HOUR_MS;
 }
 
 /** A time mark that the members move. */
@@ -84,12 +90,14 @@ export interface KeptMark {
 }
 
 /**
- * Returns where a mark moves now; undefined if it stays. If all clocks jump ahead, it moves only a little faster than
- * before, and operators have several times `keepMs` to notice.
+ * Returns where a mark moves now; undefined if it stays. It is due whenever the agreed time passes a multiple of its step.
+ * If all clocks jump ahead, it moves only a little faster than before, and operators have several times `keepMs` to notice.
  */
 export function movedMark({ beforeMs, keepMs, restedMs }: KeptMark, agreedMs: number): number | undefined {
   const stepMs = stepOf(keepMs);
-  const wantedMs = agreedMs - keepMs;
-  if (wantedMs - beforeMs < stepMs || restedMs < Math.min(stepMs, LAGGING_PAUSE_MS)) return undefined;
-  return Math.floor(Math.min(wantedMs, beforeMs + SPEED_MAX * restedMs));
+  const wantedMs = Math.floor(agreedMs / stepMs) * stepMs - keepMs;
+  const allowedMs = Math.floor(beforeMs + SPEED_MAX * restedMs);
+  if (wantedMs <= beforeMs) return undefined;
+  if (wantedMs <= allowedMs) return wantedMs;
+  return restedMs < Math.min(stepMs, LAGGING_PAUSE_MS) ? undefined : allowedMs;
 }

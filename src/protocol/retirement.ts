@@ -88,6 +88,7 @@ export class Retirements implements Retired {
   #areKeepsChecked = true;
   #entries = 0;
   #size = 0;
+  #hadStrictMark = false;
 
   get entries(): number {
     return this.#entries;
@@ -95,6 +96,11 @@ export class Retirements implements Retired {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** Whether this table was ever given a strict mark. */
+  get hadStrictMark(): boolean {
+    return this.#hadStrictMark;
   }
 
   get keeps(): ReadonlyMap<string, number> {
@@ -162,6 +168,7 @@ export class Retirements implements Retired {
 
   #add(rule: Retirement): void {
     const { name } = rule;
+    this.#hadStrictMark ||= rule.kind === 'time' && rule.isStrict === true;
     const group = this.#groups.get(name) ?? {};
     if (group.whole !== undefined) return;
     const changed = withRule(group, rule);

@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
-import { Retirements } from '../../src/protocol/retirement.ts';
-import { applySaved, decidesEntry, encodeEntry, entriesAfter } from '../../src/protocol/retirement-log.ts';
+import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
+import {
+  applySaved,
+  decidesEntry,
+  decodeEntry,
+  encodeEntry,
+  entriesAfter,
+  knowsStrictMarks,
+} from '../../src/protocol/retirement-log.ts';
 import { ballot, state } from '../support/paxos.ts';
 
 /** The state of an entry that retires one name. */
@@ -34,10 +41,28 @@ test.each([
   ['missing', undefined],
   ['only accepted', entry('b', false)],
 ])('a store applies no entry from the first one on that is %s', async (_, second) => {
-  expect([...(await applied([entry('a'), second, entry('c')])).rules()]).toEqual([{ kind: 'name', name: 'a' }]);
+  expect([...(await applied([entry('a'), second, entry('c')])).rules()]).toEqual([
+    { kind: 'name', name: 'a', entry: 1 },
+  ]);
 });
 
 test('a store applies all further entries, however many they are', async () => {
   const entries = Array.from({ length: 300 }, (_, at) => entry(`r${at}`));
   expect(await applied(entries, 1)).toMatchObject({ entries: 300, size: 299 });
+});
+
+test('strict marks are stored as a kind that earlier releases lack, and those of one move share a rule', () => {
+  const strict = (name: string, before: number): Retirement => ({ kind: 'time', name, before, isStrict: true });
+  const wide: Retirement = { kind: 'time', name: 'd', before: 1 };
+  const rules = [strict('a', 1), strict('b', 1), strict('c', 2), wide];
+  expect(JSON.parse(new TextDecoder().decode(encodeEntry(rules)))).toEqual([
+    { kind: 'strict', before: 1, names: ['a', 'b'] },
+    { kind: 'strict', before: 2, names: ['c'] },
+    wide,
+  ]);
+  expect(decodeEntry(encodeEntry(rules))).toEqual(rules);
+});
+
+test('the session of a process shows whether it knows strict marks', () => {
+  expect(['6-s0a1b', '6-f0a1b', '0a1b'].map(knowsStrictMarks)).toEqual([true, false, false]);
 });

@@ -46,10 +46,10 @@ test('a member takes the rules of a store that has applied more before it uses i
 });
 
 describe('the table of rules', () => {
-  const NUMBER: Retirement = { kind: 'number', name: 'n', stem: 'e', before: 7 };
-  const TIME: Retirement = { kind: 'time', name: 't', before: 9 };
-  const KEEP: Retirement = { kind: 'keep', name: 't', keepMs: 1_000 };
-  const WHOLE: Retirement = { kind: 'name', name: 't' };
+  const NUMBER: Retirement = { kind: 'number', name: 'n', stem: 'e', before: 7, entry: 1 };
+  const TIME: Retirement = { kind: 'time', name: 't', before: 9, entry: 1 };
+  const KEEP: Retirement = { kind: 'keep', name: 't', keepMs: 1_000, entry: 1 };
+  const WHOLE: Retirement = { kind: 'name', name: 't', entry: 1 };
 
   test('keeps marks of times and of numbers apart', () => {
     const retired = tableOf(NUMBER, TIME);
@@ -70,6 +70,50 @@ describe('the table of rules', () => {
     expect([...tableOf(KEEP, TIME).rules()]).toEqual([TIME, KEEP]);
     expect([...tableOf(KEEP, { ...KEEP, keepMs: null }).rules()]).toEqual([]);
     expect([...tableOf(KEEP, WHOLE).rules()]).toEqual([WHOLE]);
+  });
+
+  test.each<Retirement>([
+    { kind: 'name', name: 'n' },
+    { kind: 'number', name: 'n', stem: 'e', before: 7 },
+  ])('ends the keeps below the names that a rule of the kind $kind retires', (rule) => {
+    const retired = tableOf({ ...KEEP, name: 'n.e1.pay' }, KEEP);
+    expect(retired.keeps.size).toBe(2);
+    retired.apply([rule]);
+    expect([...retired.rules()].filter(({ kind }) => kind === 'keep')).toEqual([KEEP]);
+    expect([...retired.keeps.keys()]).toEqual(['t']);
+  });
+
+  test('lets a padded number pass a strict mark, but not one that was ever wider', () => {
+    const padded = '17'.padStart(26, '0');
+    const strict = { ...TIME, before: 10, isStrict: true };
+    const tables = [[strict], [{ ...strict, before: 5 }, strict], [TIME], [TIME, strict], [strict, TIME]];
+    const found = tables
+      .map((rules) => tableOf(...rules))
+      .map((one) => [one.covers(`t.${padded}`), one.timeOf('t', padded)]);
+    expect(found).toEqual([
+      [false, undefined],
+      [false, undefined],
+      [true, 0],
+      [true, 0],
+      [true, 0],
+    ]);
+    expect([tableOf(NUMBER).isStrict('n'), tableOf(NUMBER).timeOf('n', '1970-01')]).toEqual([undefined, undefined]);
+  });
+
+  test('tells whether it was ever given a strict mark', () => {
+    const tables = [tableOf(NUMBER, TIME), tableOf({ ...TIME, isStrict: true }, WHOLE)];
+    expect(tables.map(({ hadStrictMark }) => hadStrictMark)).toEqual([false, true]);
+  });
+
+  test('keeps the origin of a mark through its moves, and loses nothing in a copy', () => {
+    const made = { atMs: 5, by: 'ada' };
+    const retired = tableOf({ ...TIME, isStrict: true, made }, { ...KEEP, made }, NUMBER);
+    for (const before of [20, 20]) retired.apply([{ kind: 'time', name: 't', before, isStrict: true }]);
+    const copy = new Retirements();
+    copy.apply(JSON.parse(JSON.stringify([...retired.rules()])), retired.entries);
+    const moved = { ...TIME, before: 20, isStrict: true, made, entry: 2 };
+    expect([...copy.groups(0)]).toEqual([[moved, { ...KEEP, made }], [NUMBER]]);
+    expect([...copy.groups(1)]).toEqual([[NUMBER]]);
   });
 
   test('never opens a retired name again for a later mark', () => {

@@ -30,8 +30,8 @@ test('the recorded store of schema 6 has its rules and the other registers, and 
   await withStore(dataDir, async (store) => {
     expect([store.retired.entries, store.erasure.erasedEntries]).toEqual([65, 64]);
     expect([...store.retired.rules()]).toEqual([
-      { kind: 'name', name: 'people.7' },
-      { kind: 'number', name: 'log', stem: '', before: 13 },
+      { kind: 'name', name: 'people.7', entry: 65 },
+      { kind: 'number', name: 'log', stem: '', before: 13, entry: 65 },
     ]);
     await erased(store);
     const states = Object.entries(await showStates(store)).filter(([name]) => !name.startsWith('_retired.'));

@@ -299,7 +299,7 @@ test('many rules share a pass, and a start takes them from a snapshot unless tha
   const { store, parts } = await openWithParts(dataDir);
   expect([parts.rules.entries, parts.rules.size]).toEqual([2_000, 2_000]);
   await store.close();
-  await edit(dataDir, "UPDATE retirement SET record = replace(record, 'person.7\"', 'person.x\"') WHERE id = 2");
+  await edit(dataDir, "UPDATE retirement SET record = replace(record, 'person.7\"', 'person.x\"') WHERE id = 0");
   await withStore(dataDir, async ({ retired }) => {
     expect([retired.entries, retired.covers('person.7'), retired.covers('person.x')]).toEqual([2_000, true, false]);
   });
