@@ -4,6 +4,7 @@ import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { Peers } from './peers.ts';
 import { type Clash, describeClash, describeSources } from './refusals.ts';
@@ -38,6 +39,12 @@ export class HeardNonVoters {
   heard(): readonly LearnerStatus[] {
     this.#forgetSilent();
     return Array.from(this.#heard.values(), ({ member, storeId }) => ({ member, storeId }));
+  }
+
+  /** The name of each, by its session. */
+  sessions(): ReadonlyMap<string, MemberId> {
+    this.#forgetSilent();
+    return new Map(Array.from(this.#heard, ([session, { member }]) => [session, member]));
   }
 
   #forgetSilent(): void {
@@ -107,6 +114,11 @@ export class PrefixWatch {
     return this.#nonVoters.heard();
   }
 
+  /** The learners and observers that it hears, by their sessions, which show their releases. */
+  get nonVoterSessions(): ReadonlyMap<string, MemberId> {
+    return this.#nonVoters.sessions();
+  }
+
   start(): void {
     const { clock, settings } = this.#context;
     this.#beat();
@@ -144,6 +156,7 @@ export class PrefixWatch {
 
   #onAnswer(answer: PeerMessage): void {
     if (this.#stage === 'left' || answer.type !== 'presence') return;
+    this.#nonVoters.note(answer);
     this.#note(answer, true);
   }
 
