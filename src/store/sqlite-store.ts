@@ -26,7 +26,7 @@ import { Indexer } from './names/indexer.ts';
 import { NameFile } from './names/name-file.ts';
 import { NameIndex } from './names/name-index.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
-import { markFloor } from './sqlite/schema.ts';
+import { markFloor, markStrict } from './sqlite/schema.ts';
 import { Turns } from './turns.ts';
 
 const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
@@ -50,6 +50,7 @@ export class SqliteStore implements Store {
   #identity: IdentityRow;
   #shown: Identity;
   #closed: Promise<void> | undefined;
+  #isMarkedStrict = false;
 
   constructor(parts: StoreParts) {
     const { file, journal, keydir, indexFile, rules, replayed } = parts;
@@ -226,6 +227,10 @@ export class SqliteStore implements Store {
     await applySaved(this.retired, (names) => this.load(names));
     requireRules(this.#ledger.progress, this.retired.entries, this.#parts.file);
     if (!this.#isUsable) return;
+    if (this.retired.hadStrictMark && !this.#isMarkedStrict) {
+      this.#isMarkedStrict = true;
+      this.#turns.run(() => markStrict(this.#parts.database)).catch(() => undefined);
+    }
     if (this.retired.isSnapshotDue) this.#saveRules();
     this.#eraser.wake();
   }

@@ -127,9 +127,9 @@ describe('a store does not open when', () => {
 describe('a store of a later version', () => {
   test('is refused with both versions named', async () => {
     const dataDir = await filledStore();
-    await edit(dataDir, 'PRAGMA user_version = 7; CREATE TABLE fences (batch BLOB)');
+    await edit(dataDir, 'PRAGMA user_version = 8; CREATE TABLE fences (batch BLOB)');
     await expect(openStore({ dataDir })).rejects.toMatchObject({ code: 'STELE_STORE_VERSION' });
-    await expect(openStore({ dataDir })).rejects.toThrow(/schema 7; this one knows up to 6/);
+    await expect(openStore({ dataDir })).rejects.toThrow(/schema 8; this one knows up to 7/);
   });
 });
 
@@ -150,7 +150,7 @@ describe('a refused file is left as it was, to the byte:', () => {
 
   test.each([
     ['another SQLite file', 'PRAGMA application_id = 1; PRAGMA journal_mode = DELETE'],
-    ['a later version', 'PRAGMA user_version = 7; PRAGMA journal_mode = DELETE'],
+    ['a later version', 'PRAGMA user_version = 8; PRAGMA journal_mode = DELETE'],
     ['a damaged identity', 'UPDATE identity SET incarnation = 9; PRAGMA journal_mode = DELETE'],
   ])('%s', async (_, sql) => {
     const dataDir = await filledStore();

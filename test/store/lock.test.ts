@@ -159,7 +159,7 @@ describe('the lock', () => {
 
   test('is free again after a start that failed, in this process too', async () => {
     const dataDir = await freshStore();
-    await edit(dataDir, 'PRAGMA user_version = 7');
+    await edit(dataDir, 'PRAGMA user_version = 8');
     for (const _ of [1, 2]) expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_VERSION');
     await edit(dataDir, 'PRAGMA user_version = 4');
     await withStore(dataDir, async () => expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_LOCKED'));

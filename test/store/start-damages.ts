@@ -174,7 +174,7 @@ const OF_THE_FILE: readonly StartCheck[] = [
   {
     name: 'a later version',
     without: without('sqlite/schema.ts', 'if (version > SCHEMA_VERSION)', 'if (false)'),
-    damaged: edited('PRAGMA user_version = 7'),
+    damaged: edited('PRAGMA user_version = 8'),
     right: 'STELE_STORE_VERSION',
   },
   {

@@ -110,7 +110,7 @@ describe('the lock of a store', () => {
     const dataDir = await freshStore();
     const path = join(dataDir, 'stele.lock');
     await writeFile(path, 'process 1 on another-host since 1\n');
-    await edit(dataDir, 'PRAGMA user_version = 7');
+    await edit(dataDir, 'PRAGMA user_version = 8');
     expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_VERSION');
     expect(await readFile(path, 'utf8')).toBe('process 1 on another-host since 1\n');
   });

@@ -24,6 +24,11 @@ const FLOOR_VERSION = 5;
  * may have holes. Releases before 0.2.0 would take erased registers for empty ones, so the mark is never taken back.
  */
 const RETIRING_VERSION = 6;
+/**
+ * The version of such a store once it has applied a strict mark. Releases before 0.3.0 would stop at that entry of the log
+ * anyway; this makes them say why, and leave the store as it is.
+ */
+const STRICT_VERSION = 7;
 /** The first released schema. Its stores are migrated when a member starts. */
 const FIRST_VERSION = 2;
 /** The first schema with epochs. */
@@ -91,7 +96,13 @@ const RETIREMENT = `CREATE TABLE retirement (
 export const MARK_RETIRING = `${RETIREMENT}; PRAGMA user_version = ${RETIRING_VERSION}`;
 
 export async function isRetiring(database: Database): Promise<boolean> {
-  return (await database.pragma('user_version')) === RETIRING_VERSION;
+  return [RETIRING_VERSION, STRICT_VERSION].includes(Number(await database.pragma('user_version')));
+}
+
+/** Marks a store that retires as one with a strict mark. */
+export async function markStrict(database: Database): Promise<void> {
+  if ((await database.pragma('user_version')) !== RETIRING_VERSION) return;
+  await database.exec(`PRAGMA user_version = ${STRICT_VERSION}`);
 }
 
 /** Creates the tables in an empty database, within the transaction of the caller. */
@@ -114,7 +125,7 @@ export async function markFloor(database: Database, hasFloor: boolean): Promise<
 /** Returns the version of the tables of a store, apart from its marks. */
 export async function schemaOf(database: Database): Promise<number> {
   const version = Number(await database.pragma('user_version'));
-  return version === FLOOR_VERSION || version === RETIRING_VERSION ? SCHEMA_VERSION : version;
+  return [FLOOR_VERSION, RETIRING_VERSION, STRICT_VERSION].includes(version) ? SCHEMA_VERSION : version;
 }
 
 /**
@@ -131,7 +142,7 @@ export async function checkSchema(database: Database, file: string): Promise<num
   const version = await schemaOf(database);
   if (version > SCHEMA_VERSION) {
     throw new StoreVersionError(
-      `${file} was written by a later version of stele (schema ${version}; this one knows up to ${RETIRING_VERSION}). Nothing was changed in it. Start the member with that later version.`,
+      `${file} was written by a later version of stele (schema ${version}; this one knows up to ${STRICT_VERSION}). Nothing was changed in it. Start the member with that later version.`,
     );
   }
   if (version > 0 && version < FIRST_VERSION) {
