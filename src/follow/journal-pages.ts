@@ -15,6 +15,7 @@ import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import { PAGE_BYTES_MAX } from './link.ts';
 import type { PageFilter } from './source.ts';
+import { tablePageOf } from './table-page.ts';
 
 /** The number of registers whose states are loaded at once. */
 const LOADED_MAX = 64;
@@ -76,12 +77,16 @@ export class JournalPages {
   async read(pull: Pull, filter: PageFilter = {}): Promise<Pulled> {
     const page = await this.#read(pull, filter);
     // Counted last: a rule that was applied meanwhile may have taken registers from the page.
-    const { entries } = this.#context.store.retired;
+    const { store, transport } = this.#context;
+    const { entries } = store.retired;
+    // Only a page without registers has room for rules.
+    const skipped = page.registers.length === 0 ? pull.table : undefined;
     return {
       type: 'pulled',
       sender: this.#context.credentials(),
       ...page,
       ...(entries > 0 && { retirements: entries }),
+      ...(skipped !== undefined && { table: tablePageOf(store.retired, skipped, transport.payloadBytesMax) }),
     };
   }
 

@@ -31,7 +31,8 @@ export function crc32(bytes: Uint8Array): number {
  *
  * The request is JSON: `{"commit":0}` for the start, `"proposals":false` for names only, `"names":[…]` for certain
  * registers wherever they are. Members also send `"bytes"` and `"time"`, which earlier
- * releases ignore. A member that has retired names answers only a request with `"retirements":true`.
+ * releases ignore. A member that has retired names answers only a request with `"retirements":true`. Tools ask
+ * for its rules with `"table"`, which releases before 0.3.0 ignore.
  *
  * A page has the byte 01, a CRC-32 of everything after it, the length of a head (2 bytes) and the head as JSON, and
  * the number of registers (2 bytes). Each register has a byte that says whether its proposal is known to be chosen,
@@ -69,6 +70,8 @@ export interface Pull {
   readonly followed?: string | undefined;
   /** Asks for the time of the member's clock: see `Pulled.end`. */
   readonly withTime?: boolean | undefined;
+  /** Asks for the rules of retirement too, without this many groups: see `Retired.groups`. */
+  readonly table?: number | undefined;
   /** Set if the sender would take a retired register for one that was never written, as releases before 0.2.0 do. */
   readonly overlooksRetirement?: true | undefined;
 }
@@ -90,6 +93,14 @@ interface EndOfPage {
   readonly timeMs?: number | undefined;
 }
 
+/** A part of a member's rules of retirement. */
+export interface TablePage {
+  /** The rules, in the form of an entry of the log. */
+  readonly rules: string;
+  /** The `table` of the next pull from the same process. Absent at the end. */
+  readonly next?: number | undefined;
+}
+
 /** One page of a member's journal. */
 export interface Pulled {
   readonly type: 'pulled';
@@ -107,6 +118,8 @@ export interface Pulled {
    * The page leaves out the registers that they cover, so its reader needs those entries too.
    */
   readonly retirements?: number | undefined;
+  /** Absent unless the pull asked for it. If it is absent nevertheless, read the log instead. */
+  readonly table?: TablePage | undefined;
   readonly registers: readonly PulledRegister[];
 }
 
@@ -126,6 +139,7 @@ const PULL = POSITION.extend({
   followed: TOKEN.optional(),
   time: z.boolean().optional(),
   retirements: z.boolean().optional(),
+  table: WHOLE.optional(),
 });
 const HEAD = z.object({
   sender: z.object({
@@ -151,6 +165,7 @@ const HEAD = z.object({
     })
     .optional(),
   retirements: WHOLE.optional(),
+  table: z.object({ rules: z.string(), next: WHOLE.optional() }).optional(),
 });
 
 /** The first byte, and the checksum of everything after it. */
@@ -158,8 +173,17 @@ const CHECKED_AT = 5;
 const REGISTER_HEAD_BYTES = 8;
 const NO_VALUE = new Uint8Array(0);
 
-export function encodePull({ after, withProposals, names, bytes, followed, withTime }: Pull): Uint8Array {
-  const fields = { ...after, proposals: withProposals, names, bytes, followed, time: withTime, retirements: true };
+export function encodePull({ after, withProposals, names, bytes, followed, withTime, table }: Pull): Uint8Array {
+  const fields = {
+    ...after,
+    proposals: withProposals,
+    names,
+    bytes,
+    followed,
+    time: withTime,
+    retirements: true,
+    table,
+  };
   return new TextEncoder().encode(JSON.stringify(fields));
 }
 
@@ -168,13 +192,23 @@ export function encodePull({ after, withProposals, names, bytes, followed, withT
  * @throws BadInputError unless the payload is a position as JSON.
  */
 export function decodePull(payload: Uint8Array): Pull {
-  const { proposals, names, bytes, followed, time, retirements, ...after } = parsed(
+  const { proposals, names, bytes, followed, time, retirements, table, ...after } = parsed(
     PULL,
     payload,
     'The position in a journal',
   );
   const overlooksRetirement = retirements ? undefined : true;
-  return { type: 'pull', after, withProposals: proposals, names, bytes, followed, withTime: time, overlooksRetirement };
+  return {
+    type: 'pull',
+    after,
+    withProposals: proposals,
+    names,
+    bytes,
+    followed,
+    withTime: time,
+    table,
+    overlooksRetirement,
+  };
 }
 
 /** Returns the size of a register in a page. */
@@ -188,8 +222,8 @@ function partsOf(accepted: Accepted | null) {
   return { ballot: formatBallot(accepted.ballot), ...accepted.proposal };
 }
 
-export function encodePulled({ sender, next, end, retirements, registers }: Pulled): Uint8Array {
-  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements }));
+export function encodePulled({ sender, next, end, retirements, table, registers }: Pulled): Uint8Array {
+  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements, table }));
   const registersAt = CHECKED_AT + 2 + head.length + 2;
   const bytes = new Uint8Array(registers.reduce((sum, register) => sum + pulledBytes(register), registersAt));
   const view = new DataView(bytes.buffer);
