@@ -1,7 +1,7 @@
 import type { Msg } from 'nats';
 import { jsonIn } from '../contract/json-bytes.ts';
 import { refused } from '../contract/outcomes.ts';
-import { parseRetirement, type RetireResult } from '../contract/retirement.ts';
+import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import { CHANGE } from '../formats/epoch.ts';
 import {
   REPORT_DELAY_MS,
@@ -15,8 +15,8 @@ import { every } from '../nats-libraries/guarded-callbacks.ts';
 import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import type { Retirement } from '../protocol/retirement.ts';
 import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
+import { retireRequestIn } from './retire-request.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
 /* Serves the tools of operators: the commands that ask one member, and the page that watches all. */
@@ -67,16 +67,17 @@ export function serveChanges(
  */
 export function serveRetiring(
   options: RepliesOptions,
-  retire: (rule: Retirement, done: (result: RetireResult) => void) => void,
+  retire: (request: RetireRequest, done: (result: RetireResult) => void) => void,
 ): () => void {
   const { retireOf, queue, mayAnswerOn } = options.subjects;
-  const handle = ({ subject, reply, data }: Msg, answer: (body: object) => void) => {
+  const handle = (message: Msg, answer: (body: object) => void) => {
+    const { subject, reply } = message;
     // Any user can name this subject as the reply subject of a request to some service, or to JetStream. The answers that
     // arrive that way have no inbox of their own.
     if (!mayAnswerOn(reply) || !subject.startsWith(retireOf(''))) return;
-    const rule = parseRetirement(subject.slice(retireOf('').length), jsonIn(data));
-    if (typeof rule === 'string') answer(refused(400, `${rule} Nothing was retired.`));
-    else retire(rule, answer);
+    const request = retireRequestIn(subject.slice(retireOf('').length), message);
+    if (typeof request === 'string') answer(refused(400, `${request} Nothing was retired.`));
+    else retire(request, answer);
   };
   return serveCommand(options, retireOf('>'), handle, queue);
 }

@@ -23,9 +23,10 @@ import { Pulse } from '../nats-libraries/pulse.ts';
 import { healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
-import type { Store } from '../ports.ts';
+import type { Clock, Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { isHome } from '../protocol/round-zero.ts';
+import { type RuleReport, RuleReporter } from '../retire/rule-reporter.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
 import { diskUsageOf } from '../store/files.ts';
@@ -49,6 +50,7 @@ interface ParsedNodeOptions {
   readonly store: Store;
   readonly isObserver: boolean;
   readonly jetstreamDomain: string | undefined;
+  readonly onRule?: ((report: RuleReport) => void) | undefined;
 }
 
 /** The facilities of the host that a member uses besides its store and NATS. The simulation replaces them. */
@@ -78,7 +80,7 @@ export async function endAll(endings: Endings): Promise<void> {
 
 /** Connects a member to its store, to NATS and to its listeners, and starts it. */
 export async function assemble(
-  { store, dataDir, settings, isObserver, jetstreamDomain, ...nats }: ParsedNodeOptions,
+  { store, dataDir, settings, isObserver, jetstreamDomain, onRule, ...nats }: ParsedNodeOptions,
   endings: Endings,
   machine = realMachine(dataDir, store),
 ): Promise<SteleNode> {
@@ -165,6 +167,7 @@ export async function assemble(
       eraser.forget();
     }),
   );
+  if (onRule !== undefined) endings.push(reportRules(member, store, clock, onRule));
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   const tools = { connection: nats.connection, subjects: subjectsOf(nats.prefix), onFailure };
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
@@ -263,6 +266,15 @@ function observe(
     followClosed(connection, () => metrics.onConnection('disconnect')),
   );
   return metrics;
+}
+
+/** Passes the rules of a store to a listener, whose errors do not reach the member. Returns a function that stops it. */
+function reportRules(member: Epochs, store: Store, clock: Clock, onRule: (report: RuleReport) => void): () => void {
+  const onError = (error: unknown) => member.report(`The listener onRule failed: ${asError(error).message}`);
+  const report = (one: RuleReport) => void Promise.resolve(one).then(onRule).catch(onError);
+  const reporter = new RuleReporter({ store, clock, report });
+  member.listeners.on('committed', () => reporter.wake());
+  return () => reporter.stop();
 }
 
 /** Waits until a promise settles, or `waitMs` have passed. Never rejects. */

@@ -1,6 +1,6 @@
 import { type Actor, createActor } from 'xstate';
 import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
-import type { RetireResult } from '../contract/retirement.ts';
+import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import type { Listener, MemberState } from '../events.ts';
@@ -9,7 +9,6 @@ import { Listeners } from '../observe/listeners.ts';
 import type { Ports, Transport } from '../ports.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
 import type { Proposal } from '../protocol/register.ts';
-import type { Retirement } from '../protocol/retirement.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
 import { Member } from './member.ts';
@@ -100,9 +99,9 @@ export class Epochs {
   }
 
   /** Adds a rule of retirement: see `Member.retire`. */
-  retire(rule: Retirement, done: (result: RetireResult) => void): void {
-    if (this.#waiting === undefined) this.#member.retire(rule, done);
-    else this.#wait({ start: () => this.retire(rule, done), giveUp: () => done(BETWEEN_EPOCHS) });
+  retire(request: RetireRequest, done: (result: RetireResult) => void): void {
+    if (this.#waiting === undefined) this.#member.retire(request, done);
+    else this.#wait({ start: () => this.retire(request, done), giveUp: () => done(BETWEEN_EPOCHS) });
   }
 
   /** Changes the members: see `Member.change`. */

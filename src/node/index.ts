@@ -11,6 +11,7 @@ import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
 import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';
+import type { RuleReport } from '../retire/rule-reporter.ts';
 import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
 import { assemble, type Endings, endAll } from './assemble.ts';
@@ -23,6 +24,7 @@ export type { LearnerStatus, MemberStatus, OpenProgress, PeerStatus, RetirementS
 export type { Listener, MemberEvent, MemberState } from '../events.ts';
 export type { GivenConnection } from '../nats/given-connection.ts';
 export type { Check, Health } from '../observe/health.ts';
+export type { RuleReport } from '../retire/rule-reporter.ts';
 export { type InitStoreOptions, initStore } from '../store/init.ts';
 export type { Settings } from './earlier-settings.ts';
 export type { SteleNode } from './stele-node.ts';
@@ -53,6 +55,8 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
    * index.
    */
   readonly onProgress?: (progress: OpenProgress) => void;
+  /** Receives each rule of retirement once the store has applied it, and once it has erased. Moves of marks are left out. */
+  readonly onRule?: ((report: RuleReport) => void) | undefined;
 }
 
 /**
@@ -81,6 +85,7 @@ export async function createNode({
   settings,
   observer = false,
   onProgress = () => undefined,
+  onRule,
 }: NodeOptions<GivenConnection>): Promise<SteleNode> {
   const all = parseSettings(settings);
   const problem = problemWithPrefix(prefix) ?? problemWithDomain(jetstreamDomain);
@@ -98,7 +103,7 @@ export async function createNode({
     if (observer) requireNonVoter(store);
     else if (!store.enrolled) await requireNoUnknownMember(nats, store, prefix);
     return await assemble(
-      { connection: nats, prefix, dataDir, settings: all, store, isObserver: observer, jetstreamDomain },
+      { connection: nats, prefix, dataDir, settings: all, store, isObserver: observer, jetstreamDomain, onRule },
       endings,
     );
   } catch (error) {

@@ -1,6 +1,6 @@
 import { ProtocolBrokenError, SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { ListRequest, ListResult } from '../contract/outcomes.ts';
-import type { RetireResult } from '../contract/retirement.ts';
+import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { asError } from '../contract/thrown.ts';
 import { Acceptor } from '../core/acceptor.ts';
@@ -29,7 +29,6 @@ import { type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
 import { isFloor } from '../protocol/floor.ts';
 import { InvariantError } from '../protocol/invariant.ts';
 import { isOfEpochs } from '../protocol/register.ts';
-import type { Retirement } from '../protocol/retirement.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { MarkMover } from '../retire/mark-mover.ts';
 import { Retirer } from '../retire/retirer.ts';
@@ -123,7 +122,7 @@ export class Member {
       { peers, inCharge, catchUp, sourceOf: journals.admittedSourceOf },
       before === undefined ? 'start' : before.#inCharge.isRelieved ? 'stood-aside' : 'took-part',
     );
-    const ruleLog = new RuleLog(context, { tasks, acceptor, sourceOf: journals.admittedSourceOf });
+    const ruleLog = new RuleLog(context, { tasks, acceptor, presence, sourceOf: journals.admittedSourceOf });
     this.#retirer = new Retirer(context, ruleLog);
     this.#markMover = new MarkMover(context, ruleLog, inCharge);
 
@@ -172,9 +171,9 @@ export class Member {
   }
 
   /** Adds a rule of retirement: see `Retirer`. */
-  retire(rule: Retirement, done: (result: RetireResult) => void): void {
+  retire(request: RetireRequest, done: (result: RetireResult) => void): void {
     const refusal = this.requests.refusalOfRead();
-    if (refusal === undefined) this.#retirer.retire(rule, done);
+    if (refusal === undefined) this.#retirer.retire(request, done);
     else done(refusal);
   }
 

@@ -1,18 +1,28 @@
 import { type Refused, refused } from '../contract/outcomes.ts';
+import type { MarkOutlook } from '../contract/retirement.ts';
+import type { MemberId } from '../protocol/ballot.ts';
+import { stepOf } from '../protocol/marks.ts';
 import { KEEPS_MAX, RETIREMENTS_MAX, type Retired, type Retirement } from '../protocol/retirement.ts';
 
 const NOTHING = 'Nothing was retired.';
+/** The time that a punctual move of a mark may take. */
+const MOVE_MS = 1_000;
 
 /** The next entry of the log. It takes requests that concern different names, and checks each against the applied rules. */
 export class EntryDraft {
   readonly rules: Retirement[] = [];
   readonly #retired: Retired;
   readonly #agreedMs: number;
+  readonly #earlier: MemberId | undefined;
   #newRules = 0;
   #newKeeps = 0;
 
-  /** @param agreedMs see `agreedTime`. */
-  constructor(retired: Retired, agreedMs: number) {
+  /**
+   * @param agreedMs see `agreedTime`.
+   * @param earlier a process that would stop at a strict mark. New time marks are strict unless there is one.
+   */
+  constructor(retired: Retired, agreedMs: number, earlier?: MemberId) {
+    this.#earlier = earlier;
     this.#retired = retired;
     this.#agreedMs = agreedMs;
   }
@@ -24,6 +34,12 @@ export class EntryDraft {
       return refused(400, `The mark ${mark} is in the future: by the members' clocks it is ${now}. ${NOTHING}`);
     }
     const rules = this.#rulesOf(request).filter((rule) => this.#changes(rule));
+    if (this.#earlier !== undefined && rules.some((rule) => this.#isNewStrictMark(rule))) {
+      return refused(
+        409,
+        `${this.#earlier} last ran a release before 0.3.0, which cannot apply a strict mark. ${NOTHING} Upgrade it first.`,
+      );
+    }
     const newRules = this.#newRules + rules.filter((rule) => this.#isNewRule(rule)).length;
     const newKeeps = this.#newKeeps + rules.filter((rule) => this.#isNewKeep(rule)).length;
     if (this.#retired.size + newRules > RETIREMENTS_MAX) {
@@ -46,14 +62,42 @@ export class EntryDraft {
     return rules.length > 0;
   }
 
+  /** Returns where the time mark of a request is once this entry is applied. Undefined if there is none. */
+  outlookOf(request: Retirement): MarkOutlook | undefined {
+    const { kind, name } = request;
+    if ((kind !== 'time' && kind !== 'keep') || this.#retired.covers(name)) return undefined;
+    const moved = this.rules.find((rule) => rule.kind === 'time' && rule.name === name);
+    const before = moved?.kind === 'time' ? moved.before : (this.#retired.markOf(name) ?? 0);
+    const mark = { before, isStrict: this.#isStrict(request) };
+    if (kind === 'time' || request.keepMs === null) return mark;
+    const lagMs = Math.round(this.#agreedMs - request.keepMs - before);
+    return lagMs > stepOf(request.keepMs) + MOVE_MS ? { ...mark, lagMs } : mark;
+  }
+
   /** A new `keep` sets the mark. A changed one moves it by the difference at most, so repeating it never trusts the clocks. */
   #rulesOf(request: Retirement): readonly Retirement[] {
+    if (request.kind === 'time') return [this.#timeMark(request, request.before)];
     if (request.kind !== 'keep' || request.keepMs === null) return [request];
     const { name, keepMs } = request;
     const earlierMs = this.#retired.keeps.get(name);
     const beforeMax =
       earlierMs === undefined ? Number.POSITIVE_INFINITY : (this.#retired.markOf(name) ?? 0) + earlierMs - keepMs;
-    return [request, { kind: 'time', name, before: Math.min(this.#agreedMs - keepMs, beforeMax) }];
+    return [request, this.#timeMark(request, Math.min(this.#agreedMs - keepMs, beforeMax))];
+  }
+
+  #timeMark(request: Retirement, before: number): Retirement {
+    const { name, made } = request;
+    return { kind: 'time', name, before, ...(this.#isStrict(request) && { isStrict: true }), ...(made && { made }) };
+  }
+
+  /** A mark keeps the form that it was made with, whatever a request asks for. */
+  #isStrict(request: Retirement): boolean {
+    const asked = request.kind === 'time' ? request.isStrict : undefined;
+    return this.#retired.isStrict(request.name) ?? asked ?? this.#earlier === undefined;
+  }
+
+  #isNewStrictMark(rule: Retirement): boolean {
+    return rule.kind === 'time' && rule.isStrict === true && this.#isNewRule(rule);
   }
 
   #changes(rule: Retirement): boolean {

@@ -78,14 +78,16 @@ export class MarkMover {
 
   /** Lists the moves that are at least `lateMs` late at a time, as many as fit into an entry. */
   #moves(timeMs: number, lateMs: number): readonly Retirement[] {
-    const { rules, settings, transport } = this.#context;
+    const { rules, settings, transport, store } = this.#context;
     const moves: Retirement[] = [];
     let room = batchBytesMaxOf(settings, transport) / 4;
     for (const [name, mark] of this.#marks()) {
       const wasDue = rules.movedMark({ ...mark, restedMs: mark.restedMs - lateMs }, timeMs - lateMs) !== undefined;
       const before = wasDue ? rules.movedMark(mark, timeMs) : undefined;
       if (before === undefined) continue;
-      moves.push({ kind: 'time', name, before });
+      // A keep that reaches back before 1970 has no mark at first.
+      const isStrict = store.retired.isStrict(name) ?? this.#log.stoppedByStrictMarks === undefined;
+      moves.push({ kind: 'time', name, before, ...(isStrict && { isStrict }) });
       room -= name.length + AROUND_BYTES;
       if (room < 0) break;
     }
@@ -100,7 +102,6 @@ export class MarkMover {
     const marks = new Map<string, KeptMark>();
     for (const name of this.#seen.keys()) if (!retired.keeps.has(name)) this.#seen.delete(name);
     for (const [name, keepMs] of retired.keeps) {
-      if (retired.covers(name)) continue;
       const beforeMs = retired.markOf(name) ?? 0;
       const seen = this.#seen.get(name);
       const sinceMs = seen?.beforeMs === beforeMs ? seen.sinceMs : nowMs;

@@ -1,5 +1,5 @@
 import { type Refused, refused } from '../contract/outcomes.ts';
-import type { RetireResult } from '../contract/retirement.ts';
+import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
 import type { Retirement } from '../protocol/retirement.ts';
@@ -8,13 +8,15 @@ import type { RuleLog } from './rule-log.ts';
 
 /** The most requests that wait. */
 const WAITING_MAX = 10_000;
-/** An upper bound for the bytes of one request in an entry, besides twice its name. */
-const AROUND_BYTES = 192;
+/** An upper bound for the bytes of one request in an entry, besides its name and its sender. */
+const AROUND_BYTES = 320;
 /** The pause before the members are asked again. It doubles, up to a heartbeat. */
 const PAUSE_MS = 2;
 
 interface Waiting {
   readonly rule: Retirement;
+  readonly by: string | undefined;
+  readonly isDryRun: boolean;
   readonly done: (result: RetireResult) => void;
   readonly timer: unknown;
   /** Whether an entry with this rule was proposed. From then on the request is never refused. */
@@ -34,15 +36,15 @@ export class Retirer {
   }
 
   /** @param done called once, within `operationTimeoutMs`. */
-  retire(rule: Retirement, done: (result: RetireResult) => void): void {
+  retire({ by, isDryRun = false, ...rule }: RetireRequest, done: (result: RetireResult) => void): void {
     const { clock, settings, life, fail } = this.#context;
-    const refusal = this.#refusal();
+    const refusal = this.#refusal(rule);
     if (refusal !== undefined) {
       done(refusal);
       return;
     }
     const timer = clock.setTimeout(() => this.#settle(request, NO_MAJORITY), settings.operationTimeoutMs);
-    const request: Waiting = { rule, done, timer, isProposed: false };
+    const request: Waiting = { rule, by, isDryRun, done, timer, isProposed: false };
     this.#waiting.add(request);
     if (!this.#isWorking) this.#work().catch((cause: unknown) => life.hasEnded || fail(cause));
   }
@@ -52,12 +54,20 @@ export class Retirer {
     for (const request of this.#waiting) this.#settle(request, STOPPED);
   }
 
-  #refusal(): Refused | undefined {
+  #refusal(rule: Retirement): Refused | undefined {
     const earlier = this.#log.earlierMember;
     if (earlier !== undefined) {
       return refused(
         409,
         `Member ${earlier} last ran a release before 0.2.0, which cannot retire registers. Nothing was retired. Upgrade it first, or remove it.`,
+      );
+    }
+    const nonVoter = this.#log.earlierNonVoter;
+    // Stopping a mark retires nothing, and may be urgent.
+    if (nonVoter !== undefined && (rule.kind !== 'keep' || rule.keepMs !== null)) {
+      return refused(
+        409,
+        `The observer or learner ${nonVoter} runs a release before 0.2.0, which would keep the values and give them out. Nothing was retired. Upgrade it first, or stop it and delete its store.`,
       );
     }
     return this.#waiting.size < WAITING_MAX ? undefined : BUSY;
@@ -76,21 +86,30 @@ export class Retirer {
   /** Gets the next requests into the log. Returns false if they have to be tried again. */
   async #decideSome(agreedMs: number): Promise<boolean> {
     const { retired } = this.#context.store;
-    const draft = new EntryDraft(retired, agreedMs);
-    const accepted: Waiting[] = [];
-    for (const request of this.#nextRequests()) {
-      const verdict = draft.add(request.rule);
-      if (typeof verdict === 'boolean') accepted.push(request);
-      else this.#settle(request, verdict);
-      request.isProposed ||= verdict === true;
-    }
+    const draft = this.#newDraft(agreedMs);
+    const accepted = this.#nextRequests().filter((request) => this.#add(request, draft, agreedMs));
     if (draft.rules.length > 0 && !(await this.#log.append(draft.rules))) return false;
     const { entries } = retired;
     for (let attempt = 0; accepted.some((request) => this.#waiting.has(request)); attempt += 1) {
       if (!(await this.#log.isApplied(entries))) await this.#pause(attempt);
-      else for (const request of accepted) this.#settle(request, { outcome: 'retired', isNew: request.isProposed });
+      else for (const request of accepted) this.#settle(request, successOf(request, draft));
     }
     return true;
+  }
+
+  /** Adds a request to a draft. Returns false if it is answered instead. */
+  #add(request: Waiting, draft: EntryDraft, agreedMs: number): boolean {
+    const { rule, by, isDryRun } = request;
+    const verdict = isDryRun
+      ? previewIn(this.#newDraft(agreedMs), rule)
+      : draft.add({ ...rule, made: { atMs: Math.round(agreedMs), by } });
+    if (typeof verdict !== 'boolean') this.#settle(request, verdict);
+    request.isProposed ||= verdict === true;
+    return typeof verdict === 'boolean';
+  }
+
+  #newDraft(agreedMs: number): EntryDraft {
+    return new EntryDraft(this.#context.store.retired, agreedMs, this.#log.stoppedByStrictMarks);
   }
 
   /** Selects as many of the oldest requests as fit into an entry, one for each name. */
@@ -101,7 +120,8 @@ export class Retirer {
     for (const request of this.#waiting) {
       const { name } = request.rule;
       if (next.has(name)) continue;
-      room -= 2 * name.length + AROUND_BYTES;
+      // A keep makes two rules, and JSON may double the length of a sender.
+      room -= 2 * name.length + 4 * (request.by?.length ?? 0) + AROUND_BYTES;
       if (room < 0 && next.size > 0) break;
       next.set(name, request);
     }
@@ -118,6 +138,16 @@ export class Retirer {
     const { clock, settings } = this.#context;
     return new Promise((wake) => clock.setTimeout(wake, Math.min(settings.heartbeatMs, PAUSE_MS * 2 ** attempt)));
   }
+}
+
+function successOf({ rule, isProposed: isNew }: Waiting, draft: EntryDraft): RetireResult {
+  const lagMs = draft.outlookOf(rule)?.lagMs;
+  return { outcome: 'retired', isNew, ...(lagMs !== undefined && { lagMs }) };
+}
+
+function previewIn(draft: EntryDraft, rule: Retirement): RetireResult {
+  const verdict = draft.add(rule);
+  return typeof verdict === 'boolean' ? { outcome: 'dry-run', mark: draft.outlookOf(rule) } : verdict;
 }
 
 const NO_MAJORITY = refused(

@@ -10,11 +10,13 @@ import { speaksVersion6 } from '../protocol/floor.ts';
 import { majority } from '../protocol/quorum.ts';
 import { retirementEntryOf, sameProposal } from '../protocol/register.ts';
 import type { Retirement } from '../protocol/retirement.ts';
-import { encodeEntry } from '../protocol/retirement-log.ts';
+import { encodeEntry, knowsStrictMarks } from '../protocol/retirement-log.ts';
 
 export interface RuleLogParts {
   readonly tasks: Pick<Tasks, 'write'>;
   readonly acceptor: Pick<Acceptor, 'take'>;
+  /** The learners and observers that this member hears, by their sessions. */
+  readonly presence: { readonly nonVoterSessions: ReadonlyMap<string, MemberId> };
   /** Returns the journal of a store. Reading it applies its rules here. */
   readonly sourceOf: (replica: Replica) => Source;
 }
@@ -34,13 +36,19 @@ export class RuleLog {
     this.#parts = parts;
   }
 
-  /** A member that last ran a release which knows no retirement. One that was never met has no session. */
+  /** A member that last ran a release which knows no retirement. */
   get earlierMember(): MemberId | undefined {
-    const { identity, peers } = this.#context.store;
-    return identity.members.find((member) => {
-      const session = peers.get(member)?.session ?? '';
-      return session !== '' && !speaksVersion6(session);
-    });
+    return this.#memberWithout(speaksVersion6);
+  }
+
+  /** A learner or an observer that runs such a release now. It would keep the values, and give them out. */
+  get earlierNonVoter(): MemberId | undefined {
+    return this.#nonVoterWithout(speaksVersion6);
+  }
+
+  /** A process that would stop at a strict mark. Asking for it only spares that process: safety does not rest on it. */
+  get stoppedByStrictMarks(): MemberId | undefined {
+    return this.#memberWithout(knowsStrictMarks) ?? this.#nonVoterWithout(knowsStrictMarks);
   }
 
   /**
@@ -71,6 +79,19 @@ export class RuleLog {
     if (result.type !== 'decided') return undefined;
     await this.#parts.acceptor.take([{ type: 'decide', name, decision: result.decision }]);
     return sameProposal(result.decision.proposal, proposal);
+  }
+
+  /** A member that was never met has no session. */
+  #memberWithout(hasAbility: (session: string) => boolean): MemberId | undefined {
+    const { identity, peers } = this.#context.store;
+    return identity.members.find((member) => {
+      const session = peers.get(member)?.session ?? '';
+      return session !== '' && !hasAbility(session);
+    });
+  }
+
+  #nonVoterWithout(hasAbility: (session: string) => boolean): MemberId | undefined {
+    return [...this.#parts.presence.nonVoterSessions].find(([session]) => !hasAbility(session))?.[1];
   }
 
   /** Asks all voters for the end of their journal. Collects the answers of those that have applied some entries. */

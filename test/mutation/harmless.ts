@@ -317,7 +317,6 @@ export const HARMLESS: Reasons = {
   },
   'retire/retirer.ts': {
     'Retirer.#decideSome': [
-      ['The added element is no waiting request, and is passed over.', '[] ⟶ ["Stryker was here"]'],
       [
         'It only affects the pause before the next attempt.',
         'false ⟶ true',

@@ -158,9 +158,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['retire/*'],
     without: ['retire/retirer'],
     files: {
-      'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#changes'],
+      'entry-draft.ts': ['EntryDraft.add', 'EntryDraft.#rulesOf', 'EntryDraft.#isStrict', 'EntryDraft.#changes'],
       'mark-mover.ts': ['MarkMover.#marks'],
-      'retirer.ts': ['Retirer.#decideSome', 'Retirer.#settle'],
+      'retirer.ts': ['Retirer.#decideSome', 'Retirer.#add', 'Retirer.#settle'],
       'rule-log.ts': [
         'RuleLog.earlierMember',
         'RuleLog.catchUp',

@@ -9,7 +9,7 @@ import {
 import { EntryDraft } from '../../src/retire/entry-draft.ts';
 
 const NOW_MS = 100_000;
-const time = (before: number, name = 'a'): Retirement => ({ kind: 'time', name, before });
+const time = (before: number, name = 'a'): Retirement => ({ kind: 'time', name, before, isStrict: true });
 const keep = (keepMs: number | null, name = 'a'): Retirement => ({ kind: 'keep', name, keepMs });
 const number = (before: number): Retirement => ({ kind: 'number', name: 'a', stem: '', before });
 
@@ -20,8 +20,8 @@ function tableOf(...rules: Retirement[]): Retirements {
 }
 
 /** Returns the verdict on a request, and the rules that it adds to the entry. */
-function drafted(retired: Retired, request: Retirement) {
-  const draft = new EntryDraft(retired, NOW_MS);
+function drafted(retired: Retired, request: Retirement, earlier?: string) {
+  const draft = new EntryDraft(retired, NOW_MS, earlier);
   return [draft.add(request), draft.rules];
 }
 
@@ -64,12 +64,44 @@ describe('a keep', () => {
   });
 });
 
+describe('a time mark', () => {
+  const plain = (before: number): Retirement => ({ kind: 'time', name: 'a', before });
+  const wide = (before: number): Retirement => ({ kind: 'time', name: 'a', before, isStrict: false });
+
+  test('that is new is strict, unless a process would stop at that or the request says otherwise', () => {
+    expect(drafted(tableOf(), plain(5))).toEqual([true, [time(5)]]);
+    expect(drafted(tableOf(), wide(5))).toEqual([true, [plain(5)]]);
+    expect(drafted(tableOf(), keep(1_000), 'n2')).toEqual([true, [keep(1_000), plain(99_000)]]);
+    expect(drafted(tableOf(), time(5), 'n2')).toMatchObject([{ code: 409, error: expect.stringMatching(/^n2/) }, []]);
+  });
+
+  test('keeps its form, whatever a later request asks for', () => {
+    expect(drafted(tableOf(plain(5)), time(6))).toEqual([true, [plain(6)]]);
+    expect(drafted(tableOf(time(5)), wide(6), 'n2')).toEqual([true, [time(6)]]);
+  });
+
+  test('that is more than a step behind its shortened keep is reported as lagging', () => {
+    const outlookFrom = (before: number) => {
+      const draft = new EntryDraft(tableOf(keep(3_000), time(before)), NOW_MS);
+      draft.add(keep(1_000));
+      return draft.outlookOf(keep(1_000));
+    };
+    expect(outlookFrom(50_000)).toEqual({ before: 52_000, isStrict: true, lagMs: 47_000 });
+    expect(outlookFrom(96_000)).toEqual({ before: 98_000, isStrict: true });
+  });
+});
+
 describe('the limit counts the new ones of the same entry', () => {
   test('for rules', () => {
     const retired = Object.defineProperty(tableOf(time(5)), 'size', { value: RETIREMENTS_MAX - 1 });
     const draft = new EntryDraft(retired, NOW_MS);
     const verdicts = [time(1, 'last'), time(1, 'more'), time(6)].map((rule) => draft.add(rule));
     expect(verdicts).toMatchObject([true, { code: 413, error: expect.stringContaining('250,000') }, true]);
+  });
+
+  test('but no keep below a retired name', () => {
+    const keeps = Array.from({ length: KEEPS_MAX }, (_, at) => keep(1, `tenants.${at}.pay`));
+    expect(drafted(tableOf(...keeps, { kind: 'name', name: 'tenants.7' }), keep(1))[0]).toBe(true);
   });
 
   test('for keeps', () => {

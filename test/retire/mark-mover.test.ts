@@ -3,7 +3,7 @@ import { MarkMover } from '../../src/retire/mark-mover.ts';
 import { world as logWorld } from './rule-log-world.ts';
 
 const YEAR_MS = 365 * 86_400_000;
-const KEEP = { kind: 'keep', name: 'a.b', keepMs: 10_000 } as const;
+const KEEP = { kind: 'keep', name: 'a.b', keepMs: 5_000 } as const;
 
 /** The member in charge of a mark at 0, while all clocks are a year ahead. */
 async function world() {
@@ -37,4 +37,24 @@ test('a mark below a retired name does not move', async () => {
   await store.retire('a');
   await clock.pass(3_000);
   expect(store.retired.entries).toBe(2);
+});
+
+test('the marks of all keeps share the entries of the shortest, and each keeps its form', async () => {
+  const { context, stores, clock, log } = logWorld();
+  const [store] = stores;
+  for (const one of stores) Object.defineProperty(one, 'timeMs', { get: () => YEAR_MS + clock.now() });
+  const mover = new MarkMover(context, log, { takesWrites: true });
+  for (let at = 0; at < 40; at += 1) {
+    const [name, keepMs] = [`scope.${at}`, 10_000 + 7_000 * at];
+    const before = store.timeMs - keepMs;
+    await store.retire({ kind: 'keep', name, keepMs }, { kind: 'time', name, before, isStrict: at % 2 === 0 });
+    mover.wake();
+    await clock.pass(130);
+  }
+  await clock.pass(120_000);
+  const { entries } = store.retired;
+  await clock.pass(120_000);
+  expect(store.retired.entries - entries).toBe(120_000 / 5_000);
+  expect(store.retired.markOf('scope.39')).toBe(YEAR_MS + 240_000 - 283_000);
+  expect([store.retired.isStrict('scope.0'), store.retired.isStrict('scope.1')]).toEqual([true, false]);
 });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RetireResult } from '../../src/contract/retirement.ts';
-import type { Retirement } from '../../src/protocol/retirement.ts';
+import type { RetireRequest, RetireResult } from '../../src/contract/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { Retirer } from '../../src/retire/retirer.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
@@ -11,7 +10,7 @@ const { operationTimeoutMs } = DEFAULT_SETTINGS;
 function world() {
   const made = logWorld();
   const retirer = new Retirer(made.context, made.log);
-  const retire = (rule: Retirement | string) => {
+  const retire = (rule: RetireRequest | string) => {
     const results: RetireResult[] = [];
     retirer.retire(typeof rule === 'string' ? { kind: 'name', name: rule } : rule, (result) => results.push(result));
     return results;
@@ -68,4 +67,30 @@ test('a request is still answered if an earlier one of its entry has timed out',
   await stores[1].retire('a', 'b');
   await clock.pass(140);
   expect([first, second]).toEqual([[{ outcome: 'unknown' }], [{ outcome: 'retired', isNew: true }]]);
+});
+
+test('a rule records the agreed time and its sender, and a dry run adds none', async () => {
+  const { stores, clock, retire } = world();
+  for (const store of stores) store.timeMs = 9_000;
+  const dry = retire({ kind: 'keep', name: 'pay', keepMs: 1_000, isDryRun: true });
+  retire({ kind: 'name', name: 'a', by: 'ada' });
+  await clock.pass(100);
+  expect(dry).toEqual([{ outcome: 'dry-run', mark: { before: 8_000, isStrict: true } }]);
+  expect([...stores[0].retired.rules()]).toEqual([
+    { kind: 'name', name: 'a', made: { atMs: 9_000, by: 'ada' }, entry: 1 },
+  ]);
+});
+
+test('an observer before 0.2.0 stops every request but the end of a keep, and one before 0.3.0 stops strict marks', async () => {
+  const { stores, clock, presence, retire } = world();
+  for (const store of stores) store.timeMs = 9_000;
+  presence.nonVoterSessions.set('0a1b', 'o1');
+  expect(retire('a')).toMatchObject([{ code: 409, error: expect.stringContaining('o1 runs a release before 0.2.0') }]);
+  const stop = retire({ kind: 'keep', name: 'pay', keepMs: null });
+  await clock.pass(100);
+  expect(stop).toEqual([{ outcome: 'retired', isNew: false }]);
+  presence.nonVoterSessions = new Map([['6-0a1b', 'o1']]);
+  retire({ kind: 'time', name: 'pay', before: 5 });
+  await clock.pass(100);
+  expect(stores[0].retired.isStrict('pay')).toBe(false);
 });

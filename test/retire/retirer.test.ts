@@ -114,7 +114,11 @@ describe('a mark with a keep', () => {
   test('moves little faster than time if all clocks jump, even if the request is repeated', async () => {
     const [fromMs, fromMark] = [cluster.clock.now() - 200, markMs()];
     for (const member of MEMBERS) cluster.skewsMs.set(member, YEAR_MS);
-    expect(await resultOf(cluster.retire('n3', 'pay', { keep: '10s' }))).toEqual({ outcome: 'retired', isNew: false });
+    expect(await resultOf(cluster.retire('n3', 'pay', { keep: '10s' }))).toEqual({
+      outcome: 'retired',
+      isNew: false,
+      lagMs: expect.closeTo(YEAR_MS, -5),
+    });
     await cluster.clock.pass(20_000);
     expect(markMs() - fromMark).toBeGreaterThan(15_000);
     expect(markMs() - fromMark).toBeLessThanOrEqual(1.25 * (cluster.clock.now() - fromMs));

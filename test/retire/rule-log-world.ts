@@ -26,8 +26,10 @@ export function world() {
       );
     },
   };
+  const presence = { nonVoterSessions: new Map<string, string>() };
   const log = new RuleLog(context, {
     tasks,
+    presence,
     acceptor: store,
     sourceOf: ({ storeId }) =>
       withRulesFirst(context, stores.find(({ replica }) => replica.storeId === storeId)?.source ?? gone, store.take),
@@ -36,5 +38,5 @@ export function world() {
   const delay = (one: TestStore, delayMs: number) => {
     one.onPull = () => new Promise<void>((resolve) => clock.setTimeout(resolve, delayMs));
   };
-  return { context, stores, clock, failures, paxos, log, delay };
+  return { context, stores, clock, failures, paxos, presence, log, delay };
 }

@@ -27,7 +27,7 @@ describe('an entry', () => {
     const { stores, paxos, log } = world();
     paxos.decide = ({ opId }) => ({ opId, value: encodeEntry(rulesFor('other')) });
     expect(await log.append(rulesFor('a'))).toBe(false);
-    expect([...stores[0].retired.rules()]).toEqual(rulesFor('other'));
+    expect([...stores[0].retired.rules()]).toMatchObject(rulesFor('other'));
   });
 
   test('that is not decided in time is not applied', async () => {

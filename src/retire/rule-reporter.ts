@@ -1,0 +1,93 @@
+import type { Clock, Store } from '../ports.ts';
+import type { Retirement } from '../protocol/retirement.ts';
+import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
+
+/** The pause between two looks at the store, while it has rules to erase. */
+const LOOK_MS = 500;
+
+/** Reports that the store has applied a rule that somebody requested, or has erased all that it covers. */
+export interface RuleReport {
+  readonly stage: 'applied' | 'erased';
+  readonly rule: Retirement;
+}
+
+interface ReporterParts {
+  readonly store: Pick<Store, 'retired' | 'erasure' | 'load'>;
+  readonly clock: Clock;
+  readonly report: (report: RuleReport) => void;
+}
+
+/** Follows the rules of a store for the operators' logs. It leaves out the moves of marks. No vote depends on it. */
+export class RuleReporter {
+  readonly #parts: ReporterParts;
+  #entries: number;
+  /** The names whose marks the members move, as of `#entries`. */
+  readonly #kept: Set<string>;
+  #unerased: Retirement[];
+  #timer: unknown;
+  #isReading = false;
+  #isStopped = false;
+
+  constructor(parts: ReporterParts) {
+    const { retired, erasure } = parts.store;
+    this.#parts = parts;
+    this.#entries = retired.entries;
+    this.#kept = new Set(retired.keeps.keys());
+    const isUnerased = ({ kind, name, entry = 0 }: Retirement) =>
+      entry > erasure.erasedEntries && kind !== 'keep' && (kind !== 'time' || !this.#kept.has(name));
+    this.#unerased = erasure.erasedEntries < retired.entries ? [...retired.rules()].filter(isUnerased) : [];
+    this.#watchErasure();
+  }
+
+  /** Call it whenever the store may have applied a rule. */
+  wake(): void {
+    if (this.#isReading || this.#entries === this.#parts.store.retired.entries) return;
+    this.#isReading = true;
+    // A store that fails stops its member, which reports that.
+    this.#read().catch(() => this.stop());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#parts.clock.clearTimeout(this.#timer);
+  }
+
+  async #read(): Promise<void> {
+    const { store } = this.#parts;
+    while (!this.#isStopped && this.#entries < store.retired.entries) {
+      const names = entriesAfter(this.#entries, store.retired.entries);
+      const states = await store.load(names);
+      for (const name of names) {
+        const value = states.get(name)?.accepted?.proposal.value;
+        this.#entries += 1;
+        if (value !== undefined) this.#onEntry(decodeEntry(value));
+      }
+      this.#watchErasure();
+    }
+    this.#isReading = false;
+  }
+
+  #onEntry(rules: readonly Retirement[]): void {
+    for (const rule of rules) {
+      const { kind, name, made } = rule;
+      // Releases before 0.3.0 record no origin, so a request of theirs for a kept mark passes for a move.
+      if (kind === 'time' && made === undefined && this.#kept.has(name)) continue;
+      if (kind === 'keep') this.#kept[rule.keepMs === null ? 'delete' : 'add'](name);
+      const numbered = { ...rule, entry: this.#entries };
+      if (kind !== 'keep') this.#unerased.push(numbered);
+      this.#parts.report({ stage: 'applied', rule: numbered });
+    }
+  }
+
+  #watchErasure(): void {
+    if (this.#timer !== undefined || this.#isStopped || this.#unerased.length === 0) return;
+    const { store, clock, report } = this.#parts;
+    this.#timer = clock.setTimeout(() => {
+      const isErased = ({ entry = 0 }: Retirement) => entry <= store.erasure.erasedEntries;
+      for (const rule of this.#unerased.filter(isErased)) report({ stage: 'erased', rule });
+      this.#unerased = this.#unerased.filter((rule) => !isErased(rule));
+      this.#timer = undefined;
+      this.#watchErasure();
+    }, LOOK_MS);
+  }
+}
