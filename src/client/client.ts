@@ -2,6 +2,7 @@ import type { StreamAddress } from '../contract/decisions-stream.ts';
 import { BadInputError, RefusedError } from '../contract/errors.ts';
 import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../contract/names.ts';
 import { problemWithPattern } from '../contract/patterns.ts';
+import { problemWithRetiredName } from '../contract/retirement.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
@@ -45,7 +46,6 @@ import type { Many, RegisterClient } from './registers.ts';
 import type { Answer } from './requests/attempt.ts';
 import { untilItsTurn } from './requests/refetches.ts';
 import { UNKNOWN_VALUE_BYTES } from './requests/window.ts';
-import { previewOf } from './retiring/preview.ts';
 import { ruleOf } from './retiring/rule.ts';
 import { assertSchema, fitted, type InputOf, type OutputOf, outputOf, type StandardSchema } from './schemas.ts';
 import { valueOfBytes } from './values.ts';
@@ -193,12 +193,12 @@ export class Client implements RegisterClient {
   retire(name: string, options: RetireOptions & { readonly dryRun: true }): Promise<RetirePreview>;
   retire(name: string, options?: RetireOptions): Promise<RetireOutcome | RetirePreview>;
   async retire(name: string, options: RetireOptions = {}): Promise<RetireOutcome | RetirePreview> {
+    assertFine(problemWithRetiredName(name));
     this.#assertCall(name, options);
     const { operations } = this.#shared;
     const asked = ruleOf(name, options);
     const call = { signal: options.signal, timeoutMs: options.timeoutMs };
-    if (options.dryRun) return await previewOf(asked.rule, (pattern) => operations.list(pattern, call));
-    return await operations.retire(asked, call);
+    return await (options.dryRun ? operations.preview(asked, call) : operations.retire(asked, call));
   }
 
   waitFor(name: string, options: WaitOptions = {}): Promise<Decided> {

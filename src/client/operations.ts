@@ -7,14 +7,15 @@ import type { Subjects } from '../contract/subjects.ts';
 import type { DecidedCache } from './decisions/mirror.ts';
 import { listNames } from './lists/names.ts';
 import type { CallOptions, ListOptions, WriteOptions } from './options.ts';
-import type { RetireOutcome } from './outcomes.ts';
+import type { RetireOutcome, RetirePreview } from './outcomes.ts';
 import type { Answer } from './requests/attempt.ts';
 import type { FirstTry } from './requests/first-try.ts';
 import { Outbox } from './requests/outbox.ts';
 import type { Requester } from './requests/requester.ts';
 import { settle } from './requests/settle.ts';
 import { settleWrite } from './requests/settle-write.ts';
-import { requestRetirement } from './retiring/request.ts';
+import { previewOf } from './retiring/preview.ts';
+import { askOutlook, requestRetirement } from './retiring/request.ts';
 import type { AskedRule } from './retiring/rule.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -117,6 +118,13 @@ export class ClientOperations {
     // If the request fails, this only makes some reads ask the members.
     this.#options.retired.apply([markAt(asked.rule, Date.now())]);
     return requestRetirement({ ...this.#options, timeoutMs, signal }, asked);
+  }
+
+  /** See `previewOf`. */
+  async preview(asked: AskedRule, call: CallOptions): Promise<RetirePreview> {
+    const { signal, timeoutMs = this.#options.timeoutMs } = call;
+    const outlook = await askOutlook({ ...this.#options, timeoutMs, signal }, asked);
+    return await previewOf(asked.rule, outlook, (pattern) => this.list(pattern, call));
   }
 
   #onRetired(name: string): RetiredError {

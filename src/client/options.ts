@@ -124,7 +124,12 @@ export interface RetireOptions extends CallOptions {
   readonly before?: number | string | Date;
   /** Makes the members keep a time mark this far behind the present, such as `'7d'`. `'forever'` stops the mark. */
   readonly keep?: string;
-  /** Whether to count the covered registers only, and change nothing. */
+  /**
+   * The sender, for the members' logs and `stele retired`: 1 to 100 printable ASCII characters. It is kept for ever, and
+   * nobody checks it. By default they record the connection's inbox prefix, if it has one.
+   */
+  readonly by?: string | undefined;
+  /** Whether to count the covered registers and look for slips only, and change nothing. */
   readonly dryRun?: boolean | undefined;
 }
 

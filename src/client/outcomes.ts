@@ -64,6 +64,8 @@ export interface FailedOutcome {
 export interface RetireOutcome {
   /** False if this call changed nothing for certain, because earlier rules covered as much. */
   readonly isNew: boolean;
+  /** How far the mark of a `keep` lags. Names stay open until it reaches them. Absent if it is on time. */
+  readonly lagMs?: number;
 }
 
 /** The outcome of `retire` with `dryRun`. */
@@ -72,6 +74,8 @@ export interface RetirePreview {
   readonly covered: number;
   /** The first ten of their names. */
   readonly examples: string[];
+  /** What looks wrong, as the sentences that `stele retire` prints. Absent if nothing does. */
+  readonly warnings?: string[];
 }
 
 /** A decision that `watch` yields. Leave out `Kind`. */

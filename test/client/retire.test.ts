@@ -42,7 +42,15 @@ async function connectTo(servers: string, user?: string) {
 test('nothing that may have been meant as a mark retires the whole name', async () => {
   await registers.write('kept.1', 1);
   const marks = [undefined, null, '', Number.NaN, -1, 1.5, new Date(Number.NaN), 'yesterday', [5]];
-  const others = [{ keep: undefined }, { keep: 7 }, { befor: 5 }, { before: 5, keep: '7d' }, { dryRun: 'no' }];
+  const others = [
+    { keep: undefined },
+    { keep: 7 },
+    { befor: 5 },
+    { before: 5, keep: '7d' },
+    { dryRun: 'no' },
+    { strict: true },
+    { by: 'a\r\nb' },
+  ];
   const notPlain = [null, 5, '7d', new Date(), new Map(), Promise.resolve({}), Object.create({ before: 5 })];
   for (const options of [...marks.map((before) => ({ before })), ...others, ...notPlain]) {
     await expect(registers.retire('kept', options as RetireOptions)).rejects.toThrow(BadInputError);
@@ -59,6 +67,36 @@ test('a dry run counts all registers, shows ten, and takes the longest name', as
   const { covered, examples } = await registers.retire('count', { before: 'epoch-25', dryRun: true });
   expect([covered, examples.length]).toEqual([25, 10]);
   expect(await registers.retire(long, { dryRun: true })).toEqual({ covered: 1, examples: [long] });
+});
+
+test.each<[string, string[], RetireOptions, RegExp[]]>([
+  ['a mark within a log', ['598', '599'], { before: 599 }, []],
+  ['a mark at the end of a log', ['598', '599'], { before: 600 }, []],
+  ['a mark past the end', ['99', '599', 'x7000'], { before: 5000 }, [/highest is \S+\.599.*\.600 to \S+\.4999/]],
+  ['a date as a number', ['2025-10-31.a'], { before: 20251101 }, [/never cover/, /not a time.*write 2025-11-01\.$/]],
+  ['a Unix time', ['2025-10-31', '1'], { before: 1761955200 }, [/not a time.*write 2025-11-01\.$/, /past the end/]],
+  ['a date for numbers', ['20251031'], { before: '2025-11-01' }, [/never cover .* a UUIDv7/]],
+  ['minutes for months', ['2025-10-31'], { keep: '6m' }, [/6m is 6 minutes.*write 183d/]],
+  ['a keep in days', ['2025-10-31'], { keep: '6d' }, []],
+  ['a padded number', ['2025-10-31', '17'.padStart(26, '0')], { keep: '6d' }, [/only looks like.*never cover it/]],
+  ['a misspelt name', [], {}, [/Check the spelling/]],
+])('a dry run says what looks wrong with %s', async (title, tokens, options, warnings) => {
+  const scope = title.replaceAll(' ', '-');
+  await registers.writeMany(tokens.map((token) => ({ name: `${scope}.${token}`, value: 1 })));
+  const preview = await registers.retire(scope, { ...options, dryRun: true });
+  expect(preview.warnings ?? []).toEqual(warnings.map((warning) => expect.stringMatching(warning)));
+  await expect(registers.read(`${scope}.1970-01`)).resolves.toBeUndefined();
+});
+
+test('a new keep leaves padded numbers alone', async () => {
+  const name = `padded.${'17'.padStart(26, '0')}`;
+  await registers.retire('padded', { keep: '1s' });
+  expect(await registers.write(name, 1)).toMatchObject({ outcome: 'won' });
+  await expect(registers.read('padded.01ARZ3NDEKTSV4RRFFQ69G5FAV')).rejects.toThrow(RetiredError);
+});
+
+test('a pattern gets the name that covers it', async () => {
+  await expect(registers.retire('pay.>')).rejects.toThrow('pay covers all names below it');
 });
 
 test('in a batch, only the retired names fail', async () => {

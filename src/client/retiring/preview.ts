@@ -1,26 +1,21 @@
 import { problemWithPattern } from '../../contract/patterns.ts';
 import type { Retirement } from '../../contract/retirement.ts';
-import { coverOf } from '../../contract/retirement.ts';
 import type { RetirePreview } from '../outcomes.ts';
+import type { Outlook } from './request.ts';
+import { Survey } from './survey.ts';
+import { warningsOf } from './warnings.ts';
 
-const EXAMPLES_MAX = 10;
-
-/** Counts the decided registers that a rule covers, by the clock of this machine. */
+/** Counts the decided registers that a rule covers, by the clock of this machine, and says what looks wrong. */
 export async function previewOf(
   rule: Retirement,
+  outlook: Outlook,
   list: (pattern: string) => AsyncIterable<string>,
 ): Promise<RetirePreview> {
-  const covers = coverOf(rule, Date.now());
-  const examples: string[] = [];
-  let covered = 0;
-  for (const pattern of patternsOf(rule)) {
-    for await (const name of list(pattern)) {
-      if (!covers(name)) continue;
-      covered += 1;
-      if (examples.length < EXAMPLES_MAX) examples.push(name);
-    }
-  }
-  return { covered, examples };
+  const survey = new Survey(rule, outlook.mark, Date.now());
+  for (const pattern of patternsOf(rule)) for await (const name of list(pattern)) survey.add(name);
+  const { covered, examples } = survey;
+  const warnings = warningsOf(rule, survey, outlook);
+  return { covered, examples, ...(warnings.length > 0 && { warnings }) };
 }
 
 function patternsOf({ kind, name }: Retirement): readonly string[] {

@@ -1,6 +1,7 @@
 import { UnknownOutcomeError } from '../../contract/errors.ts';
+import { readyHeaders } from '../../contract/headers.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
-import type { RetireResult } from '../../contract/retirement.ts';
+import { type MarkOutlook, type RetireResult, SENDER_HEADER } from '../../contract/retirement.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { untilAborted } from '../abort.ts';
@@ -23,7 +24,7 @@ interface RequestOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs
  */
 export async function requestRetirement(
   { requester, subjects, timeoutMs, tryTimeoutMs, signal }: RequestOptions,
-  { rule: { name }, body }: AskedRule,
+  { rule: { name }, body, by }: AskedRule,
 ): Promise<RetireOutcome> {
   const subject = subjects.retireOf(name);
   const payload = new TextEncoder().encode(JSON.stringify(body));
@@ -31,7 +32,8 @@ export async function requestRetirement(
   let started = 0;
   const ask = overlapping(async (leftMs) => {
     started += 1;
-    const attempt = await requester.attempt(subject, payload, { timeoutMs: leftMs }, REPLIES);
+    const headers = by === undefined ? {} : { headers: readyHeaders(`${SENDER_HEADER}: ${by}\r\n`) };
+    const attempt = await requester.attempt(subject, payload, { timeoutMs: leftMs, ...headers }, REPLIES);
     if (attempt.type === 'not-started') started -= 1;
     return explained(attempt, subject, subjects);
   });
@@ -50,11 +52,37 @@ export async function requestRetirement(
         cause,
       ),
   });
-  const { isNew } = jsonIn(bytes) as RetireOutcome;
-  return { isNew: isNew || started > 1 };
+  const { isNew, lagMs } = jsonIn(bytes) as RetireOutcome;
+  return { isNew: isNew || started > 1, ...(lagMs !== undefined && { lagMs }) };
 }
 
-const OUTCOMES: ReadonlySet<unknown> = new Set<RetireResult['outcome']>(['retired', 'unknown', 'refused']);
+/** What the members would do with a request for a time mark, as far as they said. */
+export interface Outlook {
+  readonly mark?: MarkOutlook | undefined;
+  readonly refusal?: string;
+}
+
+/** The refusals that the real request would get too. Members before 0.3.0 refuse the question itself, with 400. */
+const LASTING_STATUSES: ReadonlySet<number> = new Set([409, 413]);
+
+/** Asks the members once what they would do with a time mark. A user that may not retire learns nothing. */
+export async function askOutlook(
+  { requester, subjects, timeoutMs, tryTimeoutMs, signal }: RequestOptions,
+  { rule, body }: AskedRule,
+): Promise<Outlook> {
+  if (rule.kind !== 'time' && rule.kind !== 'keep') return {};
+  signal?.throwIfAborted();
+  const payload = new TextEncoder().encode(JSON.stringify({ ...body, dryRun: true }));
+  const options = { timeoutMs: Math.min(timeoutMs, 2 * tryTimeoutMs) };
+  const asked = requester.attempt(subjects.retireOf(rule.name), payload, options, REPLIES);
+  const attempt = await (signal === undefined ? asked : untilAborted(signal, asked));
+  if (attempt.type === 'answered') return { mark: (jsonIn(attempt.bytes) as Outlook).mark };
+  return attempt.type === 'not-started' && LASTING_STATUSES.has(attempt.status)
+    ? { refusal: attempt.failure.reason }
+    : {};
+}
+
+const OUTCOMES: ReadonlySet<unknown> = new Set<RetireResult['outcome']>(['retired', 'unknown', 'dry-run', 'refused']);
 
 const REPLIES: ReplyForm = { isOfService: ({ data }) => OUTCOMES.has(Object(jsonIn(data)).outcome), read: attemptOf };
 

@@ -1,12 +1,13 @@
 import { BadInputError } from '../../contract/errors.ts';
 import type { Retirement } from '../../contract/retirement.ts';
-import { parseRetirement } from '../../contract/retirement.ts';
+import { asSender, parseRetirement, SENDER_LENGTH_MAX } from '../../contract/retirement.ts';
 import type { RetireOptions } from '../options.ts';
 
 /** A rule of retirement, and the body of the request for it. */
 export interface AskedRule {
   readonly rule: Retirement;
   readonly body: object;
+  readonly by: string | undefined;
 }
 
 /**
@@ -16,12 +17,17 @@ export interface AskedRule {
  */
 export function ruleOf(name: string, options: RetireOptions): AskedRule {
   if (!isPlain(options)) throw badInput('The options must be a plain object, such as { before } or { keep }.');
-  const { dryRun, signal: _signal, timeoutMs: _timeoutMs, ...mark } = options;
+  const { dryRun, by, signal: _signal, timeoutMs: _timeoutMs, ...mark } = options;
   if (dryRun !== undefined && typeof dryRun !== 'boolean') throw badInput('The option dryRun must be true or false.');
+  if (by !== undefined && (typeof by !== 'string' || by === '' || by !== asSender(by))) {
+    throw badInput(
+      `The option by must be 1 to ${SENDER_LENGTH_MAX} printable ASCII characters, without spaces around them.`,
+    );
+  }
   const body = mark.before instanceof Date ? { ...mark, before: mark.before.toJSON() ?? 'Invalid Date' } : mark;
   const rule = parseRetirement(name, body);
   if (typeof rule === 'string') throw badInput(rule);
-  return { rule, body };
+  return { rule, body, by };
 }
 
 /** Returns false for a `Date`, a `Map`, a promise and other objects whose own fields do not show what they hold. */
