@@ -39,12 +39,23 @@ test.each([
 ])('an export of %s carries the rules that concern it', (pattern, lines) => {
   const rules = rulesToWrite(tableOf(RULES), pattern, new Retirements());
   expect(rules.map((rule) => formatRule(rule).trimEnd())).toEqual(lines);
-  expect(lines.map((line) => parseLine(Buffer.from(line)))).toEqual(rules);
+  expect(lines.map((line) => parseLine(Buffer.from(line)))).toEqual(rules.map(({ entry: _, ...rule }) => rule));
 });
 
 test('a continued export adds only what has changed, such as a keep that was stopped', () => {
   const stop = { kind: 'keep', name: 'pay', keepMs: null } as const;
   expect(rulesToWrite(tableOf([...RULES, stop]), '>', tableOf(RULES))).toEqual([stop]);
+});
+
+test('the export of another group into the same file stops no keep', () => {
+  const other: Retirement = { kind: 'name', name: 'users' };
+  expect(rulesToWrite(tableOf([other]), '>', tableOf(RULES))).toMatchObject([other]);
+});
+
+test('a rule with two marks is refused', () => {
+  expect(parseLine(Buffer.from('{"retire":"log","before":"5","before":"50"}'))).toContain(
+    '"before" is given more than once',
+  );
 });
 
 test('a rule with a misspelt mark does not retire the whole name', () => {
@@ -89,4 +100,26 @@ test('an import closes the names of an export, and erases nothing without consen
   });
   await expect(target.write('log.1', 'again')).rejects.toMatchObject({ code: 'STELE_RETIRED' });
   expect(await target.read('log.5')).toBe('log.5');
+});
+
+test('a time mark has the same form after an export and an import', async () => {
+  const cluster = await startCluster({ members: ['n1'] });
+  undo.add(() => cluster.stop());
+  await cluster.ready();
+  const padded = '17'.padStart(26, '0');
+  const lines = [
+    '{"retire":"new","before":"2026-01-01T00:00:00.000Z","strict":true}',
+    '{"retire":"new","keep":"9999d"}',
+    '{"retire":"old","before":"2026-01-01T00:00:00.000Z"}',
+    '{"retire":"old","keep":"9999d"}',
+    `{"register":"new.${padded}","value":1,"opId":"a"}`,
+  ];
+  const flags = ['--nats', cluster.url, '--timeout', '60000'];
+  for (const _ of ['first', 'again']) {
+    expect(await run(['import', '-', ...flags], { input: Buffer.from(lines.join('\n')) })).toMatchObject({ code: 0 });
+  }
+  expect((await run(['export', ...flags])).stdout.trimEnd().split('\n').sort()).toEqual(lines.sort());
+  await expect(createRegisters(cluster.connection).read(`old.${padded}`)).rejects.toMatchObject({
+    code: 'STELE_RETIRED',
+  });
 });

@@ -52,6 +52,7 @@ const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   retire: [
     'STELE_BEFORE',
     'STELE_KEEP',
+    'STELE_BY',
     'STELE_YES',
     'STELE_DRY_RUN',
     'STELE_TIMEOUT',

@@ -38,7 +38,18 @@ test.skipIf(EARLIER === undefined)(
 
     await restart('n1', MAIN);
     await cluster.ready();
+    const observer = cluster.dataDir('o1');
+    const init = ['init', '--learner', '--id', 'o1', '--data', observer, '--nats', cluster.url];
+    await expect.poll(() => startScript(earlier, init).ended).toMatchObject({ code: 0 });
+    cluster.start('o1', observer, ['--observer'], earlier);
+    await cluster.ready(['o1']);
+    const ofObserver = expect.stringContaining('o1 runs a release before 0.2.0');
+    expect(await stele(MAIN, 'retire', 'orders', '--yes')).toMatchObject({ code: 3, stderr: ofObserver });
+    await cluster.kill('o1');
     await expect.poll(() => stele(MAIN, 'retire', 'orders', '--yes')).toMatchObject({ code: 0 });
+    cluster.start('o1', observer, ['--observer'], earlier);
+    await expect.poll(() => stele(MAIN, 'retired')).toMatchObject({ stdout: ofObserver });
+    await cluster.kill('o1');
     const read = await stele(earlier, 'read', 'orders.1');
     expect(read).toMatchObject({ code: 3, stderr: expect.stringContaining('is retired') });
     const refused = await restart('n2', earlier);

@@ -129,6 +129,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
   const { parseAccess } = await import('../connect/access.ts');
   const { connectMember } = await import('../connect/connection.ts');
   const { createLog, logConnection, logEvents, logOpening, logOutage } = await import('../log.ts');
+  const { logRules } = await import('../retirement/log-lines.ts');
   await boundHeapGrowth();
   const { signal, requested } = listenForShutdown();
   const log = createLog(flags.logLevel, flags.logFormat);
@@ -149,7 +150,16 @@ async function runNode(flags: NodeFlags): Promise<number> {
     if (typeof nats === 'string') return EXIT.ok;
     const { data: dataDir, prefix, jetstreamDomain, observer = false } = flags;
     const member = await patiently(log, signal, () =>
-      createNode({ nats, dataDir, prefix, jetstreamDomain, settings, observer, onProgress: logOpening(log) }),
+      createNode({
+        nats,
+        dataDir,
+        prefix,
+        jetstreamDomain,
+        settings,
+        observer,
+        onProgress: logOpening(log),
+        onRule: logRules(log),
+      }),
     );
     running.member = member;
     const { cluster, member: id, members, incarnation, state } = member.status();

@@ -1,20 +1,22 @@
-import type { Command } from 'commander';
-import type { RegisterClient, RetireOptions, RetirePreview } from '../../client/index.ts';
-import { BadInputError, RefusedError } from '../../contract/errors.ts';
-import { problemWithName } from '../../contract/names.ts';
-import { parseRetirement } from '../../contract/retirement.ts';
+import { type Command, InvalidArgumentError } from 'commander';
+import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
+import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { describeLag, showTime } from '../../contract/mark-words.ts';
+import { asSender, parseRetirement, problemWithRetiredName } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { isConfirmed } from '../retirement/confirm.ts';
-import { describePreview, warningOf } from '../retirement/preview.ts';
-import { meaningOf, showTime } from '../retirement/words.ts';
+import { describePreview } from '../retirement/preview.ts';
+import { localSender } from '../retirement/sender.ts';
+import { meaningOf } from '../retirement/words.ts';
 
 const MORE = `
 A retired name can never be written or read again, and its value is erased. This cannot be undone,
-so the command first counts the registers, and asks. Repeating it is harmless.
+so the command first counts the registers, warns of what looks like a slip, and asks. With --yes it
+warns and goes on, even if it cannot count. Repeating it is harmless.
 
 A mark covers <name>.<token> and all names below that, if the token is before the mark. A time mark
 covers dates (2026-10, 2026-10-31, 2026-10-31T23) that have ended by then, UUIDv7s and ULIDs.
@@ -28,7 +30,7 @@ Examples:
   stele retire ledger --before 5000      # ledger.0 to ledger.4999
   stele retire leader --before epoch-40  # leader.epoch-0 to leader.epoch-39
   stele retire pay --before 2026-11-01   # or a time: 2026-11-01T12:30:00Z
-  stele retire pay --keep 7d --dry-run   # the members move the mark; units are s, m, h and d
+  stele retire pay --keep 7d --dry-run   # a mark that moves; units are s, m (minutes), h and d
   stele retire pay --keep forever        # stops that mark; retires nothing, and does not ask
 
 Exit codes:
@@ -37,12 +39,14 @@ Exit codes:
   2  bad usage or input, a mark in the future, too many rules, or neither a terminal nor --yes:
      nothing was retired
   3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
-     member runs a release before 0.2.0, or NATS cannot be reached or does not permit it`;
+     member or an observer runs a release before 0.2.0,
+     or NATS cannot be reached or does not permit it`;
 
 interface RetireFlags extends ServiceFlags {
   readonly timeout: number;
   readonly before?: string;
   readonly keep?: string;
+  readonly by?: string;
   readonly yes?: true;
   readonly dryRun?: true;
 }
@@ -53,9 +57,10 @@ export function addRetireCommand(program: Command): void {
   const command = program
     .command('retire')
     .description('Close names for ever, and erase their values')
-    .argument('<name>', 'the name, such as orders.2024', checked(problemWithName))
-    .option('--before <mark>', 'only the names below it before this number, stem and number, or time')
-    .option('--keep <duration>', 'only the names below it with a time older than this, from now on')
+    .argument('<name>', 'the name, such as orders.2024', checked(problemWithRetiredName))
+    .option('--before <mark>', 'only the names below it before this number, stem and number, or time', once)
+    .option('--keep <duration>', 'only the names below it with a time older than this, from now on', once)
+    .option('--by <sender>', 'the sender, for the record; kept for ever (default: user@host)', asSender)
     .option('--yes', 'do not ask')
     .option('--dry-run', 'count the registers, and change nothing')
     .addOption(timeoutOption('each answer', OPERATION_TIMEOUT_MS))
@@ -63,6 +68,12 @@ export function addRetireCommand(program: Command): void {
     .addHelpText('after', MORE)
     .action(action(EXIT.unavailable, retire));
   addServiceFlags(command);
+}
+
+/** Refuses a second value of a flag. The parser would silently keep the last. */
+function once(text: string, previous: string | undefined): string {
+  if (previous === undefined || previous === text) return text;
+  throw new InvalidArgumentError('It is given twice, with different values. Give it once. Nothing was retired.');
 }
 
 async function retire(name: string, flags: RetireFlags): Promise<number> {
@@ -78,12 +89,13 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
         `The prefix ${prefix} is that of one group, and ${name} may be in another. Nothing was retired. Use the prefix that the clients use.`,
       );
     }
-    await tell(meaningOf(rule), flags);
+    await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
     if (!stopsMark(rule) && (await deniesPurge(connection, subjectsOf(prefix)))) say(`stele: warning: ${DENIES_PURGE}`);
-    const { outcome, isNew } = await carryOut(registers, rule, mark, flags);
+    const { outcome, isNew, lagMs } = await carryOut(registers, rule, mark, flags);
     const sentence = isNew === false ? 'nothing was changed, because the rules already say so' : SENTENCES[outcome];
-    await printLine(flags.json ? JSON.stringify({ outcome, rule, ...preview, isNew }) : `${outcome}: ${sentence}`);
+    const text = [`${outcome}: ${sentence}`, ...(lagMs === undefined ? [] : [describeLag(name, lagMs)])].join('\n');
+    await printLine(flags.json ? JSON.stringify({ outcome, rule, ...preview, isNew, lagMs }) : text);
     return outcome === 'declined' ? EXIT.otherwise : EXIT.ok;
   });
 }
@@ -99,12 +111,12 @@ async function carryOut(
   registers: RegisterClient,
   rule: Retirement,
   mark: Mark,
-  { dryRun, yes }: RetireFlags,
-): Promise<{ readonly outcome: keyof typeof SENTENCES; readonly isNew?: boolean }> {
+  { dryRun, yes, by }: RetireFlags,
+): Promise<{ readonly outcome: keyof typeof SENTENCES } & Partial<RetireOutcome>> {
   if (dryRun) return { outcome: 'dry-run' };
   if (!yes && !stopsMark(rule) && !(await isConfirmed())) return { outcome: 'declined' };
-  const { isNew } = await registers.retire(rule.name, mark);
-  return { outcome: stopsMark(rule) ? 'stopped' : 'retired', isNew };
+  const result = await registers.retire(rule.name, { ...mark, by: by || localSender() });
+  return { outcome: stopsMark(rule) ? 'stopped' : 'retired', ...result };
 }
 
 function stopsMark(rule: Retirement): boolean {
@@ -127,7 +139,7 @@ function checkedRule(name: string, mark: Mark): Retirement {
   );
 }
 
-/** Counts and prints the covered registers. With `--yes`, a user that may not list them goes without. */
+/** Prints the count and the warnings. Retiring goes on without them, because it is the way out of a full disk. */
 async function showPreview(
   registers: RegisterClient,
   rule: Retirement,
@@ -137,11 +149,17 @@ async function showPreview(
   try {
     const preview = await registers.retire(rule.name, { ...mark, dryRun: true });
     await tell(describePreview(preview), flags);
-    if (preview.covered === 0) say(`stele: warning: ${await warningOf(registers, rule)}`);
+    for (const warning of preview.warnings ?? []) say(`stele: warning: ${warning}`);
     return preview;
   } catch (error) {
-    if (!flags.yes || flags.dryRun || !RefusedError.is(error) || error.status !== 403) throw error;
-    say('stele: NATS does not permit this user to list the registers, so they are not counted.');
+    const mayGoOn = !flags.dryRun && (flags.yes || process.stdin.isTTY);
+    if (!mayGoOn || !(RefusedError.is(error) || UnavailableError.is(error))) throw error;
+    const isDenied = RefusedError.is(error) && error.status === 403;
+    say(
+      isDenied
+        ? 'stele: NATS does not permit this user to list the registers, so they are not counted.'
+        : `stele: warning: It could not count the registers, and goes on without. ${error.message}`,
+    );
     return undefined;
   }
 }

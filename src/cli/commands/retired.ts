@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
 import { BadInputError } from '../../contract/errors.ts';
-import { problemWithName } from '../../contract/names.ts';
+import { problemWithRetiredName, Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT } from '../failure.ts';
@@ -13,12 +13,14 @@ import { answersOf } from '../status/report.ts';
 const MORE = `
 The first table has the rules of \`stele retire\`, and the second the stores. With a name, both are
 about the rules for that name, for names below it, and those that cover it. An observer or a learner
-that is down is not shown.
+that is down is not shown. A name counts as erased only if it is retired itself: for the name of a
+mark, isCoveredErased of --json says whether all that the rules cover is erased.
 
 This user needs permission to publish on $SRV.STATS.register, _register.*.pull and
 _register.*.stream.check. A line says how far the stream of decisions is erased, if there is one.
 
 Columns:
+  made, by     when the rule was last requested, and what the request said of its sender
   state        erased; erasing; behind, if it lacks some of the rules; or down
   applied      how many changes of the rules the store has applied
   erased       for how many of these changes it has erased all values
@@ -28,7 +30,7 @@ Columns:
 Examples:
   stele retired
   stele retired users.17
-  stele retired users.17 --json | jq '.isRetired and .isErased'
+  stele retired users.17 --json | jq .isErased
 
 Exit codes:
   0  the rules were printed, whether or not all is erased
@@ -44,7 +46,7 @@ export function addRetiredCommand(program: Command): void {
   const command = program
     .command('retired')
     .description('Show the retired names, and how far each store has erased them')
-    .argument('[name]', 'show only the rules that concern this name', checked(problemWithName))
+    .argument('[name]', 'show only the rules that concern this name', checked(problemWithRetiredName))
     .addOption(timeoutOption('members to answer', STATUS_TIMEOUT_MS))
     .option('--json', 'print the rules and the stores as JSON')
     .addHelpText('after', MORE)
@@ -55,14 +57,20 @@ export function addRetiredCommand(program: Command): void {
 async function retired(name: string | undefined, flags: RetiredFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
   const { memberSource } = await import('../journal/pull.ts');
-  const { entriesAt, listRules } = await import('../retirement/rule-list.ts');
+  const { takeRules } = await import('../journal/entries.ts');
+  const { listRules, withEarlierMoves } = await import('../retirement/rule-list.ts');
   const { streamProgressOf } = await import('../stream/erasure.ts');
   return await withConnection(flags, async (connection) => {
-    const answers = await statusesOf(connection, flags);
+    const before = await statusesOf(connection, flags);
     const entriesOf = ({ retirement }: ServiceStatus) => retirement?.entries ?? 0;
-    const fullest = answers.reduce((a, b) => ((entriesOf(b) - entriesOf(a) || b.epoch - a.epoch) > 0 ? b : a));
-    const log = entriesAt(memberSource(connection, subjectsOf(flags.prefix), fullest), entriesOf(fullest));
-    const list = await listRules(log, Date.now(), name);
+    const fullest = before.reduce((a, b) => ((entriesOf(b) - entriesOf(a) || b.epoch - a.epoch) > 0 ? b : a));
+    const source = memberSource(connection, subjectsOf(flags.prefix), fullest);
+    const table = new Retirements();
+    await takeRules(source, table, entriesOf(fullest));
+    const listed = listRules(table, Date.now(), name);
+    const list = name === undefined ? listed : await withEarlierMoves(listed, name, source);
+    // If the rules are later than the statuses, all stores would seem to be behind.
+    const answers = list.entries > entriesOf(fullest) ? await statusesOf(connection, flags) : before;
     const stream =
       list.entries === 0 ? undefined : await streamProgressOf(connection, subjectsOf(flags.prefix), answers, list);
     const overview = overviewOf(list, answers, stream);

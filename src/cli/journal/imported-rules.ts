@@ -3,17 +3,20 @@ import type { RegisterClient } from '../../client/index.ts';
 import { eachOf } from '../../client/many.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
-import { coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';
+import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { say } from '../output.ts';
+import { localSender } from '../retirement/sender.ts';
 import { formatRule, markOf } from './rule-lines.ts';
 
 /** The most rules, and the most registers, that a message names. */
 const SHOWN_MAX = 5;
 /** A request that members refuse for its unknown field. The answer shows that NATS permits the subject. */
 const PROBE = '{"probe":true}';
+/** Part of the answer of a member before 0.3.0, which has only the wider form of a time mark. */
+const UNKNOWN_STRICT = 'no option "strict"';
 
 interface ImportTarget {
   readonly registers: RegisterClient;
@@ -28,6 +31,7 @@ interface ImportTarget {
 export class ImportedRules {
   readonly #target: ImportTarget;
   readonly #applied = new Retirements();
+  readonly #sender = asSender(`import by ${localSender()}`);
 
   constructor(target: ImportTarget) {
     this.#target = target;
@@ -54,15 +58,32 @@ export class ImportedRules {
   async apply(lines: readonly Retirement[], meaning: string): Promise<void> {
     const rules = this.#reduced(lines);
     if (rules.length === 0) return;
-    const { registers, mayErase } = this.#target;
+    const { mayErase } = this.#target;
     await forAll(rules, ({ name }) => this.#probe(name, meaning));
     if (!mayErase) await this.#requireNoRegisters(rules, meaning);
     const shown = rules.slice(0, SHOWN_MAX).map((rule) => `\n  ${formatRule(rule).trimEnd()}`);
     say(
       `stele: retiring names in this cluster for ever, by the rules in the input (${rules.length}):${shown.join('')}`,
     );
-    await forAll(rules, (rule) => registers.retire(rule.name, markOf(rule)));
+    // A keep takes the form of its mark, so it comes last.
+    for (const areKeeps of [false, true]) {
+      const some = rules.filter(({ kind }) => (kind === 'keep') === areKeeps);
+      await forAll(some, (rule) => this.#retire(rule));
+    }
     this.#applied.apply(rules);
+  }
+
+  /** Asks for a time mark in the form that it had, so that it closes the same names. */
+  async #retire(rule: Retirement): Promise<void> {
+    const options = { ...markOf(rule), by: this.#sender };
+    const retire = (form?: object) => this.#target.registers.retire(rule.name, { ...options, ...form });
+    if (rule.kind !== 'time') return void (await retire());
+    await retire({ strict: rule.isStrict === true }).catch((error: unknown) => {
+      if (!RefusedError.is(error) || !error.message.includes(UNKNOWN_STRICT)) throw error;
+      if (!rule.isStrict) return retire();
+      const what = `The mark of ${rule.name} is strict, and a member runs a release before 0.3.0, which cannot apply it. Upgrade the members, and run the import again.`;
+      throw new RefusedError(409, what, error);
+    });
   }
 
   /** Keeps the last word on each mark, and stops only a `keep` that this import has started. */
@@ -95,7 +116,10 @@ export class ImportedRules {
     // A mark that moved during the export covers no more than its `keep`, which is in force already.
     const fresh = rules.filter(({ kind, name }) => kind !== 'time' || !this.#applied.keeps.has(name));
     const table = new Retirements();
-    table.apply(fresh.map((rule) => markAt(rule, Date.now())));
+    table.apply(fresh);
+    // A keep without a mark makes a new one, which may get either form.
+    const isStrict = (name: string) => this.#applied.isStrict(name) ?? table.isStrict(name);
+    table.apply(fresh.map((rule) => markAt(rule, Date.now(), isStrict(rule.name))));
     const covered: string[] = [];
     for await (const name of namesNear(this.#target.registers, fresh)) {
       if (table.covers(name) && covered.push(name) === SHOWN_MAX) break;

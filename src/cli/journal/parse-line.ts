@@ -3,7 +3,7 @@ import { assertNoMisspelt, isKnownField, shownField } from '../../contract/entry
 import { bytesOfBase64, parseJsonBytes } from '../../contract/json-bytes.ts';
 import { memberSlices } from '../../contract/json-slices.ts';
 import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
-import { parseRetirement, type Retirement } from '../../contract/retirement.ts';
+import { parseRetirement, problemWithRepeats, type Retirement } from '../../contract/retirement.ts';
 import { asError } from '../../contract/thrown.ts';
 import { firstForeignByte } from '../byte-lines.ts';
 import { faultInJson } from './json-fault.ts';
@@ -53,12 +53,12 @@ export function parseLine(line: Buffer): Line | string | undefined {
   });
   if (repeated !== undefined) return `it has the field ${shownField(repeated)} more than once. Delete one.`;
   const fields = json.value as Fields;
-  if ('retire' in fields && !('register' in fields)) return ruleOf(fields);
+  if ('retire' in fields && !('register' in fields)) return ruleOf(fields, json.text);
   return problemWithSpelling(fields) ?? registerOf(fields, valueText);
 }
 
-function ruleOf({ retire: name, ...mark }: Fields): Retirement | string {
-  const rule = parseRetirement(name, mark);
+function ruleOf({ retire: name, ...mark }: Fields, text: string): Retirement | string {
+  const rule = problemWithRepeats(text) ?? parseRetirement(name, mark);
   return typeof rule === 'string' ? `it has the field "retire", but is no rule either. ${rule}` : rule;
 }
 

@@ -1,18 +1,21 @@
+import { showKeep } from '../../contract/mark-words.ts';
 import { problemWithName } from '../../contract/names.ts';
 import { type Retirement, Retirements } from '../../contract/retirement.ts';
-import { showKeep } from '../retirement/words.ts';
 
-/* The rules of retirement in an export. A rule is a line with the name and the body of a request to retire it. */
+/*
+ * The rules of retirement in an export. A rule is a line with the name and the body of a request to retire it. The line of a
+ * strict mark says so, and releases before 0.3.0 refuse it for that field. A time without it has the wider meaning.
+ */
 
 /** Returns the body of the request that makes a rule. */
-export function markOf(rule: Retirement): { readonly before?: string; readonly keep?: string } {
+export function markOf(rule: Retirement): { readonly before?: string; readonly keep?: string; readonly strict?: true } {
   switch (rule.kind) {
     case 'name':
       return {};
     case 'number':
       return { before: `${rule.stem}${rule.before}` };
     case 'time':
-      return { before: new Date(rule.before).toISOString() };
+      return { before: new Date(rule.before).toISOString(), ...(rule.isStrict && { strict: true }) };
     case 'keep':
       return { keep: rule.keepMs === null ? 'forever' : showKeep(rule.keepMs) };
   }
@@ -24,11 +27,12 @@ export function formatRule(rule: Retirement): string {
 
 /**
  * Returns the rules that an export of a pattern has yet to write, and adds them to `written`. A `keep` that the cluster
- * has stopped since is stopped in the export too.
+ * has stopped since is stopped in the export too. Its mark shows that it was this cluster's: the file may also have the
+ * rules of other groups.
  */
 export function rulesToWrite(rules: Retirements, pattern: string, written: Retirements): readonly Retirement[] {
   const stopped = [...written.keeps.keys()]
-    .filter((name) => !rules.keeps.has(name))
+    .filter((name) => rules.markOf(name) !== undefined && !rules.keeps.has(name))
     .map((name): Retirement => ({ kind: 'keep', name, keepMs: null }));
   const fresh: Retirement[] = [];
   for (const whole of [...rules.rules(), ...stopped]) {

@@ -1,3 +1,4 @@
+import { counted, showKeep, showTime } from '../../contract/mark-words.ts';
 import { runbookOf } from '../../contract/runbook.ts';
 import type { RetirementStatus, ServiceStatus } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
@@ -6,7 +7,12 @@ import { isObserver, reportOf } from '../status/report.ts';
 import { columnsOf, showDuration } from '../status/table.ts';
 import type { StreamProgress } from '../stream/erasure.ts';
 import type { ListedRule, RuleList } from './rule-list.ts';
-import { counted, showKeep, showTime } from './words.ts';
+import { showMade } from './words.ts';
+
+type Answer = ServiceStatus & { readonly version?: string };
+
+/** All releases before 0.2.0 report this version. */
+const VERSION_WITHOUT_RULES = '0.1.0';
 
 /** The progress of one store. Its numbers are absent if it did not answer. */
 interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLagMs'>> {
@@ -14,6 +20,8 @@ interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLa
   readonly role: 'member' | 'observer' | 'learner';
   /** `behind` if it lacks some of the listed rules. */
   readonly state: 'erased' | 'erasing' | 'behind' | 'down';
+  /** The reason why it will never erase, as a sentence. */
+  readonly problem?: string;
 }
 
 /** The rules of a cluster, and how far its stores have erased. `--json` prints this object. */
@@ -23,6 +31,8 @@ export interface Overview extends RuleList {
   /** Whether a majority serves. Otherwise rules may be missing. */
   readonly quorum: boolean;
   /** Whether every member, and every observer and learner that answered, and the stream have erased what the listed rules cover. */
+  readonly isCoveredErased: boolean;
+  /** The same, but false for a name that is not retired. */
   readonly isErased: boolean;
   readonly stores: readonly StoreProgress[];
   /** The stream of decisions, if there is one. */
@@ -30,7 +40,7 @@ export interface Overview extends RuleList {
 }
 
 /** Combines the rules with the answers of the stores of one cluster, at least one. */
-export function overviewOf(list: RuleList, answers: readonly ServiceStatus[], stream?: StreamProgress): Overview {
+export function overviewOf(list: RuleList, answers: readonly Answer[], stream?: StreamProgress): Overview {
   const { cluster, prefix, quorum, members } = reportOf(answers);
   // A learner may run under the name of a member that is down.
   const silent = [...new Set(members.map(({ member }) => member))].filter(
@@ -42,12 +52,16 @@ export function overviewOf(list: RuleList, answers: readonly ServiceStatus[], st
     ...answers.map((answer) => progressOf(answer, list.entries)),
     ...silent.map((member): StoreProgress => ({ member, role: 'member', state: 'down' })),
   ];
-  const isErased =
-    quorum && (list.entries === 0 || [...stores, ...(stream ? [stream] : [])].every(({ state }) => state === 'erased'));
-  return { cluster, prefix, quorum, isErased, stores, ...(stream && { stream }), ...list };
+  const isCoveredErased =
+    quorum &&
+    (list.entries === 0
+      ? list.isRetired === undefined
+      : [...stores, ...(stream ? [stream] : [])].every(({ state }) => state === 'erased'));
+  const isErased = isCoveredErased && list.isRetired !== false;
+  return { cluster, prefix, quorum, isErased, isCoveredErased, stores, ...(stream && { stream }), ...list };
 }
 
-function progressOf(answer: ServiceStatus, needed: number): StoreProgress {
+function progressOf(answer: Answer, needed: number): StoreProgress {
   const { entries = 0, erasedEntries = 0, erasedRegisters = 0, freedBytes = 0 } = answer.retirement ?? {};
   const nonVoter = isObserver(answer) ? 'observer' : 'learner';
   const unfinished = entries < needed ? 'behind' : 'erasing';
@@ -59,6 +73,9 @@ function progressOf(answer: ServiceStatus, needed: number): StoreProgress {
     erasedEntries,
     erasedRegisters,
     freedBytes,
+    ...(answer.version === VERSION_WITHOUT_RULES && {
+      problem: `${answer.member} runs a release before 0.2.0, which knows no rules: it keeps retired values, and gives them out. Upgrade it, or stop it and delete its store.`,
+    }),
   };
 }
 
@@ -67,7 +84,8 @@ export function describeOverview(overview: Overview, name: string | undefined): 
   const { cluster, prefix, rules, stores, stream, isRetired } = overview;
   const heading = `cluster ${cluster}, prefix ${prefix}: ${counted(rules.length, 'rule')}`;
   const title = name === undefined ? heading : `${heading} for ${name}, which is ${isRetired ? '' : 'not '}retired`;
-  if (rules.length === 0) return title;
+  const problems = stores.flatMap(({ problem }) => problem ?? []);
+  if (rules.length === 0) return [title, ...problems].join('\n\n');
   const ofStores = stores.map(({ member, role, state, entries, erasedEntries, erasedRegisters, freedBytes }) => [
     member,
     role,
@@ -78,22 +96,29 @@ export function describeOverview(overview: Overview, name: string | undefined): 
   const isOverdue = rules.some(({ overdueMs }) => overdueMs !== undefined);
   return [
     title,
-    columnsOf([['name', 'retired'], ...rules.map((rule) => [rule.name, extentOf(rule)])], () => false).join('\n'),
+    columnsOf([['name', 'retired', 'made', 'by'], ...rules.map(rowOf)], () => false).join('\n'),
     columnsOf([headings, ...ofStores], (column) => column > 2).join('\n'),
+    ...problems,
     ...(stream === undefined ? [] : [streamLine(stream)]),
     ...(isOverdue ? [`A mark is overdue by this machine's clock. See ${runbookOf('mark-stuck')}`] : []),
-    erasureLine(overview),
+    erasureLine(overview, name),
   ].join('\n\n');
+}
+
+function rowOf(rule: ListedRule): string[] {
+  const { name, made } = rule;
+  return [name, extentOf(rule), made === undefined ? '-' : showMade(made), made?.by ?? '-'];
 }
 
 function extentOf(rule: ListedRule): string {
   if (rule.kind === 'name') return 'all';
   if (rule.kind === 'number') return `before ${rule.stem}${rule.before}`;
-  const { before, keepMs, overdueMs } = rule;
+  const { before, keepMs, overdueMs, isStrict } = rule;
   return [
     `before ${showTime(before)}`,
     ...(keepMs === undefined ? [] : [`keep ${showKeep(keepMs)}`]),
     ...(overdueMs === undefined ? [] : [`overdue by ${showDuration(overdueMs)}`]),
+    ...(isStrict ? [] : ['not strict']),
   ].join(', ');
 }
 
@@ -105,8 +130,10 @@ function streamLine({ state, erasedEntries, problem, remains = [] }: StreamProgr
   return [`${summary}. Readers no longer get the values, but files may have them:`, ...places].join('\n');
 }
 
-function erasureLine({ isErased, stores, stream }: Overview): string {
+function erasureLine({ isErased, isCoveredErased, stores, stream }: Overview, name: string | undefined): string {
   if (isErased) return 'erased: yes, at every store above';
+  if (isCoveredErased)
+    return `erased: only what these rules cover, at every store above. ${name} itself is not retired`;
   const unfinished = stores.flatMap(({ member, state }) => (state === 'erased' ? [] : `${member} is ${state}`));
   if (stream !== undefined && stream.state !== 'erased') unfinished.push(`the stream is ${stream.state}`);
   return `erased: no, ${unfinished.join(', ') || 'there is no quorum'}`;

@@ -1,14 +1,17 @@
 import { isWithin } from '../../contract/names.ts';
+import { coverOf } from '../../contract/retirement.ts';
 import type { Source } from '../../follow/source.ts';
-import { broken } from '../../protocol/invariant.ts';
+import { JOURNAL_START } from '../../formats/journal.ts';
 import { stepOf } from '../../protocol/marks.ts';
-import { type Retirement, Retirements } from '../../protocol/retirement.ts';
-import { decodeEntry } from '../../protocol/retirement-log.ts';
-import { pullEntries } from '../journal/entries.ts';
+import type { Retired, Retirement, RuleOfKind } from '../../protocol/retirement.ts';
+import { decodeEntry, entriesAfter } from '../../protocol/retirement-log.ts';
 import { MARK_LAG_MS_MAX } from '../status/report.ts';
 
+/** The most moves of a mark that are searched for the one that retired a name. */
+const EARLIER_ENTRIES_MAX = 256;
+
 /** A rule that is in force. A time mark that the members move has `keepMs`, and `overdueMs` if it is late. */
-export type ListedRule = Exclude<Retirement, { kind: 'keep' }> & {
+export type ListedRule = RuleOfKind<'name' | 'number' | 'time'> & {
   readonly keepMs?: number;
   readonly overdueMs?: number;
 };
@@ -22,49 +25,50 @@ export interface RuleList {
   readonly isRetired?: boolean;
 }
 
-/** Reads the first entries of the log of retirement from a store that has applied them. */
-export async function* entriesAt(source: Source, count: number): AsyncGenerator<readonly Retirement[]> {
-  for await (const { registers } of pullEntries(source, 0, count)) {
-    for (const { accepted } of registers)
-      yield decodeEntry(accepted?.proposal.value ?? broken('A decided entry has no value'));
+/**
+ * Lists the rules of a table.
+ * @param name keeps only the rules for this name or for names below it, and those that cover it.
+ */
+export function listRules(table: Retired, nowMs: number, name?: string): RuleList {
+  const concerns = (rule: Retirement) => name === undefined || isWithin(name, rule.name) || covers(rule, name);
+  const rules: ListedRule[] = [];
+  for (const group of table.groups(0)) {
+    const keep = group.find((rule) => rule.kind === 'keep');
+    for (const rule of group) if (rule.kind !== 'keep' && concerns(rule)) rules.push(withKeep(rule, keep, nowMs));
   }
+  rules.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
+  const latest = rules.reduce((last, { entry = 0 }) => Math.max(last, entry), name === undefined ? table.entries : 0);
+  if (name === undefined) return { rules, entries: latest };
+  // Once a name is retired, later entries erase nothing more of it.
+  const retiring = rules.filter((rule) => covers(rule, name)).map(({ entry = latest }) => entry);
+  return { rules, entries: Math.min(latest, ...retiring), isRetired: table.covers(name) };
 }
 
 /**
- * Lists the rules of a log.
- * @param name keeps only the rules for this name or for names below it, and those that cover it.
+ * Lowers the entries that a retired name needs, if its mark has moved on since. Otherwise a name would count as erased
+ * only at the moments when the stores have caught up with the last move. It reads one page of the log.
  */
-export async function listRules(
-  log: AsyncIterable<readonly Retirement[]> | Iterable<readonly Retirement[]>,
-  nowMs: number,
-  name?: string,
-): Promise<RuleList> {
-  const table = new Retirements();
-  const concerns = (rule: Retirement) => name === undefined || isWithin(name, rule.name) || covers(rule, name);
-  let entries = 0;
-  for await (const rules of log) {
-    // Once a name is retired, later entries erase nothing more of it.
-    const wasRetired = name !== undefined && table.covers(name);
-    table.apply(rules);
-    if (!wasRetired && rules.some(concerns)) entries = table.entries;
-  }
-  const rules = [...table.rules()]
-    .flatMap((rule) => (rule.kind !== 'keep' && concerns(rule) ? withKeep(rule, table, nowMs) : []))
-    .sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
-  return { rules, entries, ...(name !== undefined && { isRetired: table.covers(name) }) };
+export async function withEarlierMoves(list: RuleList, name: string, source: Source): Promise<RuleList> {
+  const { entries, isRetired, rules } = list;
+  if (!isRetired || entries <= 1 || rules.every(({ kind }) => kind === 'name')) return list;
+  // The latest come first, because a page may not have room for all.
+  const names = entriesAfter(Math.max(0, entries - 1 - EARLIER_ENTRIES_MAX), entries - 1).reverse();
+  const { registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true, names });
+  const first = registers.findLast(
+    ({ decided, accepted }) =>
+      decided && accepted && decodeEntry(accepted.proposal.value).some((rule) => covers(rule, name)),
+  );
+  return first === undefined ? list : { ...list, entries: entries - 1 - names.indexOf(first.name) };
 }
 
 function covers(rule: Retirement, name: string): boolean {
-  if (!isWithin(rule.name, name)) return false;
-  const alone = new Retirements();
-  alone.apply([rule]);
-  return alone.covers(name);
+  return rule.kind !== 'keep' && isWithin(rule.name, name) && coverOf(rule, 0)(name);
 }
 
-function withKeep(rule: ListedRule, table: Retirements, nowMs: number): ListedRule {
-  const keepMs = table.keeps.get(rule.name);
-  // The members do not move the mark of a retired name.
-  if (rule.kind !== 'time' || keepMs === undefined || table.covers(rule.name)) return rule;
+function withKeep(rule: ListedRule, keep: RuleOfKind<'keep'> | undefined, nowMs: number): ListedRule {
+  if (rule.kind !== 'time' || keep === undefined || keep.keepMs === null) return rule;
+  const { keepMs, made } = keep;
   const overdueMs = nowMs - keepMs - stepOf(keepMs) - rule.before;
-  return { ...rule, keepMs, ...(overdueMs > MARK_LAG_MS_MAX && { overdueMs }) };
+  const isLater = made !== undefined && made.atMs > (rule.made?.atMs ?? 0);
+  return { ...rule, ...(isLater && { made }), keepMs, ...(overdueMs > MARK_LAG_MS_MAX && { overdueMs }) };
 }
