@@ -62,7 +62,8 @@ export interface Listing {
 export type Rule =
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'number'; readonly name: string; readonly stem: string; readonly before: number }
-  | { readonly kind: 'time'; readonly name: string; readonly before: number }
+  /** A mark is strict unless it says otherwise. */
+  | { readonly kind: 'time'; readonly name: string; readonly before: number; readonly isStrict?: boolean }
   | { readonly kind: 'keep'; readonly name: string; readonly keepMs: number | null };
 
 /** One request of an operator to retire names. */

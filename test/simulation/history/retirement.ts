@@ -23,7 +23,7 @@ export function timeOf(token: string): number {
 export function covers(rule: Rule, name: string): boolean {
   if (!name.startsWith(`${rule.name}.`)) return rule.kind === 'name' && name === rule.name;
   const [token = ''] = name.slice(rule.name.length + 1).split('.');
-  if (rule.kind === 'time') return timeOf(token) < rule.before;
+  if (rule.kind === 'time') return timeOf(token) < rule.before && (rule.isStrict === false || !/^\d+$/.test(token));
   if (rule.kind !== 'number') return rule.kind === 'name';
   const digits = token.startsWith(rule.stem) ? token.slice(rule.stem.length) : '';
   return /^\d+$/.test(digits) && Number(digits) < rule.before;

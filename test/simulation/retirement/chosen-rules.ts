@@ -4,6 +4,13 @@ import { covers } from '../history/retirement.ts';
 
 const ENTRY = '_retired.';
 
+type Stored = Rule | { readonly kind: 'strict'; readonly before: number; readonly names: readonly string[] };
+
+function rulesOf(stored: Stored): readonly Rule[] {
+  if (stored.kind === 'strict') return stored.names.map((name) => ({ kind: 'time', name, before: stored.before }));
+  return [stored.kind === 'time' ? { ...stored, isStrict: false } : stored];
+}
+
 /** The log of retirement as it is really chosen, whoever knows of it. It shares no rule with the code under test. */
 export class ChosenRules {
   readonly #log: (readonly Rule[])[] = [];
@@ -17,7 +24,7 @@ export class ChosenRules {
   /** Notes the chosen value of a register. Returns its rules if it is the next entry of the log. */
   onChosen(name: string, value: string): readonly Rule[] | undefined {
     if (name !== `${ENTRY}${this.entries + 1}`) return undefined;
-    const rules: readonly Rule[] = JSON.parse(value);
+    const rules = (JSON.parse(value) as readonly Stored[]).flatMap(rulesOf);
     this.#log.push(rules);
     return rules;
   }

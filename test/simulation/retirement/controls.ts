@@ -10,6 +10,8 @@ import {
   erasureBeforeATakeover,
   erasureDuringATransfer,
   oneClockAhead,
+  PADDED,
+  paddedNumberBelowAKeep,
   ruleInAnEndedEpoch,
   writeAtAMemberWithoutTheRule,
 } from '../scenarios/retirement.ts';
@@ -24,6 +26,16 @@ export const RETIREMENT_CONTROLS: readonly Control[] = [
       },
     },
     scenario: crashWhileSavingARule,
+  },
+  {
+    name: 'a store that erases by the wider form of a strict mark',
+    tampering: {
+      beforeSave: (disk, changes) => {
+        const hasRule = changes.some(({ name, after }) => name === '_retired.1' && after.decided);
+        if (hasRule && disk.member === 'n2') erase(disk, [PADDED]);
+      },
+    },
+    scenario: paddedNumberBelowAKeep,
   },
   {
     name: 'an acceptor that votes on a retired name',

@@ -1,3 +1,4 @@
+import type { RetireResult } from '../../../src/contract/retirement.ts';
 import type { Dice } from '../dice.ts';
 import type { RetireCall, Rule } from '../history/history.ts';
 import { timeOf, ulidOf } from '../history/retirement.ts';
@@ -7,6 +8,8 @@ import { START_MS } from './wall-clock.ts';
 
 /** The name below which registers have a time. */
 const TIMED = 'pay';
+/** The name whose time mark is requested in the wider form, as an import of an earlier release's rules does. */
+const WIDE = 'wide';
 const YEAR_MS = 365 * 86_400_000;
 /** The number of latest operations whose registers an operator picks from. */
 const RECENT = 30;
@@ -18,8 +21,8 @@ export function retire(world: World, { life, process, member }: Host, rule: Rule
   rulesJudge.requests.push(call);
   trace.note(`${member} is asked to retire ${JSON.stringify(rule)}`);
   return new Promise((resolve) => {
-    const end = ({ outcome }: Required<Pick<RetireCall, 'outcome'>>) => {
-      if (call.outcome !== undefined) return;
+    const end = ({ outcome }: Pick<RetireResult, 'outcome'>) => {
+      if (call.outcome !== undefined || outcome === 'dry-run') return;
       timeline.cancel(timer);
       call.outcome = outcome;
       call.returnedAt = world.instant();
@@ -38,6 +41,12 @@ export function drawClockError(dice: Dice): number {
   return dice.between(-1, 1) * dice.pick([0, 2_000, 2_000, 60_000, YEAR_MS]);
 }
 
+/** Returns a name with a ULID. Some have a padded number instead, which only a wider mark takes for a time. */
+function timedName(timeMs: number, index: number): string {
+  if (index % 15 !== 0) return `${TIMED}.${ulidOf(timeMs, index)}`;
+  return `${index % 2 === 0 ? TIMED : WIDE}.${ulidOf(0, index)}`;
+}
+
 /** Retires the registers that clients are working on, at any moment and at any member. */
 export class Operator {
   readonly #world: World;
@@ -52,12 +61,12 @@ export class Operator {
     this.#dice = dice;
   }
 
-  /** Names the register of a client's next operation. If names are retired, every third one has a time. */
+  /** Names the register of a client's next operation. If names are retired, every third one has a time, or looks so. */
   nameOf(index: number): string {
     const { options, timeline } = this.#world;
     this.#recent = [...this.#recent.slice(1 - RECENT), index];
     if (options.faults.retireMeanMs === 0 || index % 3 !== 0) return `register.${index}`;
-    const name = this.#timed.get(index) ?? `${TIMED}.${ulidOf(START_MS + timeline.nowMs - 1_000, index)}`;
+    const name = this.#timed.get(index) ?? timedName(START_MS + timeline.nowMs - 1_000, index);
     this.#timed.set(index, name);
     return name;
   }
@@ -93,6 +102,8 @@ export class Operator {
     if (kind < 0.45) return { kind: 'number', name: 'register', stem: '', before: index + dice.below(2) };
     if (kind < 0.5) return { kind: 'time', name: TIMED, before: START_MS + Math.round(drawClockError(dice)) };
     const name = this.nameOf(dice.pick(this.#recent));
+    if (kind > 0.97)
+      return { kind: 'time', name: WIDE, before: START_MS + Math.floor(dice.between(0, 1_000)), isStrict: false };
     if (kind > 0.75 || !name.startsWith(TIMED)) return { kind: 'name', name };
     return { kind: 'time', name: TIMED, before: timeOf(name.slice(TIMED.length + 1)) + dice.below(2) };
   }

@@ -156,3 +156,19 @@ export const allClocksJump: Scenario = async (scene) => {
   for (const { wallClock } of scene.world.hosts) wallClock.set(YEAR_MS);
   await scene.pass(3_000);
 };
+
+/** A number that looks like a ULID of 1970. */
+export const PADDED = `pay.${'17'.padStart(26, '0')}`;
+
+/** n1 and n2 choose a value for a name that a strict mark leaves open. Then n2 answers a read together with n3. */
+export const paddedNumberBelowAKeep: Scenario = async (scene) => {
+  await scene.start();
+  scene.isolate('n3');
+  await scene.write('n1', PADDED, 'x');
+  await scene.retire('n1', KEEP);
+  scene.lose({ kind: 'pull' });
+  scene.world.network.heal();
+  scene.isolate('n1');
+  await scene.restart('n2');
+  await scene.read('n3', PADDED);
+};
