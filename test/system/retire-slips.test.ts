@@ -68,6 +68,15 @@ test('the log and the list of rules say when a rule was made, and by whom', asyn
   await expect.poll(log).toMatch(/has erased from its store the retired by\.1 /);
 });
 
+test('the list of rules takes one pull, and reads none of the log', async () => {
+  const pulls: unknown[] = [];
+  const tap = cluster.connection.subscribe('_register.n1.pull', { callback: (_, pull) => pulls.push(pull.json()) });
+  await cluster.connection.flush();
+  expect(await stele('retired')).toMatchObject({ code: 0, stdout: said(/by\.1 +all +20\S+Z +ticket-7/) });
+  await tap.drain();
+  expect(pulls).toMatchObject([{ table: 0 }]);
+});
+
 test('a keep that is shortened while its mark lags says so', async () => {
   await stele('retire lags --keep 7d --yes');
   await restartWith('const { now } = Date; Date.now = () => now() + 3 * 86_400_000;');
@@ -78,12 +87,14 @@ test('a keep that is shortened while its mark lags says so', async () => {
 test('on a nearly full disk it retires without a count', async () => {
   await restartWith(`import fs from "node:fs/promises"; import { syncBuiltinESMExports } from "node:module";
     fs.statfs = async () => ({ bavail: 1, bsize: 4096, blocks: 1e6 }); syncBuiltinESMExports();`);
-  // The index keeps fewer names in memory.
-  const entries = Array.from({ length: 40_000 }, (_, at) => ({ name: `old.${at}`, value: 1 }));
-  await createRegisters(cluster.connection, { timeoutMs: 60_000 }).writeMany(entries);
-  await expect
-    .poll(() => stele('retire old --dry-run', '2000'))
-    .toMatchObject({ code: 3, stderr: said(/index of names/) });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
+  // The index of names needs the disk only once it has too many for its memory.
+  let dry = await stele('retire old --dry-run');
+  for (let from = 0; from < 200_000 && !dry.stderr.includes('index of names'); from += 25_000) {
+    await registers.writeMany(Array.from({ length: 25_000 }, (_, at) => ({ name: `old.${from + at}`, value: 1 })));
+    dry = await stele('retire old --dry-run', '3000');
+  }
+  expect(dry).toMatchObject({ code: 3, stderr: said(/index of names/) });
   await expect
     .poll(() => stele('retire old --yes', '2000'))
     .toMatchObject({ code: 0, stderr: said(/could not count.*index of names/) });
