@@ -186,7 +186,7 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
    * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`.
    * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
-   * a member runs an earlier release (409), or the limit of rules is reached (413).
+   * a member or an observer runs an earlier release (409), or the limit of rules is reached (413).
    * @throws UnknownOutcomeError if there was no certain answer. Call it again.
    * @example
    * await registers.retire('orders.2024'); // that name, and all below it
@@ -194,10 +194,10 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    */
   retire(name: string, options?: RetireOptions & { readonly dryRun?: false | undefined }): Promise<RetireOutcome>;
   /**
-   * Counts the registers that a rule would retire, and changes nothing. It needs the right to list them, and throws the
-   * errors of `list`.
+   * Counts the registers that a rule would retire, says what looks wrong, and changes nothing. It needs the right to list
+   * them, and throws the errors of `list`. For a time mark it also asks the members, if this user may retire.
    * @example
-   * const { covered, examples } = await registers.retire('pay', { keep: '7d', dryRun: true });
+   * const { covered, warnings = [] } = await registers.retire('pay', { keep: '7d', dryRun: true });
    */
   retire(name: string, options: RetireOptions & { readonly dryRun: true }): Promise<RetirePreview>;
   /** Does either, as `dryRun` says. */
