@@ -32,7 +32,7 @@ import { watchDeletion } from '../store/deletion.ts';
 import { diskUsageOf } from '../store/files.ts';
 import { sqliteDriver } from '../store/sqlite/driver.ts';
 import { SCHEMA_VERSION } from '../store/sqlite/schema.ts';
-import { StreamPositionFile } from '../store/stream-position.ts';
+import type { SqliteStore } from '../store/sqlite-store.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
@@ -40,6 +40,8 @@ import type { SteleNode } from './stele-node.ts';
 
 /** How long to wait for the service to stop before the member drains, and for the other parts afterwards. */
 const END_MS = 450;
+/** The longest that a scrape waits for the store. */
+const MEASURE_MS = 250;
 
 /** The parsed options of a node. */
 interface ParsedNodeOptions {
@@ -59,14 +61,17 @@ export interface Machine {
   /** See `Ports.wallClock`. */
   readonly wallClock?: () => number;
   readonly positions: PositionFile;
+  /** Returns the bytes of the store that are free for reuse. */
+  readonly reusableBytes?: () => Promise<number>;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
   readonly watchDeletion: (onDeleted: (error: SteleError) => void) => () => void;
 }
 
-function realMachine(dataDir: string, { identity }: Store): Machine {
+export function realMachine(dataDir: string, store: SqliteStore): Machine {
   return {
     random: randomFraction,
-    positions: new StreamPositionFile(dataDir, identity.storeId),
+    positions: store.streamPosition,
+    reusableBytes: () => store.reusableBytes(),
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
   };
 }
@@ -82,7 +87,7 @@ export async function endAll(endings: Endings): Promise<void> {
 export async function assemble(
   { store, dataDir, settings, isObserver, jetstreamDomain, onRule, ...nats }: ParsedNodeOptions,
   endings: Endings,
-  machine = realMachine(dataDir, store),
+  machine: Machine,
 ): Promise<SteleNode> {
   const { member: id } = store.identity;
   const denials = new Denials({
@@ -130,6 +135,7 @@ export async function assemble(
     member,
     { settings, dataDir, connection: nats.connection },
     () => eraser.erasedEntries,
+    machine,
     endings,
   );
   const stream = new NatsDecisionsStream({
@@ -241,6 +247,7 @@ function observe(
   member: Epochs,
   { settings, dataDir, connection }: Pick<ParsedNodeOptions, 'settings' | 'dataDir' | 'connection'>,
   erasedInStream: () => number | undefined,
+  machine: Machine,
   endings: Endings,
 ): MemberMetrics {
   const metrics = new MemberMetrics({
@@ -250,6 +257,7 @@ function observe(
     build: { version: VERSION, node: process.version, schema: SCHEMA_VERSION },
     disk: () => diskUsageOf(dataDir).catch(() => undefined),
     erasedInStream,
+    reusableBytes: promptly(async () => await machine.reusableBytes?.()),
   });
   member.subscribe(metrics.events.hear);
   const pulse = {
@@ -275,6 +283,21 @@ function reportRules(member: Epochs, store: Store, clock: Clock, onRule: (report
   const reporter = new RuleReporter({ store, clock, report });
   member.listeners.on('committed', () => reporter.wake());
   return () => reporter.stop();
+}
+
+/** Makes a measurement that waits for commits answer with its last result if it is slow. A disk may hang. */
+function promptly<Result>(measure: () => Promise<Result>): () => Promise<Result | undefined> {
+  let last: Result | undefined;
+  let measuring: Promise<void> | undefined;
+  const renew = async () => {
+    last = await measure().catch(() => undefined);
+    measuring = undefined;
+  };
+  return async () => {
+    measuring ??= renew();
+    await within(measuring, MEASURE_MS);
+    return last;
+  };
 }
 
 /** Waits until a promise settles, or `waitMs` have passed. Never rejects. */

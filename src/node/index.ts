@@ -14,7 +14,7 @@ import type { KnownCluster } from '../protocol/membership.ts';
 import type { RuleReport } from '../retire/rule-reporter.ts';
 import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
-import { assemble, type Endings, endAll } from './assemble.ts';
+import { assemble, type Endings, endAll, realMachine } from './assemble.ts';
 import type { Nats2Connection } from './earlier-connection.ts';
 import { requireNoUnknownMember, requireSafeMigration } from './earlier-releases.ts';
 import type { SteleNode } from './stele-node.ts';
@@ -105,6 +105,7 @@ export async function createNode({
     return await assemble(
       { connection: nats, prefix, dataDir, settings: all, store, isObserver: observer, jetstreamDomain, onRule },
       endings,
+      realMachine(dataDir, store),
     );
   } catch (error) {
     await endAll(endings);

@@ -20,6 +20,8 @@ export interface Sources {
   readonly disk: () => Promise<Disk | undefined>;
   /** How far the stream of decisions is erased. Undefined unless this member has to erase one. */
   readonly erasedInStream?: () => number | undefined;
+  /** The bytes of the store that are free for reuse. Undefined if that is not known. */
+  readonly reusableBytes: () => Promise<number | undefined>;
 }
 
 interface Disk {
@@ -55,8 +57,8 @@ export class MemberMetrics {
 
   /** Returns all metrics in the text format of Prometheus. Every series has the labels `cluster` and `member`. */
   async text(): Promise<string> {
-    const { status, load, settings, build, disk } = this.#sources;
-    const usage = await disk();
+    const { status, load, settings, build, disk, reusableBytes } = this.#sources;
+    const [usage, reusable] = await Promise.all([disk(), reusableBytes()]);
     const now = status();
     const metrics = [
       metric('gauge', 'stele_build_info', 'Versions of the program, of Node and of the store.', [[build, 1]]),
@@ -64,7 +66,7 @@ export class MemberMetrics {
       ...this.requests.metrics(),
       ...ofLoad(now, load(), settings),
       ...this.events.metrics(),
-      ...ofStore(now, usage),
+      ...ofStore(now, usage, reusable),
       ...ofRetirement(now),
       ofStream(this.#sources.erasedInStream?.()),
       ...this.#ofNats(),
@@ -159,13 +161,16 @@ function ofLoad({ pending }: MemberStatus, load: Load, settings: Settings): Metr
   ];
 }
 
-function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined): Metric[] {
+function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined, reusable: number | undefined): Metric[] {
   const bytes = (field: keyof Disk): MetricSample[] => (disk === undefined ? [] : [[{}, disk[field]]]);
   return [
     metric('gauge', 'stele_registers', 'Registers that the store has a state of.', registers),
     metric('counter', 'stele_commits_total', 'Commits since the store was made.', commits),
     metric('gauge', 'stele_journal_bytes', 'Size of the journal.', bytes('journalBytes')),
     metric('gauge', 'stele_index_bytes', 'Size of the saved index.', bytes('indexBytes')),
+    metric('gauge', 'stele_store_reusable_bytes', 'Bytes of the files of the store that are free for reuse.', [
+      ...(reusable === undefined ? [] : [[{}, reusable] satisfies MetricSample]),
+    ]),
     metric('gauge', 'stele_disk_free_bytes', 'Free bytes of the disk.', bytes('freeBytes')),
     metric('gauge', 'stele_disk_size_bytes', 'Size of the disk.', bytes('totalBytes')),
   ];

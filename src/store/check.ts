@@ -1,7 +1,10 @@
 import type { OpenProgress } from '../contract/status.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { setBack } from './environment.ts';
-import { type Progress, readProgress } from './erase/progress.ts';
+import { areClean } from './erase/clean-files.ts';
+import { type CommitRange, type Progress, readProgress } from './erase/progress.ts';
+import { RECORD, readRecord } from './erase/records.ts';
+import { rangesOfLog, type SavedZone } from './erase/zones.ts';
 import { exists, indexFileOf, logOf, rollbackOf } from './files.ts';
 import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/saved-index.ts';
 import { Journal, readJournalEnd } from './journal/journal.ts';
@@ -23,6 +26,9 @@ export interface Checked {
   readonly lastCommit: number;
   /** Undefined for a store that has never saved anything about retirement. */
   readonly progress: Progress | undefined;
+  readonly zones: readonly SavedZone[];
+  /** See `areClean`. */
+  readonly isClean: boolean;
   /** Undefined if it has to be rebuilt. */
   readonly index: SavedIndex | undefined;
 }
@@ -49,16 +55,28 @@ export async function checkStore(
     const index = await readIndex(indexFileOf(file), stored.storeId);
     await checkLastKnown(journal, index, lastCommit, file);
     const bytes = Number(await database.pragma('page_count')) * Number(await database.pragma('page_size'));
-    const isShort = bytes <= VERIFY_BYTES_MAX;
-    // In a longer journal each commit is checked when it is read. The index proves that it must exist.
-    for await (const { commit } of journal.after(isShort ? 0 : completeUpTo(index), lastCommit)) {
-      onProgress({ step: 'check', commit, lastCommit });
+    const zones = (progress && (await readRecord<SavedZone[]>(database, RECORD.zones))) ?? [];
+    // The other commits are checked when they are read. The index proves that they must exist.
+    const unread = bytes <= VERIFY_BYTES_MAX ? rangesOfLog(zones) : [{ after: 0, upTo: lastCommit }];
+    for (const { after, upTo } of rangesBetween(unread, completeUpTo(index), lastCommit)) {
+      for await (const { commit } of journal.after(after, upTo)) onProgress({ step: 'check', commit, lastCommit });
     }
-    return { schema, stored, peers, lastCommit, progress, index };
+    const isClean = progress !== undefined && (await areClean(database, file, stored.incarnation));
+    return { schema, stored, peers, lastCommit, progress, zones, isClean, index };
   } finally {
     // The file was only read, so a failing close says nothing about the store.
     await database.close().catch(() => undefined);
   }
+}
+
+/** Lists the commits outside of some ranges, which are in order, and all those that the index lacks. */
+function* rangesBetween(ranges: readonly CommitRange[], indexed: number, lastCommit: number): Generator<CommitRange> {
+  let after = 0;
+  for (const range of ranges.filter((one) => one.after < indexed)) {
+    yield { after, upTo: range.after };
+    after = Math.min(range.upTo, indexed);
+  }
+  yield { after, upTo: lastCommit };
 }
 
 /** Makes SQLite roll back an interrupted change. The first start makes one, when it turns the write-ahead log on. */

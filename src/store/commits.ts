@@ -4,15 +4,17 @@ import type { PeerRecord } from '../protocol/membership.ts';
 import { type Accepted, type Change, type Decision, type RegisterState, sameProposal } from '../protocol/register.ts';
 import type { AppliedRules } from './erase/applied-rules.ts';
 import type { Progress } from './erase/progress.ts';
+import type { SavedZone } from './erase/zones.ts';
 import type { Keydir, Location } from './index/keydir.ts';
 import type { IndexFile } from './index/saved-index.ts';
-import { type Block, blockOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
+import { type Block, blockOf, bytesOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
 import type { Journal } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import { PeerBook } from './peer-book.ts';
 import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
 import { writePeers } from './sqlite/peers.ts';
+import type { Scrubber } from './sqlite/scrubber.ts';
 import type { Turns } from './turns.ts';
 
 /** The parts of an open store: its files are locked and checked, and its incarnation is saved. */
@@ -20,6 +22,8 @@ export interface StoreParts {
   readonly file: string;
   readonly lock: StoreLock;
   readonly database: Database;
+  /** The scrubber of the journal. If that is clean at the start, so are both indexes. */
+  readonly scrubber: Scrubber;
   readonly journal: Journal;
   readonly keydir: Keydir;
   readonly indexFile: IndexFile;
@@ -31,6 +35,7 @@ export interface StoreParts {
   readonly rules: AppliedRules;
   /** Undefined for a store that has never saved anything about retirement. */
   readonly progress: Progress | undefined;
+  readonly zones: readonly SavedZone[];
   /** The part of the journal that the start replayed, because the index file lacked it. */
   readonly replayed: { readonly registers: number; readonly commits: number };
 }
@@ -99,7 +104,7 @@ export class Commits {
     return this.#turns.run(async () => {
       if (blocks.length > 0) await this.#journal.append(blocks);
       this.#finished = extent;
-    });
+    }, bytesOf(blocks));
   }
 
   savePeer(member: MemberId, record: PeerRecord): Promise<void> {

@@ -183,6 +183,19 @@ export function eraseFailure(error: unknown, file: string): SteleError {
   return failed(`Retired registers could not be erased from the store ${file}`, meaning, error);
 }
 
+/** Returns the error for a store that could not be compacted. */
+export function compactFailure(error: unknown, file: string): SteleError {
+  // The sentences of an open store are about a running member.
+  const failure = error instanceof StoreFailedError && error.cause !== undefined ? error.cause : error;
+  if (failure instanceof SteleError) return failure;
+  if (isDamage(failure)) return damagedFile(file, failure);
+  const { cause, next } = causeOf(failure);
+  return new StoreFailedError(
+    `The store ${file} could not be compacted: ${cause}. It is intact. ${next}; then run this again.`,
+    failure,
+  );
+}
+
 function failed(what: string, meaning: string, error: unknown): StoreFailedError {
   const { cause, next } = causeOf(error);
   return new StoreFailedError(`${what}: ${cause}. ${meaning} ${next}; then start the member again.`, error);

@@ -1,5 +1,5 @@
 import { constants, fsync } from 'node:fs';
-import { access, chmod, type FileHandle, mkdir, open, stat, statfs } from 'node:fs/promises';
+import { access, chmod, type FileHandle, mkdir, open, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { StoreFailedError } from '../contract/errors.ts';
@@ -42,10 +42,26 @@ export function sideFilesOf(file: string): string[] {
   return [logOf(file), rollbackOf(file)];
 }
 
+/** Returns the paths of the journal and of both indexes. */
+export function databasesOf(file: string): string[] {
+  return [file, indexFileOf(file), namesFileOf(file)];
+}
+
 /** Returns the paths of all files that a store may have. */
 export function filesOf(file: string): string[] {
-  const databases = [file, indexFileOf(file), namesFileOf(file)];
-  return [...databases.flatMap((one) => [one, ...sideFilesOf(one)]), lockFileOf(file)];
+  return [...databasesOf(file).flatMap((one) => [one, ...sideFilesOf(one)]), lockFileOf(file)];
+}
+
+/** Returns the path under which `stele compact` writes the copy of a database. */
+export function copyOf(database: string): string {
+  return `${database}.compacting`;
+}
+
+/** Deletes the copies that an interrupted `stele compact` has left, because erasing would not reach them. */
+export async function removeCopies(file: string): Promise<void> {
+  for (const copy of databasesOf(file).map(copyOf)) {
+    for (const path of [copy, ...sideFilesOf(copy)]) await rm(path, { force: true });
+  }
 }
 
 /** Awaits a system call. Returns undefined if the file is missing. */

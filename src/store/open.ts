@@ -2,7 +2,6 @@ import { realpath } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { BadInputError, NoStoreError } from '../contract/errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
-import type { Store } from '../ports.ts';
 import { nextIncarnation } from '../protocol/ballot.ts';
 import { peersIn } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';
@@ -10,6 +9,7 @@ import { type Checked, checkStore } from './check.ts';
 import type { StoreParts } from './commits.ts';
 import { openFailure } from './environment.ts';
 import { AppliedRules } from './erase/applied-rules.ts';
+import { writeClean } from './erase/clean-files.ts';
 import { SHRINK_AT_START_BYTES, shrink } from './erase/free-pages.ts';
 import {
   closingOnFailure,
@@ -17,6 +17,7 @@ import {
   indexFileOf,
   logOf,
   makePrivate,
+  removeCopies,
   requireWritable,
   storeFileOf,
   syncToDisk,
@@ -27,13 +28,14 @@ import { replay } from './index/replay.ts';
 import { IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
-import { beginFreshLog, verifyLog } from './log/verify-log.ts';
+import { verifyLog } from './log/verify-log.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
 import { Database, ERASING_PRAGMAS, prepare, prepareToRead, prepareToWrite } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
-import { writeIdentity } from './sqlite/identity.ts';
+import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 import { SCHEMA_VERSION } from './sqlite/schema.ts';
+import { Scrubber } from './sqlite/scrubber.ts';
 import { SqliteStore } from './sqlite-store.ts';
 
 /** 16 MiB. */
@@ -71,7 +73,18 @@ export interface ReadProgress {
  * @throws BadInputError for an invalid `cacheBytesMax`.
  * @example const store = await openStore({ dataDir: '.stele/n1' });
  */
-export async function openStore(options: OpenStoreOptions): Promise<Store> {
+export function openStore(options: OpenStoreOptions): Promise<SqliteStore> {
+  return open(options, nextIncarnation);
+}
+
+/**
+ * Opens a store like `openStore`, for work that sends no message. It stays in its incarnation, by which its peers know it.
+ */
+export function openForUpkeep(dataDir: string): Promise<SqliteStore> {
+  return open({ dataDir }, (incarnation) => incarnation);
+}
+
+async function open(options: OpenStoreOptions, incarnationAfter: typeof nextIncarnation): Promise<SqliteStore> {
   const { dataDir, cacheBytesMax = CACHE_BYTES_MAX, onProgress = () => undefined, beforeMigration } = options;
   if (!Number.isSafeInteger(cacheBytesMax) || cacheBytesMax < 1) {
     throw new BadInputError(`cacheBytesMax is ${cacheBytesMax}. It must be a whole number of bytes, 1 or more.`);
@@ -89,7 +102,8 @@ export async function openStore(options: OpenStoreOptions): Promise<Store> {
     const checked = await checkStore(file, lock, onProgress);
     await requireRoom(file, checked);
     if (checked.schema !== SCHEMA_VERSION) await beforeMigration?.(clusterIn(checked));
-    const store = new SqliteStore(await begin(file, lock, checked, cacheBytesMax, onProgress));
+    const parts = await begin(file, lock, checked, cacheBytesMax, onProgress, incarnationAfter);
+    const store = new SqliteStore(parts, resolve(dataDir));
     await closingOnFailure(store, () => store.applyRules());
     return store;
   } catch (error) {
@@ -122,10 +136,12 @@ export async function begin(
   checked: Checked,
   cacheBytesMax: number,
   onProgress: (progress: OpenProgress) => void,
+  incarnationAfter = nextIncarnation,
 ): Promise<StoreParts> {
   await lock.handOverToSqlite();
   const database = await Database.open(file);
-  return await closingOnFailure(database, async () => {
+  const scrubber = new Scrubber(database, file);
+  return await closingOnFailure({ close: () => database.close().finally(() => scrubber.close()) }, async () => {
     await prepareToRead(database);
     // SQLite keeps this lock as long as the connection.
     await database.exec('BEGIN EXCLUSIVE; COMMIT');
@@ -133,29 +149,31 @@ export async function begin(
     await lock.claim();
     await makePrivate(filesOf(file));
     await prepareToWrite(database);
-    const { stored, index, lastCommit, progress } = checked;
-    await beginFreshLog(database, file);
+    await removeCopies(file);
+    const { stored, index, lastCommit, progress, zones, isClean } = checked;
+    if (isClean) await scrubber.keepClean();
+    await scrubber.emptyLog();
     await migrate(database, file, checked, onProgress);
-    if (progress !== undefined) {
-      await prepare(database, ERASING_PRAGMAS);
-      await shrink(database, file, SHRINK_AT_START_BYTES);
-    }
+    if (progress !== undefined) await prepare(database, ERASING_PRAGMAS);
     const rules = progress === undefined ? new AppliedRules() : await AppliedRules.fromSnapshot(database);
     const indexFile = await IndexFile.open(indexFileOf(file), stored.storeId, index?.state);
     return await closingOnFailure(indexFile, async () => {
+      if (isClean) await indexFile.keepClean();
       const journal = await Journal.open(database, file, cacheBytesMax);
       const keydir = new Keydir(new NameHash(indexFile.state.seed), index?.segments);
       const replayed = await replay(journal, keydir, checked, onProgress);
       const followed = await indexFile.readFollowed(lastCommit);
       const last = (await journal.block(lastCommit)) ?? { commit: 0, checksum: 0, registers: 0 };
-      const identity = { ...stored, incarnation: nextIncarnation(stored.incarnation), commits: lastCommit };
-      await writeIdentity(database, identity);
+      const identity = { ...stored, incarnation: incarnationAfter(stored.incarnation), commits: lastCommit };
+      await writeIncarnation(database, identity, checked);
+      if (progress !== undefined) await shrink({ database, file, scrubber }, SHRINK_AT_START_BYTES);
       const records = new Map([...checked.peers].map(([member, { record }]) => [member, record]));
       const peers = identity.epoch === 0 ? records : peersIn(identity, identity.member, records);
       return {
         file,
         lock,
         database,
+        scrubber,
         journal,
         keydir,
         indexFile,
@@ -165,10 +183,19 @@ export async function begin(
         last,
         rules,
         progress,
+        zones,
         replayed,
       };
     });
   });
+}
+
+/** Makes the first transaction of a process. */
+async function writeIncarnation(database: Database, identity: IdentityRow, checked: Checked): Promise<void> {
+  await database.exec('BEGIN');
+  await writeIdentity(database, identity);
+  if (checked.progress !== undefined) await writeClean(database, checked.isClean ? identity.incarnation : null);
+  await database.exec('COMMIT');
 }
 
 /** Resolves links to the file of a store, because SQLite keeps its log beside the real file. */

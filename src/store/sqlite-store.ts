@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { StoreFailedError } from '../contract/errors.ts';
 import type { Erasure } from '../contract/status.ts';
 import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
@@ -19,7 +20,7 @@ import type { AppliedRules } from './erase/applied-rules.ts';
 import { Eraser } from './erase/eraser.ts';
 import { Ledger, requireRules } from './erase/progress.ts';
 import { namesFileOf } from './files.ts';
-import { Snapshots } from './index/saved-index.ts';
+import { Snapshots } from './index/snapshots.ts';
 import { undecidedIn } from './index/undecided.ts';
 import { pageAfter } from './journal/page.ts';
 import { Indexer } from './names/indexer.ts';
@@ -27,6 +28,7 @@ import { NameFile } from './names/name-file.ts';
 import { NameIndex } from './names/name-index.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
 import { markFloor, markStrict } from './sqlite/schema.ts';
+import { StreamPositionFile } from './stream-position.ts';
 import { Turns } from './turns.ts';
 
 const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
@@ -37,6 +39,7 @@ const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
  */
 export class SqliteStore implements Store {
   readonly retired: AppliedRules;
+  readonly streamPosition: StreamPositionFile;
   readonly #followed: Map<MemberId, Followed>;
   readonly #parts: StoreParts;
   readonly #turns: Turns;
@@ -52,22 +55,25 @@ export class SqliteStore implements Store {
   #closed: Promise<void> | undefined;
   #isMarkedStrict = false;
 
-  constructor(parts: StoreParts) {
-    const { file, journal, keydir, indexFile, rules, replayed } = parts;
+  /** @param dataDir differs from the directory of the journal if that is a link. */
+  constructor(parts: StoreParts, dataDir = dirname(parts.file)) {
+    const { file, scrubber, journal, keydir, indexFile, rules, replayed } = parts;
     this.retired = rules;
     rules.epoch = parts.identity.epoch;
     this.#identity = parts.identity;
     this.#shown = shown(parts.identity);
     this.#followed = new Map(parts.followed);
     this.#parts = parts;
-    this.#turns = new Turns(file);
+    this.#turns = new Turns(file, scrubber);
+    this.streamPosition = new StreamPositionFile(dataDir, parts.identity.storeId, rules);
     this.#commits = new Commits(parts, this.#turns);
     this.#ledger = new Ledger(parts, this.#turns);
-    this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, this.#ledger, (error) => {
+    const registers = () => this.#commits.begun.registers - this.#ledger.erasedRegisters + rules.entries;
+    this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, registers, (error) => {
       this.#turns.fail(indexFailure(error, file));
     });
     this.#snapshots.count(replayed.registers, replayed.commits);
-    const names = new NameFile(namesFileOf(file), parts.identity.storeId);
+    const names = new NameFile(namesFileOf(file), parts.identity.storeId, scrubber.isClean);
     this.#names = new NameIndex({ file: names, journal, keydir, rules, commits: this.#commits });
     this.#indexer = new Indexer(this.#names, this.#commits);
     this.#indexer.start();
@@ -79,6 +85,8 @@ export class SqliteStore implements Store {
       snapshots: this.#snapshots,
       names: this.#names,
       indexer: this.#indexer,
+      streamPosition: this.streamPosition,
+      store: this,
     });
   }
 
@@ -101,6 +109,21 @@ export class SqliteStore implements Store {
   get erasure(): Erasure {
     const { erasedEntries, erasedRegisters, freedBytes } = this.#ledger.progress;
     return { erasedEntries, erasedRegisters, freedBytes };
+  }
+
+  /** Whether it has more to erase. */
+  get isErasing(): boolean {
+    return this.#eraser.hasWork;
+  }
+
+  /** Returns the bytes of its files that are free for reuse. A failure here does not end the store. */
+  async reusableBytes(): Promise<number> {
+    this.#requireUsable();
+    const { database, indexFile } = this.#parts;
+    const measuring = Promise.all([database.space(), indexFile.reusableBytes(), this.#names.reusableBytes()]);
+    this.#loads.add(measuring);
+    const [{ freeBytes }, ofIndex, ofNames] = await measuring.finally(() => this.#loads.delete(measuring));
+    return freeBytes + ofIndex + ofNames;
   }
 
   get enrolled(): boolean {
@@ -137,6 +160,7 @@ export class SqliteStore implements Store {
         enrolled: true,
         sealed: number === NO_EPOCH,
       });
+      await this.#eraser.noteIncarnation(incarnation);
       await database.exec('COMMIT');
       this.#showIdentity(identity);
     });
@@ -197,7 +221,7 @@ export class SqliteStore implements Store {
     if (!this.#isUsable) return;
     this.#followed.set(member, followed);
     const { indexFile, file } = this.#parts;
-    const writing = indexFile.writeFollowed(member, followed, this.commits);
+    const writing = indexFile.writeFollowed(member, followed, this.commits, this.retired);
     this.#loads.add(writing);
     writing
       .catch((error: unknown) => this.#turns.fail(indexFailure(error, file)))
@@ -238,7 +262,7 @@ export class SqliteStore implements Store {
   /** Saves a snapshot of the rules. A failure is reported by the next call. */
   #saveRules(): void {
     const sql = this.retired.takeSnapshot();
-    this.#turns.run(() => this.#parts.database.exec(sql)).catch(() => undefined);
+    this.#turns.run(() => this.#parts.database.exec(sql), sql.length).catch(() => undefined);
   }
 
   markDecided(names: readonly string[]): void {
@@ -246,7 +270,7 @@ export class SqliteStore implements Store {
       // A crash may lose a mark, so no rule of retirement may rest on one.
       if (!this.retired.covers(name) && !isRetirementEntry(name)) this.#parts.keydir.markDecided(name);
     }
-    if (names.length > 0) this.#snapshots.noteMarks();
+    if (names.length > 0) this.#snapshots.noteUncounted();
   }
 
   async savePeer(member: MemberId, record: PeerRecord): Promise<void> {
@@ -299,20 +323,20 @@ export class SqliteStore implements Store {
     await Promise.allSettled(this.#loads);
     await this.#names.close();
     await this.#snapshots.end();
-    const { database, lock, indexFile } = this.#parts;
+    const { database, scrubber, lock, indexFile } = this.#parts;
     try {
       if (this.#turns.failure === undefined) await this.#commits.flushPeers();
       if (this.#turns.failure === undefined) {
         // This saves work at the next start. A failure loses nothing.
         const saving = this.#writeIdentity({}).then(() => this.#snapshots.saveRest());
-        await saving.catch(() => undefined);
+        await saving.then(() => this.#eraser.leave()).catch(() => undefined);
       }
     } finally {
       // Each part is closed even if another fails. The lock comes last, when nothing of the store is open.
       await indexFile
         .close()
         .finally(() => database.close())
-        .finally(() => this.#eraser.close())
+        .finally(() => scrubber.close())
         .finally(() => lock.release());
     }
   }

@@ -1,5 +1,6 @@
 import type { SteleError } from '../contract/errors.ts';
 import { saveFailure } from './environment.ts';
+import type { Scrubber } from './sqlite/scrubber.ts';
 
 /**
  * Runs the writes to a store in the order in which they were requested, until one fails. The first failure is final:
@@ -7,6 +8,7 @@ import { saveFailure } from './environment.ts';
  */
 export class Turns {
   readonly #file: string;
+  readonly #scrubber: Pick<Scrubber, 'afterWrite'> | undefined;
   #failure: SteleError | undefined;
   #unfinished = 0;
   /** Resolves when the last write has ended, successfully or not. */
@@ -16,8 +18,9 @@ export class Turns {
     this.#unfinished -= 1;
   };
 
-  constructor(file: string) {
+  constructor(file: string, scrubber?: Pick<Scrubber, 'afterWrite'>) {
     this.#file = file;
+    this.#scrubber = scrubber;
   }
 
   get failure(): SteleError | undefined {
@@ -30,10 +33,14 @@ export class Turns {
     return this.#failure;
   }
 
-  /** Runs a write after all others, or at once if there are none. */
-  run<T>(write: () => Promise<T>): Promise<T> {
+  /**
+   * Runs a write after all others, or at once if there are none.
+   * @param bytes about how much it changes, if that can be more than a page.
+   */
+  run<T>(write: () => Promise<T>, bytes = 0): Promise<T> {
     this.#unfinished += 1;
-    const running = this.#unfinished === 1 ? this.#attempt(write) : this.#last.then(() => this.#attempt(write));
+    const running =
+      this.#unfinished === 1 ? this.#attempt(write, bytes) : this.#last.then(() => this.#attempt(write, bytes));
     this.#last = running.then(this.#end, this.#end);
     return running;
   }
@@ -43,10 +50,13 @@ export class Turns {
     return this.#last;
   }
 
-  async #attempt<T>(write: () => Promise<T>): Promise<T> {
+  async #attempt<T>(write: () => Promise<T>, bytes: number): Promise<T> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
-      return await write();
+      const result = await write();
+      const checkpoint = this.#scrubber?.afterWrite(bytes);
+      if (checkpoint !== undefined) await checkpoint;
+      return result;
     } catch (error) {
       throw this.fail(saveFailure(error, this.#file));
     }

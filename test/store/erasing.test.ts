@@ -7,7 +7,7 @@ import type { Store } from '../../src/ports.ts';
 import { floorRegisterOf, type RegisterState, retirementEntryOf } from '../../src/protocol/register.ts';
 import type { StoreParts } from '../../src/store/commits.ts';
 import { Pace } from '../../src/store/erase/pace.ts';
-import { Witnesses } from '../../src/store/erase/witnesses.ts';
+import { Plan } from '../../src/store/erase/plan.ts';
 import { SEGMENTS } from '../../src/store/index/keydir.ts';
 import { NameHash } from '../../src/store/index/name-hash.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
@@ -17,6 +17,7 @@ import { Dice } from '../simulation/dice.ts';
 import { state } from '../support/paxos.ts';
 import { codeOf } from './code-of.ts';
 import { below, entryOf, erased, filesWith, listOf, retire, whole } from './retiring.ts';
+import { eraseWithoutPauses } from './unpaced.ts';
 import {
   accepted,
   change,
@@ -31,16 +32,9 @@ import {
   withStore,
 } from './world.ts';
 
-/** Takes the pauses out of erasing. */
 beforeEach(() => {
-  const spy = vi.spyOn(Pace.prototype, 'run').mockImplementation(async function (this: Pace, work) {
-    while (!this.isStopped && !(await work.next()).done) onStep?.();
-  });
-  const pause = vi.spyOn(Pace.prototype, 'pause').mockResolvedValue();
-  onTestFinished(() => {
-    onStep = undefined;
-    for (const one of [spy, pause]) one.mockRestore();
-  });
+  onStep = undefined;
+  eraseWithoutPauses(() => onStep?.());
 });
 let onStep: (() => void) | undefined;
 
@@ -121,7 +115,7 @@ test('copies in pages that were freed before the first rule are erased too', asy
 test('a moving window keeps the journal and the keydir at their size, and reads little of what stays', async () => {
   const dataDir = await freshStore();
   const { store, parts } = await opened(dataDir);
-  const reads = vi.spyOn(Witnesses.prototype, 'admit');
+  const reads = vi.spyOn(Plan.prototype, 'add');
   onTestFinished(() => reads.mockRestore());
   const sizes: number[] = [];
   for (let round = 0; round < 14; round += 1) {
@@ -130,7 +124,7 @@ test('a moving window keeps the journal and the keydir at their size, and reads 
     await retire(store, below('log', Math.max(0, 640 * (round - 5) - 7)));
     sizes.push((await stat(fileOf(dataDir))).size);
   }
-  expect(reads.mock.calls.length).toBeLessThanOrEqual(3 * 640);
+  expect(reads.mock.calls.flatMap(([block]) => block.names).length).toBeLessThanOrEqual(3 * 640);
   expect(store.registers).toBe(6 * 640 + 7);
   expect(entriesIn(parts)).toBe(store.registers + 14);
   expect(sizes[13]).toBeLessThan(1.05 * (sizes[7] as number));

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
+import { cpSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { onTestFinished } from 'vitest';
-import type { Store } from '../../src/ports.ts';
 import { type Accepted, type Change, type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { checkStore } from '../../src/store/check.ts';
 import { initStore } from '../../src/store/init.ts';
@@ -31,6 +31,13 @@ export async function freshStore(): Promise<string> {
   return dataDir;
 }
 
+/** Copies the directory of an open store that is not writing, as a kill would leave it. */
+export async function killedCopyOf(dataDir: string): Promise<string> {
+  const copy = await freshDirectory();
+  cpSync(dataDir, copy, { recursive: true });
+  return copy;
+}
+
 export function fileOf(dataDir: string): string {
   return join(dataDir, 'stele.sqlite');
 }
@@ -40,7 +47,7 @@ export function indexOf(dataDir: string): string {
 }
 
 /** Opens the store for `use`, and closes it whatever comes. */
-export async function withStore<T>(dataDir: string, use: (store: Store) => Promise<T>, cacheBytesMax?: number) {
+export async function withStore<T>(dataDir: string, use: (store: SqliteStore) => Promise<T>, cacheBytesMax?: number) {
   const store = await openStore(cacheBytesMax === undefined ? { dataDir } : { dataDir, cacheBytesMax });
   try {
     return await use(store);

@@ -12,21 +12,26 @@ const BEHIND_AT_CLOSE_ENTRIES = 64;
 interface Snapshot {
   readonly entries: number;
   readonly rules: readonly Retirement[];
+  /** Absent in releases before 0.3.0. */
+  readonly lastNewEntry?: number;
 }
 
 /** The rules of a store. A snapshot of them only saves time at a start: the log is never erased. */
 export class AppliedRules extends Retirements {
   /** The epoch in which the store votes. */
   epoch = 0;
-  #generation = 0;
+  #lastNewEntry = 0;
+  #latestMarkMs = 0;
   #snapshotEntries = 0;
 
   /** Reads the snapshot. If it is missing or damaged, no entry is applied yet. */
   static async fromSnapshot(database: Database): Promise<AppliedRules> {
     const applied = new AppliedRules();
     const read = (id: typeof RECORD.table | typeof RECORD.rules) => readRecord<Snapshot>(database, id);
-    const { entries, rules } = (await read(RECORD.table)) ?? (await read(RECORD.rules)) ?? { entries: 0, rules: [] };
+    const snapshot = (await read(RECORD.table)) ?? (await read(RECORD.rules));
+    const { entries, rules, lastNewEntry = entries } = snapshot ?? { entries: 0, rules: [] };
     applied.apply(rules, entries);
+    applied.#lastNewEntry = lastNewEntry;
     applied.#snapshotEntries = entries;
     return applied;
   }
@@ -41,9 +46,14 @@ export class AppliedRules extends Retirements {
     );
   }
 
-  /** Changes with every new rule, but not when a mark moves. */
-  get generation(): number {
-    return this.#generation;
+  /** The number of an entry after which marks have moved, but no rule is new. */
+  get lastNewEntry(): number {
+    return this.#lastNewEntry;
+  }
+
+  /** No mark for times is later than this. */
+  get latestMarkMs(): number {
+    return this.#latestMarkMs;
   }
 
   get isSnapshotDue(): boolean {
@@ -56,14 +66,16 @@ export class AppliedRules extends Retirements {
 
   override apply(rules: Iterable<Retirement>, entries = 1): void {
     const all = [...rules];
-    if (all.some((rule) => this.#isNew(rule))) this.#generation += 1;
+    if (all.some((rule) => this.#isNew(rule))) this.#lastNewEntry = this.entries + entries;
+    for (const rule of all) if (rule.kind === 'time') this.#latestMarkMs = Math.max(this.#latestMarkMs, rule.before);
     super.apply(all, entries);
   }
 
   /** Returns the statement that saves the present rules. */
   takeSnapshot(): string {
     this.#snapshotEntries = this.entries;
-    return sqlToWrite(RECORD.table, { entries: this.entries, rules: [...this.rules()] } satisfies Snapshot);
+    const snapshot: Snapshot = { entries: this.entries, rules: [...this.rules()], lastNewEntry: this.#lastNewEntry };
+    return sqlToWrite(RECORD.table, snapshot);
   }
 
   #isNew(rule: Retirement): boolean {

@@ -2,14 +2,15 @@ import { dirname } from 'node:path';
 import type { Commits, StoreParts } from '../commits.ts';
 import { eraseFailure } from '../environment.ts';
 import { syncToDisk } from '../files.ts';
-import type { Snapshots } from '../index/saved-index.ts';
+import type { Snapshots } from '../index/snapshots.ts';
 import type { Indexer } from '../names/indexer.ts';
 import type { NameIndex } from '../names/name-index.ts';
-import { Scrubber } from '../sqlite/scrubber.ts';
+import type { StreamPositionFile } from '../stream-position.ts';
 import type { Turns } from '../turns.ts';
+import { writeClean } from './clean-files.ts';
 import { overwriteFreePages, SHRINK_WHILE_OPEN_BYTES, shrink } from './free-pages.ts';
 import { costing, Pace, type Work } from './pace.ts';
-import type { Ledger, Pass } from './progress.ts';
+import { type CommitRange, type Ledger, type Pass, spanOf } from './progress.ts';
 import { dropStaleEntries } from './stale-entries.ts';
 import { Sweep } from './sweep.ts';
 
@@ -19,13 +20,16 @@ const GATHER_MS = 500;
 const FILE_STEP_COST = 256;
 const NAMES_STEP_COST = 1_024;
 
-interface EraserParts extends Pick<StoreParts, 'file' | 'database' | 'journal' | 'keydir' | 'rules'> {
+interface EraserParts
+  extends Pick<StoreParts, 'file' | 'database' | 'scrubber' | 'journal' | 'keydir' | 'indexFile' | 'rules' | 'zones'> {
   readonly turns: Turns;
   readonly commits: Commits;
   readonly ledger: Ledger;
   readonly snapshots: Snapshots;
   readonly names: NameIndex;
   readonly indexer: Indexer;
+  readonly streamPosition: StreamPositionFile;
+  readonly store: { readonly identity: { readonly incarnation: number } };
 }
 
 /**
@@ -37,22 +41,36 @@ export class Eraser {
   readonly #parts: EraserParts;
   readonly #pace: Pace;
   readonly #sweep: Sweep;
-  readonly #scrubber: Scrubber;
-  /** Whether the keydir came from segments that were saved before the latest erasures. */
-  #hasStaleEntries: boolean;
+  /** The commits for which the keydir may have entries of erased registers, because it came from older segments. */
+  #stale: CommitRange | null;
+  /** Whether all files are clean, and recorded as that. */
+  #isClean: boolean;
   #running: Promise<void> | undefined;
 
   constructor(parts: EraserParts) {
     this.#parts = parts;
     this.#pace = new Pace(parts.commits);
     this.#sweep = new Sweep(parts);
-    this.#scrubber = new Scrubber(parts.database, parts.file, (work) => parts.turns.run(work));
-    this.#hasStaleEntries = parts.ledger.progress.changed !== null;
+    this.#stale = spanOf(parts.ledger.progress.stale, parts.ledger.progress.changed);
+    this.#isClean = parts.scrubber.isClean;
+  }
+
+  /** Whether a pass is due or under way. */
+  get hasWork(): boolean {
+    const { rules, ledger, turns } = this.#parts;
+    const { erasedEntries, erasedEpoch = 0 } = ledger.progress;
+    const isDue = rules.entries > erasedEntries || rules.epoch > erasedEpoch || !this.#isClean || this.#stale !== null;
+    return isDue && rules.entries > 0 && !this.#pace.isStopped && turns.failure === undefined;
   }
 
   /** Begins to erase, if no pass has served the present rules and epoch. */
   wake(): void {
-    if (this.#hasWork) this.#running ??= this.#run();
+    if (this.hasWork) this.#running ??= this.#run();
+  }
+
+  /** Records that the files are still clean. Call it in the transaction that begins an incarnation. */
+  async noteIncarnation(incarnation: number): Promise<void> {
+    if (this.#isClean) await writeClean(this.#parts.database, incarnation);
   }
 
   /** Resolves after the present step. No other follows. */
@@ -61,16 +79,14 @@ export class Eraser {
     await this.#running;
   }
 
-  /** Call it after the database is closed. */
-  close(): Promise<void> {
-    return this.#scrubber.close();
-  }
-
-  get #hasWork(): boolean {
-    const { rules, ledger, turns } = this.#parts;
-    const { erasedEntries, erasedEpoch = 0 } = ledger.progress;
-    const isDue = rules.entries > erasedEntries || (rules.entries > 0 && rules.epoch > erasedEpoch);
-    return isDue && !this.#pace.isStopped && turns.failure === undefined;
+  /** Saves work for the next process. Call it when all segments are saved, and nothing else writes any more. */
+  async leave(): Promise<void> {
+    const { database, scrubber, indexFile, ledger, store } = this.#parts;
+    if (!this.#isClean) return;
+    await indexFile.sync();
+    await ledger.save({ stale: this.#stale }, this.#sweep.takeZones());
+    await scrubber.emptyLog();
+    await writeClean(database, store.identity.incarnation, true);
   }
 
   async #run(): Promise<void> {
@@ -81,23 +97,25 @@ export class Eraser {
       await this.#pace
         .run(this.#pass(), () => rules.entries > entries)
         .catch((error: unknown) => turns.fail(eraseFailure(error, file)));
-    } while (this.#hasWork);
+    } while (this.hasWork);
     this.#running = undefined;
   }
 
   async *#pass(): Work {
-    const { journal, keydir, commits, ledger } = this.#parts;
-    const { changed } = ledger.progress;
-    if (changed !== null && this.#hasStaleEntries) yield* dropStaleEntries(journal, keydir, changed);
-    this.#hasStaleEntries = false;
+    const { journal, keydir, commits, ledger, snapshots } = this.#parts;
+    const sweep = this.#sweep;
+    snapshots.noteUncounted();
+    if (this.#stale !== null) yield* dropStaleEntries(journal, keydir, this.#stale);
+    this.#stale = null;
     const pass = ledger.progress.pass ?? (yield* this.#beginPass());
     await commits.settled(pass.upTo);
-    yield* this.#sweep.run(pass);
-    if (ledger.progress.changed !== null) {
-      await ledger.save({ pass: { ...pass, after: pass.upTo } });
-      if (!(yield* this.#removeCopies())) return;
-    }
-    await ledger.save({ erasedEntries: pass.entries, erasedEpoch: pass.epoch ?? 0, pass: null, changed: null });
+    yield* sweep.run(pass);
+    const { changed } = ledger.progress;
+    if (changed !== null) await ledger.save({ pass: { ...pass, after: pass.upTo } });
+    const stale = yield* this.#purgeIndex(spanOf(ledger.progress.stale, changed));
+    if ((changed !== null || !this.#isClean) && !(yield* this.#removeCopies())) return;
+    const erased = { erasedEntries: pass.entries, erasedEpoch: pass.epoch ?? 0, pass: null, changed: null, stale };
+    await ledger.save(erased, sweep.areZonesDue ? sweep.takeZones() : '');
   }
 
   async *#beginPass(): Work<Pass> {
@@ -106,16 +124,35 @@ export class Eraser {
     return { entries: rules.entries, epoch: rules.epoch, after: 0, upTo: commits.begun.commit };
   }
 
+  /**
+   * Removes retired names from the saved positions, which may also name registers that this store lacks. The segments
+   * have no names, so they are only saved if a start would otherwise read many commits to find their stale entries.
+   * @returns the commits that it would have to read.
+   */
+  async *#purgeIndex(stale: CommitRange | null): Work<CommitRange | null> {
+    const { indexFile, streamPosition, rules, snapshots } = this.#parts;
+    await streamPosition.purge();
+    const isNew = await indexFile.purge(rules);
+    if (!isNew && (stale === null || stale.upTo - stale.after <= snapshots.replayCommits)) return stale;
+    yield* costing(FILE_STEP_COST, snapshots.saveAll());
+    return null;
+  }
+
   /** Removes what the other parts of the files have of erased registers. Returns false if it has to be tried again. */
   async *#removeCopies(): Work<boolean> {
-    const { file, database, turns, snapshots, names, indexer } = this.#parts;
+    const { file, scrubber, turns, names, indexer, store } = this.#parts;
     if (!(yield* costing(NAMES_STEP_COST, names.purge()))) return false;
     indexer.wake();
-    yield* costing(FILE_STEP_COST, snapshots.saveAll());
-    await turns.run(() => shrink(database, file, SHRINK_WHILE_OPEN_BYTES));
-    yield* costing(FILE_STEP_COST, this.#scrubber.run());
-    // A power failure must not bring back a file of names that was deleted.
+    await turns.run(() => shrink(this.#parts, SHRINK_WHILE_OPEN_BYTES));
+    const scrubbing = scrubber.run((work) => turns.run(work));
+    yield* costing(FILE_STEP_COST, scrubbing);
+    // A power failure must not bring back a file that was deleted.
     await syncToDisk(dirname(file), 'directory');
+    if (this.#isClean) return true;
+    await turns.run(() => {
+      this.#isClean = true;
+      return this.noteIncarnation(store.identity.incarnation);
+    });
     return true;
   }
 }

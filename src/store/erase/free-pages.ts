@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
+import type { StoreParts } from '../commits.ts';
 import { diskUsageOf } from '../files.ts';
-import { beginFreshLog } from '../log/verify-log.ts';
 import type { Database } from '../sqlite/database.ts';
 import type { Turns } from '../turns.ts';
-import { RECORD } from './records.ts';
+import { LAST_RECORD } from './records.ts';
 
 /** The most bytes in use with which a file is rewritten: while its commits wait, and at a start. */
 export const SHRINK_WHILE_OPEN_BYTES = 16_777_216;
@@ -17,15 +17,16 @@ const STEP_PAGES = 256;
  * Gives the free pages of a file back to the file system, if they are most of it. SQLite can do that only by copying
  * all the rest, in memory and in one transaction, so a large file stays as it is and reuses its free pages.
  */
-export async function shrink(database: Database, file: string, usedBytesMax: number): Promise<void> {
-  const pageBytes = Number(await database.pragma('page_size'));
-  const freeBytes = pageBytes * Number(await database.pragma('freelist_count'));
-  const usedBytes = pageBytes * Number(await database.pragma('page_count')) - freeBytes;
+export async function shrink(
+  { database, file, scrubber }: Pick<StoreParts, 'database' | 'file' | 'scrubber'>,
+  usedBytesMax: number,
+): Promise<void> {
+  const { freeBytes, usedBytes } = await database.space();
   if (freeBytes <= Math.max(FREE_BYTES_MIN, usedBytes) || usedBytes > usedBytesMax) return;
   // The write-ahead log has the whole copy for a while.
   if ((await diskUsageOf(dirname(file))).freeBytes < 2 * usedBytes) return;
   await database.exec('PRAGMA temp_store = MEMORY; VACUUM');
-  await beginFreshLog(database, file);
+  await scrubber.emptyLog();
 }
 
 /*
@@ -39,12 +40,12 @@ export async function* overwriteFreePages(database: Database, turns: Turns): Asy
   const freePages = async () => Math.min(STEP_PAGES, Number(await database.pragma('freelist_count')));
   for (let pages = await freePages(); pages > 0; pages = await freePages()) {
     const filler = `hex(zeroblob(${((pages + 1) * pageBytes) / 2}))`;
-    const id = `(SELECT max(${RECORD.rules}, max(id)) + 1 FROM retirement)`;
-    await turns.run(() => database.exec(`INSERT INTO retirement VALUES (${id}, ${filler}, 0)`));
+    const id = `(SELECT max(${LAST_RECORD}, max(id)) + 1 FROM retirement)`;
+    await turns.run(() => database.exec(`INSERT INTO retirement VALUES (${id}, ${filler}, 0)`), pages * pageBytes);
     yield;
   }
-  for (const { id } of await database.all(`SELECT id FROM retirement WHERE id > ${RECORD.rules}`)) {
-    await turns.run(() => database.exec(`DELETE FROM retirement WHERE id = ${Number(id)}`));
+  for (const { id } of await database.all(`SELECT id FROM retirement WHERE id > ${LAST_RECORD}`)) {
+    await turns.run(() => database.exec(`DELETE FROM retirement WHERE id = ${Number(id)}`), STEP_PAGES * pageBytes);
     yield;
   }
 }

@@ -1,6 +1,6 @@
 import { isOfSystem } from '../../protocol/register.ts';
 import type { Keydir } from '../index/keydir.ts';
-import { type Block, holeOf, thinnedBlockOf } from '../journal/block.ts';
+import { type Block, bytesOf, holeOf, thinnedBlockOf } from '../journal/block.ts';
 
 /** Works out how some consecutive blocks change when their retired registers are erased. It changes nothing itself. */
 export class Plan {
@@ -64,8 +64,4 @@ export class Plan {
     this.old.push(...empty);
     this.replacements.push(holeOf(empty));
   }
-}
-
-function bytesOf(blocks: readonly Block[]): number {
-  return blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
 }

@@ -11,6 +11,12 @@ export interface CommitRange {
   readonly upTo: number;
 }
 
+/** Returns the shortest range that includes two others. */
+export function spanOf(one: CommitRange | null | undefined, other: CommitRange | null): CommitRange | null {
+  if (!one || !other) return one ?? other;
+  return { after: Math.min(one.after, other.after), upTo: Math.max(one.upTo, other.upTo) };
+}
+
 /** A pass through the journal, with the commits that it has still to read. */
 export interface Pass extends CommitRange {
   /** The number of entries that were applied when it began. No later commit has a name that they cover. */
@@ -28,6 +34,8 @@ export interface Progress extends Erasure {
   readonly pass: Pass | null;
   /** The commits that the pass has changed. Other parts of the files may still have their registers. */
   readonly changed: CommitRange | null;
+  /** The commits that earlier passes have changed, if the saved segments may still have their entries. */
+  readonly stale?: CommitRange | null;
 }
 
 const NOTHING_ERASED: Progress = {
@@ -99,10 +107,12 @@ export class Ledger {
   /**
    * Saves a change of the progress. The caller waits for one before it makes the next.
    * @param sql statements for the same transaction. It is one call of the driver, so no read sees a part of it.
+   * @param bytes about how much they change.
    */
-  async save(change: Partial<Progress>, sql = ''): Promise<void> {
+  async save(change: Partial<Progress>, sql = '', bytes = sql.length): Promise<void> {
     const progress = { ...this.progress, ...change };
-    await this.#turns.run(() => this.#database.exec(`BEGIN; ${sql}; ${sqlToWrite(RECORD.progress, progress)}; COMMIT`));
+    const all = `BEGIN; ${sql}; ${sqlToWrite(RECORD.progress, progress)}; COMMIT`;
+    await this.#turns.run(() => this.#database.exec(all), bytes);
     this.#progress = progress;
   }
 }

@@ -7,7 +7,8 @@ import { checksumOf } from '../sqlite/schema.ts';
  * `rules` is the snapshot of releases before 0.3.0. They must never read `table`, because they would take its strict marks
  * for wider ones. They read the log instead, and refuse the store at the first strict mark.
  */
-export const RECORD = { table: 0, progress: 1, rules: 2 } as const;
+export const RECORD = { table: 0, progress: 1, rules: 2, zones: 3, clean: 4 } as const;
+export const LAST_RECORD = RECORD.clean;
 
 type RecordId = (typeof RECORD)[keyof typeof RECORD];
 

@@ -1,10 +1,11 @@
 import type { StoreParts } from '../commits.ts';
-import type { Block } from '../journal/block.ts';
+import { type Block, bytesOf } from '../journal/block.ts';
 import { limitAfter, sqlToReplace } from '../journal/journal.ts';
 import { endsInUnusedBytes } from './free-pages.ts';
 import type { Work } from './pace.ts';
 import { Plan } from './plan.ts';
 import type { Ledger, Pass } from './progress.ts';
+import { RECORD, sqlToWrite } from './records.ts';
 import { Witnesses } from './witnesses.ts';
 import { Zones } from './zones.ts';
 
@@ -12,19 +13,38 @@ import { Zones } from './zones.ts';
 const STEP_BYTES = 262_144;
 /** The number of bytes whose reading costs as much as one register. */
 const BYTES_PER_REGISTER = 512;
+/** The most zones that one step skips. */
 const STEP_ZONES = 256;
+/** The zones are saved once passes have read a step's bytes, and this many times the size of their record. */
+const READ_PER_SAVED_BYTE = 16;
 /** The most steps that a restart repeats, if they have erased nothing. */
 const UNSAVED_STEPS_MAX = 64;
 
-type SweepParts = Pick<StoreParts, 'database' | 'journal' | 'keydir' | 'rules'> & { readonly ledger: Ledger };
+type SweepParts = Pick<StoreParts, 'database' | 'journal' | 'keydir' | 'rules' | 'zones'> & { readonly ledger: Ledger };
 
 /** Erases retired registers from the journal, the keydir and the cache of blocks. */
 export class Sweep {
   readonly #parts: SweepParts;
-  readonly #zones = new Zones();
+  readonly #zones: Zones;
+  /** The bytes that were read since the zones were saved, and the size of that record. */
+  #readBytes = 0;
+  #savedBytes = 0;
 
   constructor(parts: SweepParts) {
     this.#parts = parts;
+    this.#zones = new Zones(parts.rules, parts.zones);
+  }
+
+  /** Whether a start would have to read much again, unless the zones are saved. */
+  get areZonesDue(): boolean {
+    return this.#readBytes >= Math.max(STEP_BYTES, READ_PER_SAVED_BYTE * this.#savedBytes);
+  }
+
+  /** Returns the statement that saves the zones. */
+  takeZones(): string {
+    const sql = sqlToWrite(RECORD.zones, this.#zones.saved);
+    [this.#readBytes, this.#savedBytes] = [0, sql.length];
+    return sql;
   }
 
   /**
@@ -38,23 +58,26 @@ export class Sweep {
     const isFirst = ledger.progress.erasedEntries === 0;
     const mustRewrite = ({ bytes }: Block) => isFirst && endsInUnusedBytes(bytes.length, pageBytes);
     zones.beginAfter(pass.after);
-    for (let { after } = pass, limit = 8, unsaved = 0; after < pass.upTo; unsaved += 1) {
-      after = zones.skip(after, STEP_ZONES);
-      if (after >= pass.upTo) break;
-      const end = Math.min(zones.endAfter(after) ?? pass.upTo, pass.upTo);
-      const blocks = await journal.next(after, end, limit);
+    for (let limit = 8, unsaved = 0, skipped = 0; zones.position < pass.upTo; ) {
+      if (zones.skip()) {
+        if (++skipped % STEP_ZONES === 0) yield STEP_ZONES;
+        continue;
+      }
+      const end = Math.min(zones.nextEnd ?? pass.upTo, pass.upTo);
+      const blocks = await journal.next(zones.position, end, limit);
       const upTo = Math.min(end, (blocks.at(-1) as Block).commit);
       const witnesses = new Witnesses(rules);
       const plan = await this.#plan(blocks, pass, (name) => witnesses.admit(name), mustRewrite);
       const rest = { ...pass, after: upTo };
-      if (plan.old.length > 0 || unsaved >= UNSAVED_STEPS_MAX) {
+      if (plan.old.length > 0 || ++unsaved > UNSAVED_STEPS_MAX) {
         await (plan.old.length > 0 ? this.#carryOut(plan, rest) : ledger.save({ pass: rest }));
         unsaved = 0;
       }
-      zones.note(after, upTo, witnesses);
-      after = upTo;
+      const bytes = bytesOf(blocks);
+      zones.pass({ upTo, bytes: Math.max(0, bytes - plan.freedBytes), witnesses });
+      this.#readBytes += bytes;
       limit = limitAfter(blocks, limit, STEP_BYTES);
-      yield plan.states + blocks.reduce((sum, { bytes }) => sum + bytes.length, 0) / BYTES_PER_REGISTER;
+      yield plan.states + bytes / BYTES_PER_REGISTER;
     }
   }
 
@@ -87,7 +110,7 @@ export class Sweep {
       freedBytes: freedBytes + plan.freedBytes,
       changed: { after: changed?.after ?? (plan.old[0] as Block).first - 1, upTo: rest.after },
     };
-    await ledger.save(progress, sqlToReplace(plan.old, plan.replacements));
+    await ledger.save(progress, sqlToReplace(plan.old, plan.replacements), bytesOf(plan.old));
     journal.forget(plan.old);
     for (const { commit, keys } of plan.entries) for (const key of keys) keydir.remove(key, commit);
   }

@@ -1,9 +1,15 @@
 import { numberIn } from '../../protocol/marks.ts';
-import { epochOfCarryover, isOfSystem } from '../../protocol/register.ts';
+import { epochOfCarryover, isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
 import type { AppliedRules } from './applied-rules.ts';
 
-/** The most marks to keep a witness for. Names below more marks than this are read again in every pass. */
+/** The most marks to keep a witness for. */
 const MARKS_MAX = 64;
+
+interface Witness {
+  readonly name: string;
+  readonly token: number;
+  readonly isTime: boolean;
+}
 
 /**
  * Summarizes a set of names that are not retired, so that a moving mark need not read them again and again. For each
@@ -12,37 +18,73 @@ const MARKS_MAX = 64;
  */
 export class Witnesses {
   readonly #rules: AppliedRules;
-  readonly #generation: number;
-  /** By the name of a mark, and by its stem; undefined stands for times. */
-  readonly #first = new Map<string, Map<string | undefined, { readonly name: string; readonly token: number }>>();
-  #marks = 0;
+  #entries: number;
+  /** By the name of a mark, followed by a space and the stem if it is for numbers. */
+  readonly #first = new Map<string, Witness>();
+  /** The earliest time below the marks that have no witness. A number there counts as a time that every mark has passed. */
+  #othersMs = Number.POSITIVE_INFINITY;
   /** Whether the set has a part of a carryover, which the next epoch makes erasable. */
   #hasCarryover = false;
+  #isEmpty = true;
 
   constructor(rules: AppliedRules) {
     this.#rules = rules;
-    this.#generation = rules.generation;
+    this.#entries = rules.entries;
+  }
+
+  /** Summarizes names that were out of reach after a number of entries. */
+  static outOfReach(rules: AppliedRules, entries: number): Witnesses {
+    const witnesses = new Witnesses(rules);
+    witnesses.#entries = entries;
+    witnesses.#isEmpty = false;
+    return witnesses;
+  }
+
+  /** Summarizes the names of several sets. */
+  static ofAll(rules: AppliedRules, sets: readonly Witnesses[]): Witnesses {
+    const all = new Witnesses(rules);
+    for (const set of sets.filter(({ isEmpty }) => !isEmpty)) {
+      all.#isEmpty = false;
+      all.#entries = Math.min(all.#entries, set.#entries);
+      all.#othersMs = Math.min(all.#othersMs, set.#othersMs);
+      all.#hasCarryover ||= set.#hasCarryover;
+      for (const [mark, witness] of set.#first) all.#note(mark, witness);
+    }
+    return all;
+  }
+
+  /** The number of entries that were applied before the first name was admitted. */
+  get entries(): number {
+    return this.#entries;
+  }
+
+  /** Whether the set has no names, or only entries of the log of retirement. No rule can retire those. */
+  get isEmpty(): boolean {
+    return this.#isEmpty;
   }
 
   get mayHaveRetired(): boolean {
-    if (this.#generation !== this.#rules.generation || this.#marks > MARKS_MAX || this.#hasCarryover) return true;
-    return [...this.#first.values()].some((first) => [...first.values()].some(({ name }) => this.#rules.covers(name)));
+    if (this.#isEmpty) return false;
+    const rules = this.#rules;
+    if (this.#entries < rules.lastNewEntry || this.#othersMs < rules.latestMarkMs || this.#hasCarryover) return true;
+    return [...this.#first.values()].some(({ name }) => rules.covers(name));
   }
 
   /** Whether only a new rule can retire a name of the set. */
   get isOutOfReach(): boolean {
-    return this.#marks === 0 && !this.#hasCarryover && this.#generation === this.#rules.generation;
+    return this.#first.size === 0 && !this.mayHaveRetired;
   }
 
   /** Adds a name to the set, unless it is retired. Returns whether it did. */
   admit(name: string): boolean {
     const rules = this.#rules;
     if (rules.isErasable(name)) return false;
+    this.#isEmpty &&= isRetirementEntry(name);
     if (isOfSystem(name)) {
       this.#hasCarryover ||= epochOfCarryover(name) !== undefined;
       return true;
     }
-    for (let dot = name.indexOf('.'); dot !== -1 && this.#marks <= MARKS_MAX; ) {
+    for (let dot = name.indexOf('.'); dot !== -1; ) {
       const next = name.indexOf('.', dot + 1);
       const parent = name.slice(0, dot);
       if (rules.hasMarks(parent)) this.#noteToken(name, parent, name.slice(dot + 1, next === -1 ? undefined : next));
@@ -53,18 +95,17 @@ export class Witnesses {
 
   #noteToken(name: string, parent: string, token: string): void {
     const time = this.#rules.timeOf(parent, token);
-    if (time !== undefined) this.#note(name, parent, undefined, time);
+    if (time !== undefined) this.#note(parent, { name, token: time, isTime: true });
     const numbered = numberIn(token);
     if (numbered !== undefined && this.#rules.markOf(parent, numbered.stem) !== undefined) {
-      this.#note(name, parent, numbered.stem, numbered.number);
+      this.#note(`${parent} ${numbered.stem}`, { name, token: numbered.number, isTime: false });
     }
   }
 
-  #note(name: string, parent: string, stem: string | undefined, token: number): void {
-    const first = this.#first.get(parent) ?? new Map();
-    const known = first.get(stem);
-    if (known !== undefined && known.token <= token) return;
-    if (known === undefined) this.#marks += 1;
-    this.#first.set(parent, first.set(stem, { name, token }));
+  #note(mark: string, witness: Witness): void {
+    const known = this.#first.get(mark);
+    if (known === undefined && this.#first.size >= MARKS_MAX) {
+      this.#othersMs = Math.min(this.#othersMs, witness.isTime ? witness.token : Number.NEGATIVE_INFINITY);
+    } else if (known === undefined || witness.token < known.token) this.#first.set(mark, witness);
   }
 }

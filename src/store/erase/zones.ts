@@ -1,51 +1,108 @@
-import type { Witnesses } from './witnesses.ts';
+import type { AppliedRules } from './applied-rules.ts';
+import type { CommitRange } from './progress.ts';
+import { Witnesses } from './witnesses.ts';
 
-/** The commits that one step of an earlier pass has read. */
+/** Neighbours of up to this size together become one zone. A larger zone without names stays apart. */
+const SMALL_BYTES = 32_768;
+
+/** The commits from the end of the zone before it, up to one. */
 interface Zone {
   readonly upTo: number;
+  /** The size of their blocks. */
+  readonly bytes: number;
   /** Undefined if nothing is known about their names. */
   readonly witnesses: Witnesses | undefined;
 }
 
-/** Divides the journal into consecutive zones, so that a pass skips those in which nothing can be retired. */
+/** A zone that no mark can reach. Those with witnesses are not saved, because a witness is a name. */
+export interface SavedZone extends CommitRange {
+  readonly bytes: number;
+  /** The number of entries by which its names were judged. Null if it has only holes and entries of the log. */
+  readonly entries: number | null;
+}
+
+/** Lists the long ranges that have only holes and entries of the log of retirement. */
+export function rangesOfLog(zones: readonly SavedZone[]): CommitRange[] {
+  return zones.filter(({ entries, bytes }) => entries === null && bytes > SMALL_BYTES);
+}
+
+/**
+ * Divides the journal into consecutive zones, so that a pass skips those in which nothing can be retired. A commit only
+ * ever loses names, so what is known of a zone stays true whoever erases.
+ */
 export class Zones {
-  /** By the commit before each. */
-  readonly #zones = new Map<number, Zone>();
-  /** The commit before the zone that the pass has left last. */
-  #previous: number | undefined;
+  readonly #rules: AppliedRules;
+  /** The zones before the position of the pass, and those after it. The last of each is next to the position. */
+  #passed: Zone[] = [];
+  #ahead: Zone[] = [];
+
+  constructor(rules: AppliedRules, saved: readonly SavedZone[]) {
+    this.#rules = rules;
+    for (const { after, upTo, bytes, entries } of saved) {
+      this.#passUnknown(after);
+      const witnesses = entries === null ? new Witnesses(rules) : Witnesses.outOfReach(rules, entries);
+      this.#passed.push({ upTo, bytes, witnesses });
+    }
+  }
+
+  /** The last commit that the pass has left. */
+  get position(): number {
+    return this.#passed.at(-1)?.upTo ?? 0;
+  }
+
+  /** The end of the next zone, if there is one. A step must not go beyond that. */
+  get nextEnd(): number | undefined {
+    return this.#ahead.at(-1)?.upTo;
+  }
+
+  get saved(): SavedZone[] {
+    const zones = this.#all;
+    return zones.flatMap(({ upTo, bytes, witnesses }, at) => {
+      if (!witnesses?.isOutOfReach) return [];
+      return { after: zones[at - 1]?.upTo ?? 0, upTo, bytes, entries: witnesses.isEmpty ? null : witnesses.entries };
+    });
+  }
 
   /** Begins or resumes a pass after a commit. */
   beginAfter(commit: number): void {
-    this.#previous = undefined;
-    if (commit > 0 && this.#zones.size === 0) this.#zones.set(0, { upTo: commit, witnesses: undefined });
+    const zones = this.#all;
+    this.#passed = zones.filter(({ upTo }) => upTo <= commit);
+    this.#ahead = zones.slice(this.#passed.length).reverse();
+    this.#passUnknown(commit);
   }
 
-  /** Skips the zones after a commit that have no retired name, but not many. Returns the commit after which to read. */
-  skip(commit: number, zonesMax: number): number {
-    let after = commit;
-    for (let left = zonesMax; left > 0; left -= 1) {
-      const zone = this.#zones.get(after);
-      if (zone?.witnesses === undefined || zone.witnesses.mayHaveRetired) break;
-      this.note(after, zone.upTo, zone.witnesses);
-      after = zone.upTo;
-    }
-    return after;
+  /** Passes the next zone if it has no retired name. Returns whether it did. */
+  skip(): boolean {
+    const next = this.#ahead.at(-1);
+    if (next?.witnesses === undefined || next.witnesses.mayHaveRetired) return false;
+    this.pass(next);
+    return true;
   }
 
-  /** Returns the end of the zone after a commit, if it has been read before. A step must not go beyond that. */
-  endAfter(commit: number): number | undefined {
-    return this.#zones.get(commit)?.upTo;
+  /** Passes the next commits, and joins them with those before if a pass would gain little by telling them apart. */
+  pass(zone: Zone): void {
+    if (zone.upTo === this.nextEnd) this.#ahead.pop();
+    const [previous, earlier] = [this.#passed.at(-1), this.#passed.at(-2)];
+    this.#passed.push(zone);
+    if (previous === undefined || zone.witnesses === undefined) return;
+    if (previous.witnesses?.isEmpty === zone.witnesses.isEmpty) this.#joinLast(2);
+    else if (previous.witnesses?.isEmpty && previous.bytes <= SMALL_BYTES && earlier !== undefined) this.#joinLast(3);
   }
 
-  /** Records the commits that a step has left. Neighbours that no mark can reach become one zone. */
-  note(after: number, upTo: number, witnesses: Witnesses): void {
-    const end = this.endAfter(after) ?? upTo;
-    if (upTo < end) this.#zones.set(upTo, { upTo: end, witnesses: undefined });
-    this.#zones.delete(after);
-    const previous = this.#previous === undefined ? undefined : this.#zones.get(this.#previous);
-    if (this.#previous === undefined || !(witnesses.isOutOfReach && previous?.witnesses?.isOutOfReach)) {
-      this.#previous = after;
-    }
-    this.#zones.set(this.#previous, { upTo, witnesses });
+  #joinLast(count: number): void {
+    const zones = this.#passed.slice(-count);
+    const sets = zones.flatMap(({ witnesses }) => witnesses ?? []);
+    const bytes = zones.reduce((sum, zone) => sum + zone.bytes, 0);
+    if (sets.length < count || (bytes > SMALL_BYTES && !sets.every(({ isOutOfReach }) => isOutOfReach))) return;
+    const witnesses = Witnesses.ofAll(this.#rules, sets);
+    if (!witnesses.mayHaveRetired) this.#passed.splice(-count, count, { upTo: this.position, bytes, witnesses });
+  }
+
+  #passUnknown(upTo: number): void {
+    if (upTo > this.position) this.#passed.push({ upTo, bytes: 0, witnesses: undefined });
+  }
+
+  get #all(): Zone[] {
+    return this.#passed.concat(this.#ahead.toReversed());
   }
 }

@@ -3,16 +3,15 @@ import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { crc32 } from 'node:zlib';
-import type { Erasure } from '../../contract/status.ts';
 import type { Followed } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import type { Retired } from '../../protocol/retirement.ts';
 import { closingOnFailure, createPrivate, exists, sideFilesOf } from '../files.ts';
-import type { Extent } from '../journal/block.ts';
-import { beginFreshLog } from '../log/verify-log.ts';
 import { RESULT, resultCode } from '../sqlite/codes.ts';
 import { Database, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
-import { type Keydir, SEGMENTS } from './keydir.ts';
+import { Scrubber } from '../sqlite/scrubber.ts';
+import { SEGMENTS } from './keydir.ts';
 import type { HashSeed } from './name-hash.ts';
 import { Segment } from './segment.ts';
 
@@ -52,16 +51,26 @@ export interface Watermark {
   readonly checksum: number;
 }
 
-/** The index file, with the segments of a keydir. It has its own connection, so that commits do not wait for it. */
+/** The rules of retirement, as far as the index needs them. */
+type Covering = Pick<Retired, 'covers'>;
+
+/**
+ * The index file, with the segments of a keydir. It has its own connection, so that commits do not wait for it. Calls
+ * take effect in their order.
+ */
 export class IndexFile {
   readonly state: IndexState;
-  readonly #database: Database;
   readonly #path: string;
+  #database: Database;
+  #scrubber: Scrubber;
+  #isOpen = true;
+  #lastTurn: Promise<unknown> = Promise.resolve();
 
   private constructor(state: IndexState, database: Database, path: string) {
     this.state = state;
     this.#path = path;
     this.#database = database;
+    this.#scrubber = new Scrubber(database, path);
   }
 
   /**
@@ -69,37 +78,34 @@ export class IndexFile {
    * @param found the header of the file. Undefined replaces the file by an empty one.
    */
   static async open(path: string, storeId: string, found: IndexState | undefined): Promise<IndexFile> {
-    if (found === undefined) {
-      for (const one of [path, ...sideFilesOf(path)]) await rm(one, { force: true });
-      await createPrivate(path);
-    }
-    const database = await Database.open(path);
-    return await closingOnFailure(database, async () => {
-      await prepare(database, INDEX_PRAGMAS);
-      const [version] = await database.all('PRAGMA user_version');
-      if (version?.user_version === VERSION_BEFORE_FOLLOWED) await database.exec(`BEGIN;${FOLLOWED}; COMMIT`);
-      return new IndexFile(found ?? (await createTables(database, storeId)), database, path);
-    });
+    const state = found ?? { storeId, seed: [randomInt(2 ** 32), randomInt(2 ** 32)], byteOrder: endianness() };
+    return new IndexFile(state, await (found === undefined ? create(path, state) : connect(path)), path);
+  }
+
+  /** See `Scrubber.keepClean`. */
+  keepClean(): Promise<void> {
+    return this.#inTurn(() => this.#scrubber.keepClean());
   }
 
   /** Saves copies of a group of segments, from the number `from` on: all or none. */
-  async write(from: number, last: Watermark, copies: readonly Uint32Array[]): Promise<void> {
+  write(from: number, last: Watermark, copies: readonly Uint32Array[]): Promise<void> {
     const rows = copies.flatMap((words, at): Parameter[] => {
       const bytes = new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
       const checksum = checksumOfSegment(this.state, from + at, last, bytes);
       return [from + at, last.commit, last.checksum, bytes, checksum];
     });
-    await this.#database.write(WRITE, copies.length, rows);
+    return this.#inTurn(async () => {
+      await this.#database.write(WRITE, copies.length, rows);
+      await this.#scrubber.afterWrite(copies.reduce((sum, words) => sum + words.byteLength, 0));
+    });
   }
 
   /**
-   * Saves the position up to which the journal of a peer was read.
+   * Saves the position up to which the journal of a peer was read, without retired names.
    * @param last the last commit of this store, which has the results.
    */
-  async writeFollowed(member: MemberId, followed: Followed, last: number): Promise<void> {
-    const mark = JSON.stringify({ ...followed, last });
-    const checksum = checksumOf(['followed', this.state.storeId, member, mark]);
-    await this.#database.write('INSERT OR REPLACE INTO followed VALUES (?, ?, ?)', 1, [member, mark, checksum]);
+  writeFollowed(member: MemberId, followed: Followed, last: number, rules: Covering): Promise<void> {
+    return this.#inTurn(() => this.#putMark(member, { ...followed, last }, rules));
   }
 
   /**
@@ -108,32 +114,113 @@ export class IndexFile {
    */
   async readFollowed(lastCommit: number): Promise<Map<MemberId, Followed>> {
     const marks = new Map<MemberId, Followed>();
-    const rows = await this.#database.all('SELECT * FROM followed').catch(() => []);
-    for (const { member, mark, checksum } of rows) {
-      if (checksumOf(['followed', this.state.storeId, member, mark]) !== checksum) continue;
-      const { storeId, commit, further, last } = JSON.parse(String(mark));
-      if (last <= lastCommit) marks.set(String(member), { storeId, commit, ...(further && { further }) });
+    for (const [member, { storeId, commit, further, last }] of await this.#inTurn(() => this.#readMarks())) {
+      if (last <= lastCommit) marks.set(member, { storeId, commit, ...(further && { further }) });
     }
     return marks;
   }
 
-  /** Resolves once a power failure cannot undo anything that was written so far. */
-  async sync(): Promise<void> {
-    await beginFreshLog(this.#database, this.#path);
+  /**
+   * Removes all traces of retired names, for good. Only the positions have names.
+   * @returns whether the file is new, and has no segments yet.
+   */
+  purge(rules: Covering): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const marks = await this.#readMarks();
+      // A scan would not make it clean, because it was written without `secure_delete`.
+      const isNew = !this.#scrubber.isClean;
+      if (isNew) await this.#renew();
+      for (const [member, mark] of marks) {
+        const hasRetired = mark.further?.undecided.some((name) => rules.covers(name));
+        if (isNew || hasRetired) await this.#putMark(member, mark, rules);
+      }
+      await this.#scrubber.emptyLog();
+      return isNew;
+    });
   }
 
-  async close(): Promise<void> {
-    await this.#database.close();
+  /** Resolves once a power failure cannot undo anything that was written so far. */
+  sync(): Promise<void> {
+    return this.#inTurn(() => this.#scrubber.emptyLog());
+  }
+
+  /** Returns the bytes of the file that are free for reuse. */
+  reusableBytes(): Promise<number> {
+    return this.#inTurn(async () => (await this.#database.space()).freeBytes);
+  }
+
+  close(): Promise<void> {
+    return this.#inTurn(() => this.#close());
+  }
+
+  async #close(): Promise<void> {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    await this.#database.close().finally(() => this.#scrubber.close());
+  }
+
+  async #renew(): Promise<void> {
+    // A power failure could bring the log back, beside the new file.
+    await this.#scrubber.emptyLog();
+    await this.#close();
+    this.#database = await create(this.#path, this.state);
+    this.#isOpen = true;
+    this.#scrubber = new Scrubber(this.#database, this.#path);
+    await this.#scrubber.keepClean();
+  }
+
+  async #readMarks(): Promise<Map<MemberId, Mark>> {
+    const marks = new Map<MemberId, Mark>();
+    for (const { member, mark, checksum } of await this.#database.all('SELECT * FROM followed').catch(() => [])) {
+      if (checksumOf(['followed', this.state.storeId, member, mark]) !== checksum) continue;
+      marks.set(String(member), JSON.parse(String(mark)));
+    }
+    return marks;
+  }
+
+  /** A retired register counts as settled, as it does when a follower reads it. */
+  async #putMark(member: MemberId, { further: all, ...others }: Mark, rules: Covering): Promise<void> {
+    const further = all && { ...all, undecided: all.undecided.filter((name) => !rules.covers(name)) };
+    const mark = JSON.stringify({ ...others, further });
+    const checksum = checksumOf(['followed', this.state.storeId, member, mark]);
+    await this.#database.write('INSERT OR REPLACE INTO followed VALUES (?, ?, ?)', 1, [member, mark, checksum]);
+    await this.#scrubber.afterWrite(mark.length);
+  }
+
+  #inTurn<Result>(use: () => Promise<Result>): Promise<Result> {
+    const turn = this.#lastTurn.then(use);
+    this.#lastTurn = turn.catch(() => undefined);
+    return turn;
   }
 }
 
-async function createTables(database: Database, storeId: string): Promise<IndexState> {
-  const state: IndexState = { storeId, seed: [randomInt(2 ** 32), randomInt(2 ** 32)], byteOrder: endianness() };
-  const text = JSON.stringify(state);
-  await database.exec(TABLES);
-  const insert = 'INSERT INTO state (id, state, checksum) VALUES (1, ?, ?)';
-  await database.write(insert, 1, [text, checksumOf(['index', text])]);
-  return state;
+/** A position in the journal of a peer, with the last commit of this store at that time. */
+interface Mark extends Followed {
+  readonly last: number;
+}
+
+async function connect(path: string): Promise<Database> {
+  const database = await Database.open(path);
+  return await closingOnFailure(database, async () => {
+    await prepare(database, INDEX_PRAGMAS);
+    const [version] = await database.all('PRAGMA user_version');
+    if (version?.user_version === VERSION_BEFORE_FOLLOWED) await database.exec(`BEGIN;${FOLLOWED}; COMMIT`);
+    return database;
+  });
+}
+
+/** Replaces the file by an empty index. */
+async function create(path: string, state: IndexState): Promise<Database> {
+  for (const one of [path, ...sideFilesOf(path)]) await rm(one, { force: true });
+  await createPrivate(path);
+  const database = await connect(path);
+  return await closingOnFailure(database, async () => {
+    const text = JSON.stringify(state);
+    await database.exec(TABLES);
+    const insert = 'INSERT INTO state (id, state, checksum) VALUES (1, ?, ?)';
+    await database.write(insert, 1, [text, checksumOf(['index', text])]);
+    return database;
+  });
 }
 
 /** Computes the checksum of a segment, which covers its number and its last commit too. */
@@ -236,116 +323,4 @@ function parse({ number, last, block, entries, checksum }: Row, state: IndexStat
   const words = new Uint32Array(entries.length / Uint32Array.BYTES_PER_ELEMENT);
   new Uint8Array(words.buffer).set(entries);
   return { last: watermark, segment: new Segment(words) };
-}
-
-/** The most registers that a start replays in a small store. In a large one it is an eighth of all. */
-const REPLAY_REGISTERS = 131_072;
-const REPLAY_SHARE = 8;
-/** The cost of replaying a commit besides its registers, in registers. */
-const COMMIT_REGISTERS = 8;
-const GROUPS = SEGMENTS / GROUP_SEGMENTS;
-
-/** The part of `Commits` that a snapshot depends on. */
-interface IndexedCommits {
-  readonly begun: Extent;
-  settled(replayedFrom: number): Promise<void>;
-}
-
-/**
- * Saves the keydir in the background, one group of segments at a time, in step with the journal. So a start replays
- * only the commits after the oldest group, and the bytes written for each register do not depend on the size of the
- * store.
- */
-export class Snapshots {
-  readonly #keydir: Keydir;
-  readonly #file: IndexFile;
-  readonly #commits: IndexedCommits;
-  readonly #erased: Pick<Erasure, 'erasedRegisters'>;
-  readonly #onFailed: (error: unknown) => void;
-  /** The growth of the journal since the start, in registers, and its value when each group was last saved. */
-  #grown = 0;
-  readonly #grownAt = new Array<number>(GROUPS).fill(0);
-  /** The commit up to which each group is complete in the file; 0 until this process has saved it. */
-  readonly #lasts = new Array<number>(GROUPS).fill(0);
-  /** The part of that growth for which no group was saved yet. */
-  #owed = 0;
-  #hasMarks = false;
-  #isEnding = false;
-  #work: Promise<void> | undefined;
-
-  constructor(
-    keydir: Keydir,
-    file: IndexFile,
-    commits: IndexedCommits,
-    erased: Pick<Erasure, 'erasedRegisters'>,
-    onFailed: (error: unknown) => void,
-  ) {
-    this.#erased = erased;
-    this.#keydir = keydir;
-    this.#file = file;
-    this.#commits = commits;
-    this.#onFailed = onFailed;
-  }
-
-  /** Counts registers whose commits have begun, and saves a group of segments when one is due. */
-  count(registers: number, commits = 1): void {
-    this.#grown += registers + commits * COMMIT_REGISTERS;
-    this.#owed += registers + commits * COMMIT_REGISTERS;
-    if (this.#work === undefined && !this.#isEnding && this.#owed >= this.#stepRegisters) {
-      this.#work = this.#run().catch(this.#onFailed);
-    }
-  }
-
-  noteMarks(): void {
-    this.#hasMarks = true;
-  }
-
-  /** Saves all segments for good, because entries were removed. Pauses after each group. */
-  async *saveAll(): AsyncGenerator<void, void> {
-    for (let group = 0; group < GROUPS; group += 1) {
-      await this.#save(group);
-      yield;
-    }
-    await this.#file.sync();
-  }
-
-  /** Stops after the group that is being saved. */
-  async end(): Promise<void> {
-    this.#isEnding = true;
-    await this.#work;
-  }
-
-  /** Saves all changes after `end`, so that the next start has nothing to replay. */
-  async saveRest(): Promise<void> {
-    for (let group = 0; group < GROUPS; group += 1) {
-      if (this.#hasMarks || this.#grownAt[group] !== this.#grown) await this.#save(group);
-    }
-  }
-
-  get #stepRegisters(): number {
-    const registers = this.#commits.begun.registers - this.#erased.erasedRegisters;
-    return Math.max(REPLAY_REGISTERS, registers / REPLAY_SHARE) / GROUPS;
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#isEnding && this.#owed >= this.#stepRegisters) {
-      this.#owed -= this.#stepRegisters;
-      await this.#save(this.#grownAt.indexOf(Math.min(...this.#grownAt)));
-    }
-    this.#work = undefined;
-  }
-
-  /**
-   * Copies a group of segments, and writes it once the commits that it refers to are on disk: a crash can lose them
-   * before.
-   */
-  async #save(group: number): Promise<void> {
-    const from = group * GROUP_SEGMENTS;
-    const copies = Array.from({ length: GROUP_SEGMENTS }, (_, at) => this.#keydir.segment(from + at).copy());
-    const last = this.#commits.begun;
-    this.#grownAt[group] = this.#grown;
-    this.#lasts[group] = last.commit;
-    await this.#commits.settled(Math.min(...this.#lasts));
-    await this.#file.write(from, last, copies);
-  }
 }

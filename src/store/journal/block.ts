@@ -321,6 +321,10 @@ function finished(): Buffer {
   return bytes;
 }
 
+export function bytesOf(blocks: readonly Block[]): number {
+  return blocks.reduce((sum, { bytes }) => sum + bytes.length, 0);
+}
+
 /** Returns whether a register has no state. */
 export function isNew({ promised }: Change['before']): boolean {
   return sameBallot(promised, NO_BALLOT);

@@ -3,7 +3,7 @@ import { damaged } from '../environment.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';
-import { type Block, type ParseBlock, readBlock } from './block.ts';
+import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
@@ -159,7 +159,7 @@ export class Journal {
 
 /** Returns how many blocks to read next for about a number of bytes, given those that the last limit brought. */
 export function limitAfter(blocks: readonly Block[], limit: number, bytesWanted: number): number {
-  const bytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0);
+  const bytes = bytesOf(blocks);
   return Math.min(STEP_BLOCKS_MAX, 2 * limit, Math.max(1, Math.floor((bytesWanted * blocks.length) / bytes)));
 }
 

@@ -27,10 +27,15 @@ export async function holdsCommit(log: string): Promise<boolean> {
   }
 }
 
-/** Reads all frames of a log. */
-export async function* framesOf(handle: FileHandle, frameBytes: number): AsyncGenerator<DataView> {
-  for (let at = HEADER_BYTES; ; at += STEP_FRAMES * frameBytes) {
-    const step = await viewOf(handle, at, STEP_FRAMES * frameBytes);
+/** Reads the frames of a log: all of them, or the first ones. */
+export async function* framesOf(
+  handle: FileHandle,
+  frameBytes: number,
+  framesMax = Number.POSITIVE_INFINITY,
+): AsyncGenerator<DataView> {
+  for (let first = 0; ; first += STEP_FRAMES) {
+    const length = Math.min(STEP_FRAMES, framesMax - first) * frameBytes;
+    const step = await viewOf(handle, HEADER_BYTES + first * frameBytes, length);
     const frames = Math.floor(step.byteLength / frameBytes);
     for (let frame = 0; frame < frames; frame += 1) {
       yield new DataView(step.buffer, step.byteOffset + frame * frameBytes, frameBytes);

@@ -134,11 +134,24 @@ async function damagedFrame(handle: FileHandle, header: LogHeader): Promise<stri
  */
 export async function beginFreshLog(database: Database, file: string): Promise<void> {
   const [row] = await database.all('PRAGMA wal_checkpoint(TRUNCATE)');
-  if (row?.busy !== 0 || row.log !== 0) {
-    throw new StoreFailedError(
-      `SQLite did not copy the log of ${file} into the file (it returned ${JSON.stringify(row)}). Nothing is lost: the log is unchanged. Start the member again.`,
-    );
-  }
+  if (row?.busy !== 0 || row.log !== 0) throw notCopied(file, row);
   // Otherwise a torn new header could reach the disk while the old frames still follow it.
   if (await exists(logOf(file))) await syncToDisk(logOf(file), 'file');
+}
+
+/**
+ * Copies the whole write-ahead log into the file. The log stays as it is until the next write.
+ * @returns the number of its frames.
+ * @throws StoreFailedError if SQLite refuses.
+ */
+export async function copyLog(database: Database, file: string): Promise<number> {
+  const [row] = await database.all('PRAGMA wal_checkpoint(FULL)');
+  if (row?.busy !== 0 || row.log !== row.checkpointed) throw notCopied(file, row);
+  return Number(row.log);
+}
+
+function notCopied(file: string, row: unknown): StoreFailedError {
+  return new StoreFailedError(
+    `SQLite did not copy the log of ${file} into the file (it returned ${JSON.stringify(row)}). Nothing is lost: the log is unchanged. Start the member again.`,
+  );
 }

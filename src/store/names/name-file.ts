@@ -37,8 +37,15 @@ const DELETE = `DELETE FROM chunks WHERE rowid IN (SELECT rowid FROM chunks WHER
 export interface Manifest {
   /** The runs have the names of all commits up to this one. */
   readonly upTo: Watermark;
+  readonly runs: readonly ListedRun[];
+}
+
+export interface ListedRun {
+  readonly id: number;
   /** A run of level n + 1 was merged from runs of level n. */
-  readonly runs: readonly { readonly id: number; readonly level: number }[];
+  readonly level: number;
+  /** A number of entries of the log of retirement after which no mark could reach a name of the run, if there is one. */
+  readonly outOfReachAt?: number;
 }
 
 /** Any failure of the file: damage, or an error of the disk. The journal is not affected. */
@@ -50,10 +57,13 @@ export class NameFile {
   readonly #storeId: string;
   #database: Database | undefined;
   #scrubber: Scrubber | undefined;
+  #isClean: boolean;
 
-  constructor(path: string, storeId: string) {
+  /** @param isClean whether the file is clean, and is to stay so: see `scrubber.ts`. */
+  constructor(path: string, storeId: string, isClean = false) {
     this.#path = path;
     this.#storeId = storeId;
+    this.#isClean = isClean;
   }
 
   /** Opens the file, and deletes the runs that a crash left behind. Returns undefined if there is no file. */
@@ -100,35 +110,58 @@ export class NameFile {
   save(manifest: Manifest): Promise<void> {
     const text = JSON.stringify(manifest);
     const row = [text, this.#checksumOfManifest(text)];
-    return guarded(() => this.#connected.write('INSERT OR REPLACE INTO manifest VALUES (1, ?, ?)', 1, row));
+    return guarded(() => this.#write('INSERT OR REPLACE INTO manifest VALUES (1, ?, ?)', [row]));
   }
 
   /** Deletes a run that the manifest no longer has, and pauses after each statement. */
   async *delete(id: number): AsyncGenerator<void, void> {
-    while ((await guarded(() => this.#connected.read(`${DELETE} RETURNING run`, id))).length > 0) yield;
+    const deleteSome = async () => {
+      const rows = await this.#connected.read(`${DELETE} RETURNING length(entries) AS bytes`, id);
+      await this.#scrubber?.afterWrite(rows.reduce((sum, { bytes }) => sum + Number(bytes), 0));
+      return rows.length > 0;
+    };
+    while (await guarded(deleteSome)) yield;
   }
 
   /** Removes what is left of deleted chunks from the file and its log. Nothing else may use the file during a step. */
   async *scrub(): AsyncGenerator<void, void> {
-    if (this.#database === undefined) return;
-    this.#scrubber ??= new Scrubber(this.#database, this.#path, (work) => work());
-    const steps = this.#scrubber.run();
-    while (!(await guarded(() => steps.next())).done) yield;
+    const steps = this.#scrubber?.run();
+    while (steps !== undefined && !(await guarded(() => steps.next())).done) yield;
+    this.#isClean = true;
   }
 
-  /** Returns whether the file or its log exists. */
-  async exists(): Promise<boolean> {
-    return (await exists(this.#path)) || (await exists(logOf(this.#path)));
+  /** Returns whether the disk has more free space than the file leaves to the journal. */
+  async hasRoom(): Promise<boolean> {
+    const { bavail, bsize, blocks } = await guarded(() => statfs(dirname(this.#path)));
+    // Some file systems report no size at all.
+    return blocks === 0 || bavail * bsize >= RESERVE_BYTES;
+  }
+
+  /** Returns the bytes of the file that are free for reuse. */
+  async reusableBytes(): Promise<number> {
+    return (await guarded(async () => this.#database?.space()))?.freeBytes ?? 0;
+  }
+
+  /** Returns whether the file and its log are gone. That is as good as a scrub. */
+  async confirmRemoved(): Promise<boolean> {
+    const isRemoved = !(await exists(this.#path)) && !(await exists(logOf(this.#path)));
+    this.#isClean ||= isRemoved;
+    return isRemoved;
   }
 
   /** Closes and deletes the file. The log goes first, so that it never meets another file. */
   async remove(): Promise<void> {
-    await this.close();
+    await this.#disconnect();
     for (const path of [...sideFilesOf(this.#path), this.#path]) await guarded(() => rm(path, { force: true }));
   }
 
-  /** Closes the file. A failure loses nothing that the journal does not have. */
+  /** Closes the file, and deletes it if it cannot be kept clean. That loses nothing that the journal does not have. */
   async close(): Promise<void> {
+    if (this.#isClean) await this.#scrubber?.emptyLog().catch(() => this.remove().catch(() => undefined));
+    await this.#disconnect();
+  }
+
+  async #disconnect(): Promise<void> {
     await this.#database?.close().catch(() => undefined);
     await this.#scrubber?.close().catch(() => undefined);
     this.#database = undefined;
@@ -147,21 +180,27 @@ export class NameFile {
   }
 
   async #insert(rows: readonly Parameter[][]): Promise<void> {
-    const { bavail, bsize, blocks } = await statfs(dirname(this.#path));
-    // Some file systems report no size at all.
-    if (blocks > 0 && bavail * bsize < RESERVE_BYTES) throw new Error('the disk is nearly full');
+    if (!(await this.hasRoom())) throw new Error('the disk is nearly full');
     if (this.#database === undefined) {
       await this.remove();
       await createPrivate(this.#path);
       await (await this.#connect()).exec(TABLES);
     }
     const places = rows.map(() => '(?, ?, ?, ?, ?)').join();
-    await this.#connected.write(`INSERT INTO chunks VALUES ${places}`, rows.length, rows.flat());
+    await this.#write(`INSERT INTO chunks VALUES ${places}`, rows);
+  }
+
+  async #write(sql: string, rows: readonly Parameter[][]): Promise<void> {
+    const parameters = rows.flat();
+    await this.#connected.write(sql, rows.length, parameters);
+    await this.#scrubber?.afterWrite(parameters.reduce((sum: number, one) => sum + String(one).length, 0));
   }
 
   async #connect(): Promise<Database> {
     this.#database = await Database.open(this.#path);
     await prepare(this.#database, { ...INDEX_PRAGMAS, ...ERASING_PRAGMAS, cache_size: CACHE_SIZE });
+    this.#scrubber = new Scrubber(this.#database, this.#path);
+    if (this.#isClean) await this.#scrubber.keepClean();
     return this.#database;
   }
 

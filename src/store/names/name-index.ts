@@ -80,10 +80,15 @@ export class NameIndex {
         if (purging?.runs !== runs) purging = { runs, steps: runs.purge(rules) };
         return purging.steps.next();
       });
-      if (step === undefined) return !(await file.exists());
+      if (step === undefined) return await file.confirmRemoved();
       if (step.done) return true;
       yield;
     }
+  }
+
+  /** Returns the bytes of the file that are free for reuse. */
+  async reusableBytes(): Promise<number> {
+    return (await this.#inTurn(() => this.#parts.file.reusableBytes())) ?? 0;
   }
 
   /** Closes the file after the present step. The caller takes no further ones. */
@@ -132,8 +137,10 @@ export class NameIndex {
       return await use(this.#runs);
     } catch (error) {
       this.#runs = undefined;
-      await file.close();
-      if (!(error instanceof NameFileError)) throw error;
+      if (!(error instanceof NameFileError)) {
+        await file.close();
+        throw error;
+      }
       this.#problem = performance.now() - this.#failedMs < 2 * FAILURE_MS ? error.message : undefined;
       this.#failedMs = performance.now();
       // A file that cannot be deleted fails again at the next attempt.

@@ -1,11 +1,11 @@
-import { isOfSystem } from '../../protocol/register.ts';
+import { isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
 import type { AppliedRules } from '../erase/applied-rules.ts';
 import { Witnesses } from '../erase/witnesses.ts';
 import type { Extent } from '../journal/block.ts';
 import type { Journal } from '../journal/journal.ts';
 import { merge } from './merge.ts';
-import { type Manifest, type NameFile, NameFileError } from './name-file.ts';
-import { entryOf, MemoryRun, nameOf, type Run, type Slice } from './run.ts';
+import { type ListedRun, type Manifest, type NameFile, NameFileError } from './name-file.ts';
+import { entryOf, justAfter, MemoryRun, nameOf, type Run, type Slice } from './run.ts';
 
 /** The number of names that are sorted at once. That takes a few milliseconds, in which the member does not vote. */
 const SORTED_NAMES = 4_096;
@@ -13,6 +13,8 @@ const SORTED_NAMES = 4_096;
 const BYTES_PER_NAME = 512;
 /** The number of runs that are merged into one: those in memory, or those of one level. */
 const MERGED_RUNS = 8;
+/** The most states of entries of the log of retirement that a start reads again. They fill no run. */
+const UNFLUSHED_ENTRIES = 1_024;
 
 const EMPTY: Extent = { commit: 0, checksum: 0, registers: 0 };
 
@@ -28,12 +30,12 @@ export class Runs {
   #manifest: Manifest;
   #inMemory: MemoryRun[] = [];
   #covered: Extent;
-  /** The last commit whose names are in the file. */
-  #flushed: Extent;
+  /** The states of entries of the log of retirement since the last flush. */
+  #unflushedEntries = 0;
   #isFlushing = false;
   #isPurging = false;
   /** What the last purge found in each run that it kept. */
-  readonly #witnesses = new Map<number, Witnesses>();
+  readonly #witnesses = new WeakMap<ListedRun | MemoryRun, Witnesses>();
   #adding: AsyncGenerator<void, void> | undefined;
   #merging: AsyncGenerator<void, unknown> | undefined;
 
@@ -55,7 +57,6 @@ export class Runs {
     this.#journal = journal;
     this.#manifest = manifest;
     this.#covered = covered;
-    this.#flushed = covered;
   }
 
   /** The last commit whose names are in the runs. */
@@ -89,7 +90,7 @@ export class Runs {
       const at = (level: number) => runs.filter((run) => run.level === level);
       const level = Math.min(...runs.map((run) => run.level).filter((one) => at(one).length >= MERGED_RUNS));
       if (level === Number.POSITIVE_INFINITY) return false;
-      this.#merging = this.#replace(at(level).slice(0, MERGED_RUNS), level + 1);
+      this.#merging = this.#merge(at(level).slice(0, MERGED_RUNS), level + 1);
     }
     if ((await this.#merging.next()).done) this.#merging = undefined;
     return true;
@@ -103,47 +104,77 @@ export class Runs {
     this.#isPurging = true;
     while (await this.compact()) yield;
     while (this.#isFlushing && (await this.add(0))) yield;
-    // The names in memory are read from the journal again.
+    // It has read blocks ahead, with names that are erased by now.
     this.#adding = undefined;
-    this.#inMemory = [];
-    this.#covered = this.#flushed;
-    for (const run of this.#manifest.runs) {
-      if (!this.#witnesses.has(run.id) || this.#witnesses.get(run.id)?.mayHaveRetired) yield* this.#purge(run, rules);
-    }
+    yield* this.#purgeMemory(rules);
+    while (this.#isFlushing && (await this.add(0))) yield;
+    for (const run of this.#manifest.runs) if (this.#mayHaveRetired(run, rules)) yield* this.#purge(run, rules);
     this.#isPurging = false;
     yield* this.#file.scrub();
   }
 
+  #mayHaveRetired(run: ListedRun, rules: AppliedRules): boolean {
+    if (run.outOfReachAt !== undefined) return run.outOfReachAt < rules.lastNewEntry;
+    return this.#witnesses.get(run)?.mayHaveRetired ?? true;
+  }
+
+  /** A flush may take the runs away between two steps. They are then purged in the file. */
+  async *#purgeMemory(rules: AppliedRules): AsyncGenerator<void, void> {
+    for (let at = 0; at < this.#inMemory.length; at += 1) {
+      const run = this.#inMemory[at] as MemoryRun;
+      if (this.#witnesses.get(run)?.mayHaveRetired === false) continue;
+      const witnesses = new Witnesses(rules);
+      const kept = new MemoryRun(run.entries.filter((entry) => witnesses.admit(nameOf(entry))));
+      this.#inMemory[at] = kept;
+      this.#witnesses.set(kept, witnesses);
+      if (at + 1 < this.#inMemory.length) yield;
+    }
+    this.#inMemory = this.#inMemory.filter(({ entries }) => entries.length > 0);
+  }
+
   /** Replaces a run by one without its retired names, if it has any. */
-  async *#purge(run: Manifest['runs'][number], rules: AppliedRules): AsyncGenerator<void, void> {
+  async *#purge(run: ListedRun, rules: AppliedRules): AsyncGenerator<void, void> {
     const witnesses = new Witnesses(rules);
     const isLive = (entry: string) => witnesses.admit(nameOf(entry));
+    let id: number | undefined = run.id;
     for await (const { entries } of merge([this.#file.run(run.id)])) {
       if (!entries.every(isLive)) {
-        this.#witnesses.set(yield* this.#replace([run], run.level, isLive), witnesses);
-        return;
+        id = yield* this.#write(filtered(merge([this.#file.run(run.id)]), isLive));
+        break;
       }
       yield;
     }
-    this.#witnesses.set(run.id, witnesses);
+    const reach = witnesses.isOutOfReach && { outOfReachAt: witnesses.entries };
+    const kept = id === undefined ? undefined : { id, level: run.level, ...reach };
+    if (kept !== undefined) this.#witnesses.set(kept, witnesses);
+    yield* this.#replace([run], kept);
   }
 
   async *#add(lastCommit: number): AsyncGenerator<void, void> {
     let entries: string[] = [];
-    let bytes = 0;
+    let [bytes, blocks] = [0, 0];
     for await (const block of this.#journal.after(this.#covered.commit, lastCommit)) {
       const { commit, checksum, registers, names } = block;
       for (const [at, name] of names.entries()) {
         if (name !== '' && !isOfSystem(name)) entries.push(entryOf(name, block.isDecided(at)));
       }
+      this.#unflushedEntries += names.filter(isRetirementEntry).length;
       bytes += block.bytes.length;
-      if (commit < lastCommit && entries.length < SORTED_NAMES && bytes < SORTED_NAMES * BYTES_PER_NAME) continue;
-      this.#keep(entries);
+      blocks += 1;
+      const isStep = Math.max(entries.length, blocks, bytes / BYTES_PER_NAME) >= SORTED_NAMES;
+      if (commit < lastCommit && !isStep) continue;
+      if (entries.length > 0) this.#keep(entries);
       this.#covered = { commit, checksum, registers };
-      [entries, bytes] = [[], 0];
+      [entries, bytes, blocks] = [[], 0, 0];
       yield;
-      if (this.#inMemory.filter(isFull).length >= MERGED_RUNS) yield* this.#flush();
+      if (await this.#isFlushDue(commit >= lastCommit)) yield* this.#flush();
     }
+  }
+
+  /** A flush for the sake of the next start can wait for the end of the journal, and for room on the disk. */
+  async #isFlushDue(isAtEnd: boolean): Promise<boolean> {
+    if (this.#inMemory.length >= MERGED_RUNS && isFull(this.#inMemory.at(-1) as MemoryRun)) return true;
+    return isAtEnd && this.#unflushedEntries >= UNFLUSHED_ENTRIES && (await this.#file.hasRoom());
   }
 
   /** Adds entries to the last run in memory, or begins another one. */
@@ -155,28 +186,32 @@ export class Runs {
 
   async *#flush(): AsyncGenerator<void, void> {
     this.#isFlushing = true;
-    const id = yield* this.#file.write(merge(this.#inMemory));
-    await this.#save({ upTo: this.#covered, runs: [...this.#manifest.runs, { id, level: 0 }] });
+    const id = yield* this.#write(merge(this.#inMemory));
+    const added = id === undefined ? [] : [{ id, level: 0 }];
+    await this.#save({ upTo: this.#covered, runs: [...this.#manifest.runs, ...added] });
     this.#inMemory = [];
-    this.#flushed = this.#covered;
+    this.#unflushedEntries = 0;
     this.#isFlushing = false;
   }
 
-  /** Replaces runs by one that has their entries, or only some of them. Returns its id. */
-  async *#replace(
-    merged: Manifest['runs'],
-    level: number,
-    isKept?: (entry: string) => boolean,
-  ): AsyncGenerator<void, number> {
-    const slices = merge(merged.map((run) => this.#file.run(run.id)));
-    const id = yield* this.#file.write(isKept === undefined ? slices : filtered(slices, isKept));
+  async *#merge(merged: readonly ListedRun[], level: number): AsyncGenerator<void, void> {
+    const id = yield* this.#write(merge(merged.map((run) => this.#file.run(run.id))));
+    yield* this.#replace(merged, id === undefined ? undefined : { id, level });
+  }
+
+  /** Writes a run that is not listed yet. Returns its id, or undefined if it would be empty. */
+  async *#write(slices: AsyncIterable<Slice>): AsyncGenerator<void, number | undefined> {
+    const id = yield* this.#file.write(slices);
+    if ((await this.#file.run(id).read(justAfter(''), 1)).entries.length > 0) return id;
+    yield* this.#file.delete(id);
+    return undefined;
+  }
+
+  /** Lists one run or none in place of others, and deletes their chunks. */
+  async *#replace(old: readonly ListedRun[], next: ListedRun | undefined): AsyncGenerator<void, void> {
     const { upTo, runs } = this.#manifest;
-    await this.#save({ upTo, runs: [...runs.filter((run) => !merged.includes(run)), { id, level }] });
-    for (const run of merged) {
-      this.#witnesses.delete(run.id);
-      yield* this.#file.delete(run.id);
-    }
-    return id;
+    await this.#save({ upTo, runs: runs.filter((run) => !old.includes(run)).concat(next ?? []) });
+    for (const { id } of old) if (id !== next?.id) yield* this.#file.delete(id);
   }
 
   async #save(manifest: Manifest): Promise<void> {

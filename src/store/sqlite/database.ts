@@ -60,6 +60,13 @@ export class Database {
     return Object.values((await this.all(`PRAGMA ${name}`))[0] ?? {})[0];
   }
 
+  /** Measures the pages that are in use, and those that are free for reuse. */
+  async space(): Promise<{ readonly usedBytes: number; readonly freeBytes: number }> {
+    const pageBytes = Number(await this.pragma('page_size'));
+    const freeBytes = pageBytes * Number(await this.pragma('freelist_count'));
+    return { usedBytes: pageBytes * Number(await this.pragma('page_count')) - freeBytes, freeBytes };
+  }
+
   async read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
     return await (await this.#prepare(sql)).all(parameters);
   }

@@ -1,68 +1,82 @@
 import { type FileHandle, open } from 'node:fs/promises';
-import { sync } from '../files.ts';
-import { beginFreshLog } from '../log/verify-log.ts';
-import type { Database } from './database.ts';
+import { logOf, sync } from '../files.ts';
+import { FRAME_HEADER_BYTES, framesOf } from '../log/log-frames.ts';
+import { beginFreshLog, copyLog } from '../log/verify-log.ts';
+import { type Database, ERASING_PRAGMAS, prepare } from './database.ts';
+import { remainsIn, ZEROS } from './remains.ts';
 
 /*
  * `secure_delete` zeroes a row where it is deleted. But when SQLite moves rows between the pages of a B-tree, it leaves
- * their old bytes in the unused part of a page, and no statement removes those. So this zeroes the unused parts in the
- * file itself (https://sqlite.org/fileformat2.html#b_tree_pages). SQLite never reads them, so a write that is torn or
- * lost does no harm.
+ * their old bytes in the unused part of a page, and no statement removes those. So this zeroes such remains in the file
+ * itself. SQLite never reads them, so a write that is torn or lost does no harm.
+ *
+ * A file is **clean** if only pages that are in its write-ahead log can have remains. One scan of the file makes it so.
+ * From then on the scrubber makes the checkpoints in place of SQLite, and zeroes the remains in the pages of a log before
+ * that log is emptied or reused. After a crash, the log still lists the pages to look at.
  */
 
-/** The number of bytes that one step reads. */
+/** The number of bytes that one step of a scan reads. */
 const STEP_BYTES = 1_048_576;
-/** The most pages that are cleaned while other writes wait. */
-const TURN_PAGES = 128;
+/** The most pages that are cleaned at once. */
+const STEP_PAGES = 128;
 /** The position of the page that SQLite uses for locks only. On Windows it cannot be read. */
 const LOCK_PAGE_AT = 2 ** 30;
-/** The size of the header of a B-tree page, by its first byte. */
-const HEADER_BYTES: Readonly<Record<number, number>> = { 2: 12, 5: 12, 10: 8, 13: 8 };
-const FREE_BLOCK_HEADER_BYTES = 4;
-const ZEROS = Buffer.alloc(65_536);
+/** An estimate of the pages that a transaction writes besides those for its bytes. */
+const TRANSACTION_PAGES = 2;
 
-type Range = readonly [from: number, to: number];
+/** Runs work while nothing else writes to the database. */
+type InTurn = (work: () => Promise<void>) => Promise<void>;
 
-/** Removes the remains of deleted rows from a database and its write-ahead log. */
+/**
+ * Removes the remains of deleted rows from a database and its write-ahead log. Nothing may write to the database during
+ * a call, except for `run`.
+ */
 export class Scrubber {
   readonly #database: Database;
   readonly #file: string;
-  readonly #inTurn: (work: () => Promise<void>) => Promise<void>;
   #handle: FileHandle | undefined;
+  #isClean = false;
+  #pageBytes = 0;
+  /** The pages after which a checkpoint is due. Undefined while SQLite makes the checkpoints. */
+  #logPagesMax: number | undefined;
+  #logPages = 0;
 
-  /** @param inTurn runs work while nothing else writes to the database. */
-  constructor(database: Database, file: string, inTurn: (work: () => Promise<void>) => Promise<void>) {
+  constructor(database: Database, file: string) {
     this.#database = database;
     this.#file = file;
-    this.#inTurn = inTurn;
+  }
+
+  get isClean(): boolean {
+    return this.#isClean;
+  }
+
+  /** Takes over a file that is clean, before anything writes to it. */
+  async keepClean(): Promise<void> {
+    await this.#takeOver();
+    this.#isClean = true;
+  }
+
+  /**
+   * Counts a transaction, and makes a checkpoint if one is due. A wrong size only changes the length of the log.
+   * @returns undefined if none is due.
+   */
+  afterWrite(bytes: number): Promise<void> | undefined {
+    if (this.#logPagesMax === undefined) return undefined;
+    this.#logPages += TRANSACTION_PAGES + bytes / this.#pageBytes;
+    return this.#logPages < this.#logPagesMax ? undefined : this.#checkpoint();
+  }
+
+  /** Copies the log into the file, and empties it for good. A clean file then has no remains at all. */
+  async emptyLog(): Promise<void> {
+    this.#logPages = 0;
+    if (this.#logPagesMax !== undefined) await this.#cleanLogged(await copyLog(this.#database, this.#file));
+    await beginFreshLog(this.#database, this.#file);
   }
 
   /** Removes the remains of the rows that were deleted before the call, for good. Pauses after each step. */
-  async *run(): AsyncGenerator<void, void> {
-    this.#handle ??= await open(this.#file, 'r+');
-    const handle = this.#handle;
-    await this.#inTurn(() => beginFreshLog(this.#database, this.#file));
-    const pageBytes = Number(await this.#database.pragma('page_size'));
-    const { size } = await handle.stat();
-    const bytes = Buffer.alloc(Math.min(STEP_BYTES, size));
-    const suspects: number[] = [];
-    // Other writes go on, so this only finds the pages to look at again.
-    for (let at = 0; at < size; at += STEP_BYTES) {
-      const start = at === LOCK_PAGE_AT ? at + pageBytes : at;
-      const { bytesRead } = await handle.read(bytes, 0, bytes.length - (start - at), start);
-      for (let page = 0; page + pageBytes <= bytesRead; page += pageBytes) {
-        if (remainsIn(bytes.subarray(page, page + pageBytes), size / pageBytes).length > 0) suspects.push(start + page);
-      }
-      yield;
-      while (suspects.length >= TURN_PAGES || (suspects.length > 0 && at + STEP_BYTES >= size)) {
-        await this.#inTurn(() => this.#clean(handle, suspects.splice(0, TURN_PAGES), pageBytes));
-        yield;
-      }
-    }
-    await this.#inTurn(async () => {
-      await beginFreshLog(this.#database, this.#file);
-      await sync(handle);
-    });
+  async *run(inTurn: InTurn = (work) => work()): AsyncGenerator<void, void> {
+    if (!this.#isClean) yield* this.#scan(inTurn);
+    await inTurn(() => this.emptyLog());
   }
 
   /** Call it after the database is closed: closing any descriptor of the file drops SQLite's locks. */
@@ -71,54 +85,89 @@ export class Scrubber {
     this.#handle = undefined;
   }
 
-  async #clean(handle: FileHandle, positions: readonly number[], pageBytes: number): Promise<void> {
-    // From here on the file has the current version of every page.
-    await beginFreshLog(this.#database, this.#file);
-    const pages = (await handle.stat()).size / pageBytes;
-    const cleanings = positions.map(async (at) => {
-      const page = Buffer.alloc(pageBytes);
-      if ((await handle.read(page, 0, pageBytes, at)).bytesRead < pageBytes) return;
-      for (const [from, to] of remainsIn(page, pages)) await handle.write(ZEROS, 0, to - from, at + from);
-    });
-    // No write may outlast the turn, also after a failure.
-    await Promise.allSettled(cleanings);
-    await Promise.all(cleanings);
+  async #takeOver(): Promise<void> {
+    this.#pageBytes = Number(await this.#database.pragma('page_size'));
+    this.#logPagesMax ??= Number(await this.#database.pragma('wal_autocheckpoint'));
+    await prepare(this.#database, { ...ERASING_PRAGMAS, wal_autocheckpoint: 0 });
+  }
+
+  async #checkpoint(): Promise<void> {
+    this.#logPages = 0;
+    // As with SQLite's own checkpoints, a failure is no failure of the commit. The log stays, and grows.
+    const frames = await copyLog(this.#database, this.#file).catch(() => 0);
+    // A start takes a torn header for damage unless the file has the pages of the log byte for byte.
+    if (await this.#cleanLogged(frames)) await beginFreshLog(this.#database, this.#file);
+  }
+
+  /** Cleans the pages in the first frames of the log, which the file has too. Returns whether any had remains. */
+  async #cleanLogged(frames: number): Promise<boolean> {
+    if (frames === 0) return false;
+    const pages = await this.#pages();
+    const suspects = new Set<number>();
+    const log = await open(logOf(this.#file), 'r');
+    try {
+      for await (const frame of framesOf(log, FRAME_HEADER_BYTES + this.#pageBytes, frames)) {
+        const page = Buffer.from(frame.buffer, frame.byteOffset + FRAME_HEADER_BYTES, this.#pageBytes);
+        const at = (frame.getUint32(0) - 1) * this.#pageBytes;
+        // The last frame of a page counts.
+        if (remainsIn(page, pages).length > 0) suspects.add(at);
+        else suspects.delete(at);
+      }
+    } finally {
+      await log.close();
+    }
+    if (suspects.size > 0) await this.#clean([...suspects]);
+    return suspects.size > 0;
+  }
+
+  async *#scan(inTurn: InTurn): AsyncGenerator<void, void> {
+    await inTurn(() => this.#takeOver().then(() => this.emptyLog()));
+    const [handle, pageBytes, pages] = [await this.#opened(), this.#pageBytes, await this.#pages()];
+    const size = pages * pageBytes;
+    const bytes = Buffer.alloc(Math.min(STEP_BYTES, size));
+    const suspects: number[] = [];
+    // Other writes go on, so this only finds the pages to look at again.
+    for (let at = 0; at < size; at += STEP_BYTES) {
+      const start = at === LOCK_PAGE_AT ? at + pageBytes : at;
+      const { bytesRead } = await handle.read(bytes, 0, bytes.length - (start - at), start);
+      for (let page = 0; page + pageBytes <= bytesRead; page += pageBytes) {
+        if (remainsIn(bytes.subarray(page, page + pageBytes), pages).length > 0) suspects.push(start + page);
+      }
+      yield;
+      while (suspects.length >= STEP_PAGES || (suspects.length > 0 && at + STEP_BYTES >= size)) {
+        await inTurn(() => this.emptyLog().then(() => this.#clean(suspects.splice(0, STEP_PAGES))));
+        yield;
+      }
+    }
+    // A killed process may have zeroed remains without a sync.
+    await sync(handle);
+    this.#isClean = true;
+  }
+
+  /** Zeroes the remains in some pages, for good. The file must have the current version of every page. */
+  async #clean(positions: readonly number[]): Promise<void> {
+    const [handle, pageBytes, pages] = [await this.#opened(), this.#pageBytes, await this.#pages()];
+    for (let first = 0; first < positions.length; first += STEP_PAGES) {
+      const cleanings = positions.slice(first, first + STEP_PAGES).map(async (at) => {
+        const page = Buffer.alloc(pageBytes);
+        if ((await handle.read(page, 0, pageBytes, at)).bytesRead < pageBytes) return;
+        for (const [from, to] of remainsIn(page, pages)) await handle.write(ZEROS, 0, to - from, at + from);
+      });
+      // No write may outlast the turn, also after a failure.
+      await Promise.allSettled(cleanings);
+      await Promise.all(cleanings);
+    }
+    await sync(handle);
     // SQLite would write the old bytes again from its cache.
     await this.#database.exec('PRAGMA shrink_memory');
   }
-}
 
-/**
- * Lists the unused parts of a page that are not all zeros. There are none in a page that is not certainly an intact
- * page of a B-tree.
- * @param pages the number of pages in the file.
- */
-function remainsIn(page: Buffer, pages: number): Range[] {
-  const headerBytes = HEADER_BYTES[page[0] as number];
-  // An overflow page has any content, but begins with the number of a page. So does a page that lists free pages.
-  if (headerBytes === undefined || page.readUInt32BE(0) <= pages) return [];
-  const pointersEnd = headerBytes + 2 * page.readUInt16BE(3);
-  const contentAt = page.readUInt16BE(5) || ZEROS.length;
-  if (pointersEnd > contentAt || contentAt > page.length) return [];
-  const freeBlocks = freeBlocksIn(page, contentAt);
-  if (freeBlocks === undefined) return [];
-  const unused: Range[] = [[pointersEnd, contentAt], ...freeBlocks];
-  const remains = unused.filter(([from, to]) => page.compare(ZEROS, 0, to - from, from, to) !== 0);
-  for (let at = headerBytes; remains.length > 0 && at < pointersEnd; at += 2) {
-    const cell = page.readUInt16BE(at);
-    if (remains.some(([from, to]) => from <= cell && cell < to)) return [];
+  async #pages(): Promise<number> {
+    return (await (await this.#opened()).stat()).size / this.#pageBytes;
   }
-  return remains;
-}
 
-/** Lists the gaps between the rows of a page, without the headers that link them. Undefined if those are malformed. */
-function freeBlocksIn(page: Buffer, contentAt: number): Range[] | undefined {
-  const blocks: Range[] = [];
-  for (let at = page.readUInt16BE(1), end = contentAt; at !== 0; at = page.readUInt16BE(at)) {
-    if (at < end || at + FREE_BLOCK_HEADER_BYTES > page.length) return undefined;
-    end = at + page.readUInt16BE(at + 2);
-    if (end < at + FREE_BLOCK_HEADER_BYTES || end > page.length) return undefined;
-    blocks.push([at + FREE_BLOCK_HEADER_BYTES, end]);
+  async #opened(): Promise<FileHandle> {
+    this.#handle ??= await open(this.#file, 'r+');
+    return this.#handle;
   }
-  return blocks;
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
-import type { Followed } from '../../../src/ports.ts';
+import type { Followed, Store } from '../../../src/ports.ts';
 import { isRetirementEntry } from '../../../src/protocol/register.ts';
 import { drawChanges, save } from './saves.ts';
 import type { Ending, Trial } from './trial.ts';
@@ -69,10 +69,13 @@ export class Notes {
       lost.some((name) => older.marks.includes(name)),
     );
     for (const [member, position] of opened.followed) {
-      expect(this.#positions.get(member), 'followed after a restart').toContainEqual(position);
+      const noted = this.#positions.get(member)?.flatMap((one) => [one, withoutRetired(one, trial.store)]);
+      expect(noted, 'followed after a restart').toContainEqual(position);
     }
     for (const [member, position] of followed) {
-      const isKept = isDeepStrictEqual(opened.followed.get(member), position);
+      const isKept = [position, withoutRetired(position, trial.store)].some((one) =>
+        isDeepStrictEqual(opened.followed.get(member), one),
+      );
       trial.note(`${ending} loses a position`, !isKept);
       trial.note('a position outlasts a crash that loses a mark', ending === 'a crash' && isKept && lost.length > 0);
       trial.note(
@@ -89,4 +92,11 @@ export class Notes {
     const states = await trial.load(names);
     return names.filter((name) => states.get(name)?.decided);
   }
+}
+
+/** A store on disk leaves retired names out of its positions. */
+function withoutRetired(position: Followed, { retired }: Store): Followed {
+  const { further } = position;
+  if (further === undefined) return position;
+  return { ...position, further: { ...further, undecided: further.undecided.filter((name) => !retired.covers(name)) } };
 }
