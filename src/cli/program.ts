@@ -3,6 +3,7 @@ import { Command, type Option } from 'commander';
 import { VERSION } from '../version.ts';
 import { firstForeignByte } from './byte-lines.ts';
 import { addBackupCommand } from './commands/backup.ts';
+import { addCompactCommand } from './commands/compact.ts';
 import { addCompletionCommand } from './commands/completion.ts';
 import { addDevCommand, addKeepCommand } from './commands/dev.ts';
 import { addExportCommand } from './commands/export.ts';
@@ -68,6 +69,7 @@ export function createProgram(): Command {
   addStreamCommand(program);
   addBackupCommand(program);
   addVerifyCommand(program);
+  addCompactCommand(program);
   addRestoreCommand(program);
   addExportCommand(program);
   addImportCommand(program);

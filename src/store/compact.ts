@@ -1,0 +1,141 @@
+import { rename, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { StoreFailedError, StoreLockedError } from '../contract/errors.ts';
+import { type Checked, checkStore } from './check.ts';
+import { compactFailure } from './environment.ts';
+import { copyOf, createPrivate, databasesOf, diskUsageOf, exists, logOf, removeCopies, syncToDisk } from './files.ts';
+import { unlessDamaged } from './index/saved-index.ts';
+import { Journal } from './journal/journal.ts';
+import { holderOf } from './lock/lock-holder.ts';
+import { StoreLock } from './lock/store-lock.ts';
+import { beginFreshLog, verifyLog } from './log/verify-log.ts';
+import { findStore, openForUpkeep } from './open.ts';
+import { Database, prepareToRead } from './sqlite/database.ts';
+import { requireDrivers } from './sqlite/driver.ts';
+import { Scrubber } from './sqlite/scrubber.ts';
+
+/*
+ * Each database is copied without its free pages. The copy is checked and synced, and then takes the name of the original,
+ * whose log is empty by then. Both have the same rows, so a power failure may leave either.
+ */
+
+const LOOK_MS = 20;
+const MEGABYTE = 1_000_000;
+
+/** The size of all files of a store. */
+export interface Compacted {
+  readonly member: string;
+  readonly bytesBefore: number;
+  readonly bytesAfter: number;
+}
+
+/**
+ * Gives the free pages of a stopped member's store back to the file system. It first erases what is retired.
+ * @throws StoreFailedError if the disk has no room for a copy, or fails; otherwise as `verifyStore`.
+ */
+export async function compactStore(dataDir: string): Promise<Compacted> {
+  requireDrivers();
+  const file = await findStore(dataDir);
+  const size = () => diskUsageOf(dirname(file)).then(({ journalBytes, indexBytes }) => journalBytes + indexBytes);
+  try {
+    await requireOwner(file);
+    const bytesBefore = await size();
+    const { stored, progress } = await whileLocked(file, async (checked) => checked);
+    if (progress !== undefined) await finishErasing(dataDir);
+    await whileLocked(file, async ({ lastCommit }, lock) => {
+      await lock.handOverToSqlite();
+      await lock.claim();
+      await compactAll(file, lastCommit).finally(() => removeCopies(file));
+    });
+    return { member: stored.member, bytesBefore, bytesAfter: await size() };
+  } catch (error) {
+    if (!(error instanceof StoreLockedError)) throw compactFailure(error, file);
+    throw new StoreLockedError(
+      `${(await holderOf(file)) ?? 'Another process'} has the store ${file} open. Nothing was changed. Stop its member while the others serve; then run this again.`,
+    );
+  }
+}
+
+/** The member could not use the new files of another user. */
+async function requireOwner(file: string): Promise<void> {
+  const [{ uid }, user] = [await stat(file), process.geteuid?.()];
+  if (user === undefined || user === uid) return;
+  throw new StoreFailedError(
+    `${file} belongs to user ${uid}, and this process runs as user ${user}. The member could not open the files that it would write. Nothing was changed. Run it as the owner: sudo -u '#${uid}' stele compact ${dirname(file)}`,
+  );
+}
+
+async function whileLocked<Result>(
+  file: string,
+  use: (checked: Checked, lock: StoreLock) => Promise<Result>,
+): Promise<Result> {
+  const lock = await StoreLock.take(file);
+  try {
+    await verifyLog(logOf(file), file);
+    return await use(await checkStore(file, lock), lock);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function finishErasing(dataDir: string): Promise<void> {
+  const store = await openForUpkeep(dataDir);
+  try {
+    while (store.isErasing) await sleep(LOOK_MS);
+    // This throws if the erasing has failed.
+    await store.load([]);
+  } finally {
+    await store.close();
+  }
+}
+
+async function compactAll(file: string, lastCommit: number): Promise<void> {
+  await removeCopies(file);
+  await compact(file, async (copy) => {
+    for await (const _ of (await Journal.open(copy, file)).after(0, lastCommit));
+  });
+  // A start checks the indexes, and rebuilds a damaged one.
+  for (const index of databasesOf(file).slice(1)) if (await exists(index)) await unlessDamaged(() => compact(index));
+}
+
+/** @param check reads the copy, and throws if it is not whole. */
+async function compact(path: string, check?: (copy: Database) => Promise<void>): Promise<void> {
+  const copy = copyOf(path);
+  await using(path, async (database) => {
+    await requireRoom(path, (await database.space()).usedBytes);
+    if ((await database.pragma('journal_mode')) === 'wal') await beginFreshLog(database, path);
+    await createPrivate(copy);
+    await database.exec(`VACUUM INTO '${copy.replaceAll("'", "''")}'`);
+  });
+  await using(copy, async (database, scrubber) => {
+    await database.exec('PRAGMA journal_mode = wal');
+    // Copying moves rows between pages too, and the store may be recorded as clean.
+    for await (const _ of scrubber.run());
+    await check?.(database);
+  });
+  await syncToDisk(copy, 'file');
+  await rename(copy, path);
+  await syncToDisk(dirname(path), 'directory');
+}
+
+async function using(path: string, use: (database: Database, scrubber: Scrubber) => Promise<void>): Promise<void> {
+  const database = await Database.open(path);
+  const scrubber = new Scrubber(database, path);
+  try {
+    await prepareToRead(database);
+    await use(database, scrubber);
+  } finally {
+    await database.close().finally(() => scrubber.close());
+  }
+}
+
+async function requireRoom(path: string, bytes: number): Promise<void> {
+  const { freeBytes, totalBytes } = await diskUsageOf(dirname(path));
+  // Some file systems report no size at all.
+  if (bytes <= freeBytes || totalBytes === 0) return;
+  const [needed, free] = [bytes, freeBytes].map((one) => `${(one / MEGABYTE).toFixed(1)} MB`);
+  throw new StoreFailedError(
+    `Compacting ${path} needs ${needed} for a copy of what it holds, but its disk has ${free} free. The store is intact, and its member reuses the free pages. Free some space there, or move the directory to a larger disk; then run this again.`,
+  );
+}
