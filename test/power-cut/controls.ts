@@ -6,6 +6,7 @@ import {
   cutNextStart,
   type Explore,
   endAtSyncs,
+  endInCompaction,
   retiring,
   tearHeaders,
 } from './explore.ts';
@@ -25,7 +26,7 @@ export const HURRIED: readonly Edit[] = [
     to: 'wal_autocheckpoint: 12',
   },
   { file: 'store/sqlite/database.ts', from: 'wal_autocheckpoint: 256', to: 'wal_autocheckpoint: 6' },
-  { file: 'store/index/saved-index.ts', from: 'REPLAY_REGISTERS = 131_072', to: 'REPLAY_REGISTERS = 8' },
+  { file: 'store/index/snapshots.ts', from: 'REPLAY_REGISTERS = 131_072', to: 'REPLAY_REGISTERS = 8' },
   { file: 'store/index/keydir.ts', from: 'SEGMENT_BITS = 8', to: 'SEGMENT_BITS = 2' },
 ];
 
@@ -67,6 +68,27 @@ export const CONTROLS: readonly Control[] = [
     explore: (lab, _, ...others) => retiring(cutAfterEveryWord)(lab, 1, ...others),
   },
   {
+    name: 'old copies of rows in pages that changed after the one scan of the file',
+    edits: [
+      ...HURRIED_ERASING,
+      { file: 'store/sqlite/scrubber.ts', from: 'if (frames === 0) return false;', to: 'return false;' },
+    ],
+    explore: (lab, _, ...others) => retiring(cutAfterEveryWord)(lab, 2, ...others),
+  },
+  {
+    name: 'a compacted copy that replaces the journal before it is on disk',
+    edits: [
+      {
+        file: 'store/compact.ts',
+        from: 'await prepareToRead(database);',
+        to: "await database.exec('PRAGMA synchronous = OFF');",
+      },
+      { file: 'store/compact.ts', from: 'for await (const _ of scrubber.run());', to: '' },
+      { file: 'store/compact.ts', from: "await syncToDisk(copy, 'file');", to: '' },
+    ],
+    explore: endInCompaction,
+  },
+  {
     name: 'a commit that is not synced',
     edits: [
       {
@@ -91,7 +113,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'a part of the index that is saved before the commits that it names',
     edits: [
-      { file: 'store/index/saved-index.ts', from: 'await this.#commits.settled(Math.min(...this.#lasts));', to: '' },
+      { file: 'store/index/snapshots.ts', from: 'await this.#commits.settled(Math.min(...this.#lasts));', to: '' },
     ],
     explore: cutEverywhere,
   },
@@ -137,7 +159,7 @@ export const CONTROLS: readonly Control[] = [
   {
     name: 'a start that writes behind what a killed process had not synced',
     edits: [
-      { file: 'store/open.ts', from: 'await beginFreshLog(database, file);', to: '' },
+      { file: 'store/open.ts', from: 'await scrubber.emptyLog();', to: '' },
       // The connection that only looks would sync the log as it closes, though it cannot write to the file.
       {
         file: 'store/check.ts',

@@ -112,6 +112,21 @@ export const endAtSyncs: Explore = async (lab, saves, dice, tally) => {
   return await cutAt({ lab, moment: BEGINNING, operations, dice, tally }, places, ['kill', 'nothing', 'at random']);
 };
 
+/** Makes all lives that save compact their store afterwards. */
+export function compacting(explore: Explore): Explore {
+  return (lab, ...others) => explore({ ...lab, compacts: true }, ...others);
+}
+
+/** Kills `stele compact` before every sync and every change of a name, or cuts the power there. */
+export const endInCompaction: Explore = compacting(async (lab, saves, dice, tally) => {
+  const operations = await lifeOf(lab, BEGINNING, saves, tally);
+  if ('problem' in operations) return operations;
+  const first = operations.findIndex((one) => one.type === 'say' && one.said.type === 'compacts');
+  const places = operations.flatMap(({ type }, at) => (at > first && type !== 'write' ? [at] : []));
+  const cutting = { lab, moment: BEGINNING, operations, dice, tally };
+  return await cutAt(cutting, [...places, operations.length], ['kill', 'nothing', 'at random']);
+});
+
 /** As SQLite's file format says. */
 function isLogHeader(operation: Operation): boolean {
   return operation.type === 'write' && operation.at === 0 && operation.bytes.length === 32;

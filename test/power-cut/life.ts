@@ -12,6 +12,7 @@ import { changesOf, NEVER_SAVED, SHARED, sharedState } from './saves.ts';
 export interface Source {
   readonly initStore: (options: InitStoreOptions) => Promise<{ storeId: string }>;
   readonly openStore: (options: OpenStoreOptions) => Promise<Store>;
+  readonly compactStore: (dataDir: string) => Promise<unknown>;
 }
 
 /** What a process is to do with a store. */
@@ -21,6 +22,8 @@ export interface LifeOrder {
   readonly saves: readonly number[];
   /** Whether it lists and retires too. All lives of a store are of one kind. */
   readonly retires?: boolean | undefined;
+  /** Whether it compacts the store after its saves. */
+  readonly compacts?: boolean | undefined;
 }
 
 /** Makes the store where there is none yet, opens it, looks whether it keeps its promises, saves, and closes it. */
@@ -30,7 +33,7 @@ export async function live(
   order: LifeOrder,
   say: (said: Said) => void,
 ): Promise<void> {
-  const { promises, saves, retires } = order;
+  const { promises, saves, retires, compacts } = order;
   if (!promises.made) {
     try {
       await source.initStore({ dataDir, member: 'n1', members: ['n1', 'n2', 'n3'] });
@@ -49,6 +52,9 @@ export async function live(
   } finally {
     await store.close();
   }
+  if (!compacts || saves.length === 0) return;
+  say({ type: 'compacts' });
+  await source.compactStore(dataDir);
 }
 
 async function write(store: Store, saves: readonly number[], say: (said: Said) => void): Promise<void> {

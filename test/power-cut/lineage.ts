@@ -36,12 +36,12 @@ export const BEGINNING: Moment = { disk: new Disk(), promises: NO_PROMISES, stor
 
 /** Lets a process live on from a moment. @returns what it did, or what it found wrong. */
 export async function liveOn(
-  { recorder, source, retires }: Lab,
+  { recorder, source, retires, compacts }: Lab,
   { disk, promises, story }: Moment,
   saves: number,
 ): Promise<readonly Operation[] | Violation> {
   const first = promises.begun.length;
-  const order = { promises, retires, saves: Array.from({ length: saves }, (_, at) => first + at) };
+  const order = { promises, retires, compacts, saves: Array.from({ length: saves }, (_, at) => first + at) };
   const { problem, operations } = await recorder.live(disk, order, source);
   return problem === undefined ? operations : { problem, story };
 }
@@ -51,6 +51,7 @@ export interface Lab {
   readonly recorder: Recorder;
   readonly source: string;
   readonly retires?: boolean;
+  readonly compacts?: boolean;
 }
 
 /** The moment after these operations more. */

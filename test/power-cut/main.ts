@@ -1,11 +1,13 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { CONTROLS, HURRIED, HURRIED_ERASING } from './controls.ts';
 import {
+  compacting,
   cutAfterEveryWord,
   cutEverywhere,
   cutMigration,
   cutNextStart,
   endAtSyncs,
+  endInCompaction,
   liveAndDie,
   newTally,
   retiring,
@@ -29,7 +31,7 @@ or at any byte, or in another order, names of files among it. Each is opened aga
 missing, no incarnation may come back, and no store may refuse to start. Processes are also killed, which loses nothing by
 itself, and then the power is cut; several times over. Two rounds of three use a copy of the source in which the log
 begins again after a few pages. Some stores list their names, retire some and erase them: no other register may be lost,
-and no file may keep what was reported as erased.
+and no file may keep what was reported as erased. Some are compacted.
 
 Examples:
   npm run power-cut -- --minutes 10 --seed 1
@@ -89,9 +91,11 @@ function waysOf(round: number) {
     cutMigration,
     cutAfterEveryWord,
     tearHeaders,
+    endInCompaction,
     ...Array.from({ length: 30 }, () => liveAndDie),
   ];
-  const erasingWays = [cutEverywhere, endAtSyncs, ...Array.from({ length: 15 }, () => liveAndDie)].map(retiring);
+  const lives = Array.from({ length: 15 }, (_, at) => (at % 3 === 0 ? compacting(liveAndDie) : liveAndDie));
+  const erasingWays = [cutEverywhere, endAtSyncs, endInCompaction, ...lives].map(retiring);
   return [
     ...ways.map((explore) => ({ explore, edits: round % 3 === 0 ? [] : HURRIED })),
     ...erasingWays.map((explore) => ({ explore, edits: [...HURRIED, ...HURRIED_ERASING] })),

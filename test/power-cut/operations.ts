@@ -2,7 +2,7 @@
 export type Said =
   | { readonly type: 'made' }
   | { readonly type: 'opened'; readonly incarnation: number; readonly commits: number }
-  | { readonly type: 'enrolled' }
+  | { readonly type: 'enrolled' | 'compacts' }
   | { readonly type: 'begins' | 'saved'; readonly save: number }
   | { readonly type: 'retired' | 'erased'; readonly before: number };
 

@@ -6,6 +6,7 @@ import {
   cutMigration,
   cutNextStart,
   endAtSyncs,
+  endInCompaction,
   liveAndDie,
   newTally,
   retiring,
@@ -43,6 +44,14 @@ describe.runIf(process.platform === 'linux')('a power cut', { timeout: TIMEOUT_M
   ])('or a kill loses only what is retired, and no list is wrong, while erasing %s', async (name, saves) => {
     const tally = newTally();
     const way = { name, edits: [...HURRIED, ...HURRIED_ERASING], explore: retiring(endAtSyncs), saves, seed: 1 };
+    expect(await exploreWith(recorder, way, tally)).toBeUndefined();
+    expect(tally.kills).toBeGreaterThan(10);
+  });
+
+  test('or a kill in `stele compact` loses nothing, and brings back nothing that was erased', async () => {
+    const tally = newTally();
+    const edits = [...HURRIED, ...HURRIED_ERASING];
+    const way = { name: 'compacting', edits, explore: retiring(endInCompaction), saves: 1, seed: 1 };
     expect(await exploreWith(recorder, way, tally)).toBeUndefined();
     expect(tally.kills).toBeGreaterThan(10);
   });

@@ -35,6 +35,8 @@ export function withSaid(promises: Promises, said: Said): Promises {
       return { ...promises, made: true, incarnation: said.incarnation, commits: said.commits };
     case 'enrolled':
       return { ...promises, enrolled: true };
+    case 'compacts':
+      return promises;
     case 'begins':
       return { ...promises, begun: [...promises.begun, said.save] };
     case 'saved':

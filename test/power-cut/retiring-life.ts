@@ -1,13 +1,13 @@
 import type { Store } from '../../src/ports.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
-import { below, entryOf, erased, filesWith, listOf } from '../store/retiring.ts';
+import { below, entryOf, erased, filesWith, listOf, retire } from '../store/retiring.ts';
 import type { Said } from './operations.ts';
 import type { Promises } from './promises.ts';
 
 /*
- * Each save here is a round: it writes registers below `log.<round>` and `kept.<round>`, lists them, and retires those
- * below `log.<round>`. That thins one block and makes a hole of two. The large value of every second round makes the
- * file shrink.
+ * Each save here is a round: it writes registers below `log.<round>` and `kept.<round>`, lists them, notes one as undecided
+ * at a peer, and retires those below `log.<round>`. That thins one block and makes a hole of two. The large value of
+ * every second round makes the file shrink.
  */
 
 const BALLOT = { round: 1, member: 'n1', incarnation: 1 };
@@ -33,6 +33,8 @@ function savesOf(round: number): Change[][] {
 }
 
 export async function writeAndRetire(store: Store, rounds: readonly number[], say: (said: Said) => void) {
+  // The first pass scans the files. After it, pages that change are found by the log.
+  if (rounds.length === 2 && store.retired.entries === 0) await retire(store, below('log', 0));
   for (const round of rounds) {
     say({ type: 'begins', save: round });
     for (const changes of savesOf(round)) await store.save(changes);
@@ -41,6 +43,7 @@ export async function writeAndRetire(store: Store, rounds: readonly number[], sa
     await store.save([{ name, before, after: { ...before, decided: true } }]);
     say({ type: 'saved', save: round });
     await listOf(store);
+    store.noteFollowed('n2', { storeId: 'store-of-n2', commit: 1, further: { commit: 2, undecided: [name] } });
     await store.save([entryOf(store.retired.entries + 1, below('log', round + 1))]);
     say({ type: 'retired', before: round + 1 });
     await erased(store);

@@ -18,7 +18,11 @@ export interface Edit {
 /** Compiles the store of such a copy. @returns the path of a module with `initStore` and `openStore`. */
 export function compiledStore(folder: string): string {
   const entry = join(folder, 'src/whole-store.ts');
-  const exports = ["export { initStore } from './store/init.ts';", "export { openStore } from './store/open.ts';"];
+  const exports = [
+    "export { compactStore } from './store/compact.ts';",
+    "export { initStore } from './store/init.ts';",
+    "export { openStore } from './store/open.ts';",
+  ];
   writeFileSync(entry, exports.join('\n'));
   // Vitest loads what is below `node_modules` as it is.
   return compiled(entry, join(folder, 'built/node_modules'));
