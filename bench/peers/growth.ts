@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { wholeNumber } from '../../src/cli/options.ts';
 import { buildClient } from './client-build.ts';
+import { measureAge, measureStaying } from './growth/age.ts';
 import { aside, type Setting } from './growth/clusters.ts';
 import { measureLaggard, measureReturn } from './growth/epochs.ts';
 import { measureFailover } from './growth/failover.ts';
@@ -37,6 +38,8 @@ const PARTS = [
   'window',
   'erasing',
   'rules',
+  'age',
+  'staying',
 ] as const;
 const SIZES = [0, 1_000_000, 10_000_000];
 const QUICK_SIZES = [0, 20_000];
@@ -54,6 +57,9 @@ const QUICK_LAGGARD_BYTES = 20_000_000;
 /** The registers in the window, those that a rule erases, and the rules. */
 const RETIRING = { window: 1_000_000, erasing: 150_000, rules: 100_000 };
 const QUICK_RETIRING = { window: 10_000, erasing: 20_000, rules: 2_000 };
+/** The moves of a mark in the old cluster, the MiB that stay, and the seconds for which each is measured. */
+const YEARS = { moves: 86_400, listSeconds: 15, stayingMib: [39, 390], readSeconds: 30 };
+const QUICK_YEARS = { moves: 2_000, listSeconds: 3, stayingMib: [1, 10], readSeconds: 5 };
 
 interface Options extends CommonOptions {
   readonly only: readonly (typeof PARTS)[number][];
@@ -61,6 +67,7 @@ interface Options extends CommonOptions {
   readonly tryTimeout?: number;
   readonly before?: string;
   readonly window?: number;
+  readonly moves?: number;
   readonly stream: boolean;
 }
 
@@ -81,6 +88,8 @@ The parts (--only):
   window     ten million writes through a window of one million: what a member and the stream need at the end
   erasing    writes while the stores erase 150,000 retired registers
   rules      writes with 100,000 rules of retirement
+  age        lists, stele retired and starts after 86,400 moves of a mark, beside the same after 100
+  staying    the bytes that a member reads under --keep 10s, beside 39 MiB that stay and beside 390 MiB; Linux only
 
 What is compared takes turns, a few seconds each, round after round. Ten million registers take some gigabytes of disk, and as
 long to write as it takes: --registers 0,1000000 is enough to see which way it goes.
@@ -146,6 +155,13 @@ const measure: Record<(typeof PARTS)[number], Measure> = {
   rules: async (setting, report) => {
     report.rules = await aside(setting, (own) => measureRules(own, retiring.rules));
   },
+  age: async (setting, report) => {
+    report.age = await aside(setting, (own) => measureAge(own, options.moves ?? years.moves, years.listSeconds));
+  },
+  staying: async (setting, report) => {
+    const sizes = years.stayingMib.map((mib) => mib * 2 ** 20);
+    report.staying = await aside(setting, (own) => measureStaying(own, sizes, years.readSeconds));
+  },
 };
 
 /** Measures this build, and then the one that `--before` names. */
@@ -176,6 +192,7 @@ const program = new Command('bench:growth')
     ),
   )
   .option('--window <n>', 'window: how many registers it holds (default: 1000000)', wholeNumber(10_000, 1e8))
+  .option('--moves <n>', 'age: how often the mark has moved (default: 86400)', wholeNumber(101, 1e7))
   .option('--no-stream', 'window: without a stream of decisions')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
@@ -183,6 +200,7 @@ for (const option of commonOptions('growth')) program.addOption(option);
 
 const options = program.parse().opts<Options>();
 const retiring = options.quick ? QUICK_RETIRING : RETIRING;
+const years = options.quick ? QUICK_YEARS : YEARS;
 process.exitCode = await onSite(options.work, async (site) => {
   const { stele, natsServer, out, only } = options;
   const version = await versionOf(natsServer);

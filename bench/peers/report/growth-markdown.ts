@@ -7,7 +7,7 @@ import { cellOf, middleOf, ratioOf } from './figures.ts';
 import { growthGoals } from './growth-goals.ts';
 import type { GrowthReport } from './growth-report.ts';
 import { figure, table, times } from './markdown.ts';
-import { erasingSection, rulesSection, windowSection } from './retire-report.ts';
+import { ageSection, erasingSection, rulesSection, stayingSection, windowSection } from './retire-report.ts';
 import { batchTable, busiestTable, counts, failureLines, operationTable, ratios } from './tables.ts';
 import { verifyingSection } from './verify-report.ts';
 
@@ -38,6 +38,8 @@ export function growthMarkdown(report: GrowthReport): string {
     ...(window ? windowSection(window) : []),
     ...(erasing ? erasingSection(erasing) : []),
     ...(rules ? rulesSection(rules) : []),
+    ...ageSection(report.age),
+    ...stayingSection(report.staying),
     ...failureLines(cells),
     ...growthGoals(report),
   ].join('\n');

@@ -1,3 +1,4 @@
+import type { AgeCosts, StayingCost } from '../growth/age.ts';
 import type { Laggard, Return } from '../growth/epochs.ts';
 import type { Failover } from '../growth/failover.ts';
 import type { RegistersPart } from '../growth/registers.ts';
@@ -31,4 +32,6 @@ export interface GrowthReport {
   window?: MovingWindow;
   erasing?: readonly ErasingRound[];
   rules?: ManyRules;
+  age?: readonly AgeCosts[];
+  staying?: readonly StayingCost[];
 }

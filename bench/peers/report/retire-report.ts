@@ -1,3 +1,4 @@
+import type { AgeCosts, StayingCost } from '../growth/age.ts';
 import type { ErasingRound, ManyRules } from '../growth/retiring.ts';
 import type { MovingWindow, WindowSizes } from '../growth/window.ts';
 import { median, middleOf, ratioOf } from './figures.ts';
@@ -67,6 +68,34 @@ export function rulesSection({ rules, addedSeconds, cells: [none, many] }: ManyR
       ['', 'no rules', 'with them', 'ratio', 'goal', ''],
       [row('creates a second', rates, '≥', 0.97, ratioOf(many, none, 'perSecond'))],
     ),
+    '',
+  ];
+}
+
+export function ageSection(costs: readonly AgeCosts[] | undefined): string[] {
+  if (costs === undefined) return [];
+  const of = (field: keyof AgeCosts) => costs.map((cost) => cost[field]);
+  const rows = [
+    row('slowest list while a mark moves, ms', of('slowestListMs'), '≤', 2),
+    row('`stele retired`, ms', of('retiredMs'), '≤', 1.5),
+    row('serves after a kill, ms', of('startMs'), '≤', 1.5),
+  ];
+  const moves = of('moves').map((number) => `after ${number.toLocaleString('en')}`);
+  return ['## Many moves of a mark', '', table(['', ...moves, 'ratio', 'goal', ''], rows), ''];
+}
+
+export function stayingSection(costs: readonly StayingCost[] | undefined): string[] {
+  if (costs === undefined) return [];
+  const rows = costs.map(({ stayingBytes, seconds, readBytes }) => {
+    const [mib, goal] = [readBytes / MIB_BYTES, (20 * seconds) / 30];
+    return [figure(stayingBytes / MIB_BYTES), figure(mib), `≤ ${figure(goal)}`, verdict(mib, mib <= goal)];
+  });
+  return [
+    '## Erasing beside registers that stay',
+    '',
+    `The most that one member read in ${costs[0]?.seconds} s, at 10 writes a second under \`--keep 10s\`:`,
+    '',
+    table(['MiB that stay', 'MiB read', 'goal', ''], rows),
     '',
   ];
 }
