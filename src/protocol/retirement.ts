@@ -25,6 +25,8 @@ interface History {
   readonly made?: Origin | undefined;
   /** Only a table sets it: the rule has been as it is since this entry of the log, at the latest. */
   readonly entry?: number | undefined;
+  /** Only a table sets it: this rule for a whole name has replaced marks of that name. */
+  readonly hadMarks?: true;
 }
 
 /** A rule of retirement. A mark covers `<name>.<token>` and all names below that, for tokens before the mark. */
@@ -183,7 +185,7 @@ export class Retirements implements Retired {
 function withRule(group: Group, rule: Retirement): Group {
   switch (rule.kind) {
     case 'name':
-      return { whole: rule };
+      return { whole: countOf(group) === 0 ? rule : { ...rule, hadMarks: true } };
     case 'keep':
       return { ...group, keep: rule };
     case 'number': {

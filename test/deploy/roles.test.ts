@@ -47,7 +47,9 @@ const PUBLISH: readonly (readonly [subject: string, users: readonly string[]])[]
   ['$JS.API.STREAM.DELETE.register_decided', ['admin']],
   ['$JS.API.CONSUMER.CREATE.register_decided', ['consumer', 'operator']],
   ['$JS.API.CONSUMER.CREATE.another', []],
-  ['$JS.API.STREAM.MSG.DELETE.register_decided', []],
+  ['$JS.API.STREAM.MSG.DELETE.register_decided', MEMBERS],
+  ['$JS.API.STREAM.MSG.GET.register_decided', [...MEMBERS, 'consumer', 'operator']],
+  ['$JS.API.STREAM.LIST', MEMBERS],
   ['$JS.API.STREAM.PURGE.register_decided', MEMBERS],
   ['elsewhere', []],
 ];

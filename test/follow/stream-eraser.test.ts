@@ -126,6 +126,16 @@ test.each(['delete', 'purge'] as const)('every retired decision goes, and no oth
   await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
+test.each(['delete', 'purge'] as const)('a strict mark leaves a padded number alone (%s)', async (removal) => {
+  const world = new World(removal);
+  const padded = `pay.${'17'.padStart(26, '0')}`;
+  for (const name of [padded, `pay.${day(1)}`]) world.publish(name);
+  await world.retire({ kind: 'time', name: 'pay', before: Date.parse(day(5)), isStrict: true });
+  await world.clock.pass(5_000);
+  expect(world.messages.map(({ name }) => name)).toEqual([padded]);
+  expect(world.eraser.erasedEntries).toBe(1);
+});
+
 test('a large subtree that takes long to overwrite holds up neither a mark nor a small subtree', async () => {
   const world = new World('delete');
   const quick = world.delete.bind(world);

@@ -62,12 +62,13 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
   const verified = await stele('stream', 'verify', '--json');
   expect(JSON.parse(verified.stdout)).toMatchObject({ isWhole: true, messages: 3, holes: 7, retired: 0 });
   await expect.poll(() => retired('users.1'), PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
-  // What a mark has passed is not overwritten.
+  // What a mark has passed is not overwritten, also once its name is retired as a whole.
   const removed = { isErased: false, stream: { state: 'removed', remains: [{ where: 'blocks' }] } };
   expect(await retired()).toMatchObject(removed);
   expect(await (await registers.mirror('log.>')).read('log.9')).toBe(1);
   await registers.retire('log');
   await expect.poll(member.erasedEntries, PATIENT).toBe('3');
+  expect(await retired('log')).toMatchObject(removed);
   expect(member.troubles()).toEqual([]);
 
   await askJetStream(client, `STREAM.DELETE.${STREAM}`);

@@ -82,7 +82,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const rule = checkedRule(name, mark);
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
-  const { DENIES_PURGE, deniesPurge } = await import('../stream/erasure.ts');
+  const { NOT_ERASABLE, isNotErasable } = await import('../stream/erasure.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(
@@ -91,7 +91,8 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
     }
     await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
-    if (!stopsMark(rule) && (await deniesPurge(connection, subjectsOf(prefix)))) say(`stele: warning: ${DENIES_PURGE}`);
+    if (!stopsMark(rule) && (await isNotErasable(connection, subjectsOf(prefix))))
+      say(`stele: warning: ${NOT_ERASABLE}`);
     const { outcome, isNew, lagMs } = await carryOut(registers, rule, mark, flags);
     const sentence = isNew === false ? 'nothing was changed, because the rules already say so' : SENTENCES[outcome];
     const text = [`${outcome}: ${sentence}`, ...(lagMs === undefined ? [] : [describeLag(name, lagMs)])].join('\n');

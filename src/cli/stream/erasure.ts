@@ -13,7 +13,7 @@ const ANSWER_TIMEOUT_MS = 2_000;
 const MEMBER_TIMEOUT_MS = 8_000;
 
 /** The consequence of a stream that an earlier release has created. */
-export const DENIES_PURGE =
+export const NOT_ERASABLE =
   'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/DECISIONS.md.';
 
 /** How far the stream of decisions is erased. */
@@ -58,7 +58,7 @@ export async function streamProgressOf(
   const { erasedEntries } = furthest;
   // Members of releases before 0.3.0 cannot erase a newer stream, and do not know where values are left.
   const informed = found.find(({ storage }) => storage !== undefined) ?? furthest;
-  if (informed.deniesPurge) return { state: 'not erasable', erasedEntries, problem: DENIES_PURGE };
+  if (informed.deniesPurge) return { state: 'not erasable', erasedEntries, problem: NOT_ERASABLE };
   if (erasedEntries < needed.entries)
     return { state: 'erasing', erasedEntries, problem: found.find(({ problem }) => problem !== undefined)?.problem };
   const remains = remainsOf(furthest, needed.rules, subjects);
@@ -66,7 +66,7 @@ export async function streamProgressOf(
 }
 
 /** Returns whether this user can see a stream of decisions that cannot be erased. */
-export async function deniesPurge(connection: NatsConnection, subjects: Subjects): Promise<boolean> {
+export async function isNotErasable(connection: NatsConnection, subjects: Subjects): Promise<boolean> {
   const info = await infoOf(connection, subjects);
   return info !== undefined && storageOf(info).removal === 'none';
 }

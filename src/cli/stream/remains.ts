@@ -41,7 +41,9 @@ export function remainsOf(
 
 function whyNotOverwritten(storage: StreamErasure['storage'], rules: readonly Retirement[]): string | undefined {
   if (!storage?.deletesOnly) return 'The settings of this stream let values go without overwriting them';
-  return rules.some(({ kind }) => kind !== 'name') ? 'Values that a mark has passed are not overwritten' : undefined;
+  return rules.some(({ kind, hadMarks }) => kind !== 'name' || hadMarks)
+    ? 'Values that a mark has passed are not overwritten'
+    : undefined;
 }
 
 /** Returns whether a copy takes a subject, or any below it. */
