@@ -73,7 +73,7 @@ export const CONTROLS: readonly Control[] = [
       ...HURRIED_ERASING,
       { file: 'store/sqlite/scrubber.ts', from: 'if (frames === 0) return false;', to: 'return false;' },
     ],
-    explore: (lab, _, ...others) => retiring(cutAfterEveryWord)(lab, 2, ...others),
+    explore: retiring(cutAfterEveryWord),
   },
   {
     name: 'a compacted copy that replaces the journal before it is on disk',

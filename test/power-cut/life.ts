@@ -1,8 +1,10 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Store } from '../../src/ports.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import type { InitStoreOptions } from '../../src/store/init.ts';
 import type { OpenStoreOptions } from '../../src/store/open.ts';
+import { pagesWithRemains } from '../store/retiring.ts';
 import type { Said } from './operations.ts';
 import type { Promises } from './promises.ts';
 import { problemWithRetiring, writeAndRetire } from './retiring-life.ts';
@@ -11,7 +13,7 @@ import { changesOf, NEVER_SAVED, SHARED, sharedState } from './saves.ts';
 /** The shipped code, or a copy of it with a planted mistake. */
 export interface Source {
   readonly initStore: (options: InitStoreOptions) => Promise<{ storeId: string }>;
-  readonly openStore: (options: OpenStoreOptions) => Promise<Store>;
+  readonly openStore: (options: OpenStoreOptions) => Promise<Store & { readonly isErasing: boolean }>;
   readonly compactStore: (dataDir: string) => Promise<unknown>;
 }
 
@@ -49,9 +51,13 @@ export async function live(
     const problem = await (retires ? problemWithRetiring(store, promises, dataDir) : problemWith(store, promises));
     if (problem !== undefined) throw new Error(problem);
     await (retires ? writeAndRetire : write)(store, saves, say);
+    while (store.isErasing) await sleep(2);
   } finally {
     await store.close();
   }
+  // Only a store that has erased something has been scanned.
+  const remains = store.erasure.erasedEntries > 0 ? pagesWithRemains(dataDir).join() : '';
+  if (remains !== '') throw new Error(`${remains} is not scrubbed`);
   if (!compacts || saves.length === 0) return;
   say({ type: 'compacts' });
   await source.compactStore(dataDir);

@@ -1,6 +1,6 @@
 import type { Store } from '../../src/ports.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
-import { below, entryOf, erased, filesWith, listOf, retire } from '../store/retiring.ts';
+import { below, entryOf, erased, filesWith, listOf } from '../store/retiring.ts';
 import type { Said } from './operations.ts';
 import type { Promises } from './promises.ts';
 
@@ -33,8 +33,6 @@ function savesOf(round: number): Change[][] {
 }
 
 export async function writeAndRetire(store: Store, rounds: readonly number[], say: (said: Said) => void) {
-  // The first pass scans the files. After it, pages that change are found by the log.
-  if (rounds.length === 2 && store.retired.entries === 0) await retire(store, below('log', 0));
   for (const round of rounds) {
     say({ type: 'begins', save: round });
     for (const changes of savesOf(round)) await store.save(changes);

@@ -8,7 +8,7 @@ import { nextIncarnation } from '../../src/protocol/ballot.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { readIdentity, writeIdentity } from '../../src/store/sqlite/identity.ts';
 import { Dice } from '../simulation/dice.ts';
-import { filesWith, listOf, retire, whole } from './retiring.ts';
+import { filesWith, listOf, pagesWithRemains, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';
 import { accepted, change, edit, fileOf, freshStore, indexOf, killedCopyOf, peek, withStore } from './world.ts';
 
@@ -91,6 +91,7 @@ test('no copy of a row stays in a page, however many checkpoints, kills and othe
     dataDir = await withStore(directory, async (store) => {
       await retire(store, whole(`t${round}`));
       expect(filesWith(directory, new RegExp(`t[0-${round}]\\.`))).toEqual([]);
+      expect(pagesWithRemains(directory)).toEqual([]);
       for (let save = 0; save < 120; save += 1) {
         const tenant = `t${round + 1 + dice.below(9 - round)}`;
         const value = Buffer.alloc(dice.pick([20, 300, 1_500, 5_000, 60_000, 200_000]), `${tenant}.value`);

@@ -5,6 +5,9 @@ import type { Store } from '../../src/ports.ts';
 import { type Change, retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
+import { remainsIn } from '../../src/store/sqlite/remains.ts';
+
+const PAGE_BYTES = 4_096;
 
 /** Returns the change that saves an entry of the log of retirement as decided. */
 export function entryOf(number: number, ...rules: Retirement[]): Change {
@@ -39,6 +42,17 @@ export async function erased(store: Store): Promise<void> {
 /** Lists the files of a directory whose bytes match. */
 export function filesWith(dataDir: string, pattern: RegExp): string[] {
   return readdirSync(dataDir).filter((name) => pattern.test(readFileSync(join(dataDir, name), 'latin1')));
+}
+
+/** Lists the pages in the databases of a directory whose unused parts are not all zeros. */
+export function pagesWithRemains(dataDir: string): string[] {
+  const databases = readdirSync(dataDir).filter((name) => name.endsWith('.sqlite'));
+  return databases.flatMap((name) => {
+    const bytes = readFileSync(join(dataDir, name));
+    const length = Math.floor(bytes.length / PAGE_BYTES);
+    const pages = Array.from({ length }, (_, at) => bytes.subarray(at * PAGE_BYTES, (at + 1) * PAGE_BYTES));
+    return pages.flatMap((page, at) => (remainsIn(page, length).length > 0 ? `page ${at + 1} of ${name}` : []));
+  });
 }
 
 /** Lists all names of a store. */

@@ -247,7 +247,7 @@ const OF_THE_JOURNAL: readonly StartCheck[] = [
   },
   {
     name: 'the journal gone through from its beginning to its end',
-    without: without('check.ts', 'journal.after(isShort ? 0 : completeUpTo(index), lastCommit)', 'journal.after(0, 0)'),
+    without: without('check.ts', 'journal.after(after, upTo)', 'journal.after(0, 0)'),
     damaged: ofIndexed('DELETE FROM journal WHERE id = 2', fileOf),
     right: 'STELE_STORE_CORRUPT',
   },

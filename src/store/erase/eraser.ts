@@ -87,6 +87,7 @@ export class Eraser {
     await ledger.save({ stale: this.#stale }, this.#sweep.takeZones());
     await scrubber.emptyLog();
     await writeClean(database, store.identity.incarnation, true);
+    await scrubber.emptyLog();
   }
 
   async #run(): Promise<void> {
