@@ -92,6 +92,8 @@ export class StreamKeeper {
     // A position beyond the journal belongs to a newer copy of the store.
     if (position !== undefined && position.commit <= store.commits && position.openAt === position.commit)
       this.#position = position;
+    // The store erases a retired witness from the position, and without one a lost tail may go unnoticed.
+    if (this.#position.commit > 0 && this.#position.witness === undefined) this.scrubSoon();
     const pauseMs = isHome() ? HOME_PAUSE_MS : OTHERS_PAUSE_MS;
     while (!this.#isOver) {
       // A failed store stops the member. Any other error may be temporary.

@@ -12,7 +12,9 @@ import type { StreamApi } from './stream-api.ts';
 
 const NO_MESSAGE = 404;
 const MESSAGE_NOT_FOUND = 10_037;
+/** Without the leader, the tries before "no message" counts: at first, and once somebody else has answered. */
 const DIRECT_TRIES = 16;
+const CONTESTED_TRIES = 256;
 /** The pause before a leader that gave no answer is asked again. NATS logs each request that it denies. */
 const PROBE_AGAIN_MS = 600_000;
 
@@ -30,6 +32,7 @@ type Wanted = { readonly last_by_subj: string } | { readonly seq: number; readon
 export class StreamMessages {
   readonly #api: StreamApi;
   #hasLeader = false;
+  #triesMax = DIRECT_TRIES;
   #probeDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(api: StreamApi) {
@@ -46,9 +49,10 @@ export class StreamMessages {
   /** @throws if neither a replica of the stream nor its leader gave an answer. */
   async find(wanted: Wanted): Promise<Found | undefined> {
     let isDisputed = true;
-    for (let tries = 0; tries < DIRECT_TRIES; tries += 1) {
+    for (let tries = 0; tries < this.#triesMax; tries += 1) {
       const { headers } = await this.#askDirectly(wanted);
       if (headers?.get('Nats-Stream') === this.#api.name) {
+        if (tries > 0) this.#triesMax = CONTESTED_TRIES;
         const [subject, sequence] = [headers.get('Nats-Subject'), Number(headers.get('Nats-Sequence'))];
         return { subject, sequence, stamp: stampOf(headers.get('Nats-Time-Stamp')) };
       }

@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { asError } from '../../src/contract/thrown.ts';
@@ -22,6 +23,6 @@ test.each<[string, unknown, string]>([
   const publish = () => {
     throw thrown;
   };
-  expect(asError(thrown)).toBeInstanceOf(Error);
+  expect(types.isNativeError(asError(thrown))).toBe(true);
   expect(send({ publish }, 'a')?.message).toBe(message);
 });

@@ -136,7 +136,7 @@ describe('idempotency keys that are kept for an hour', () => {
   /** The start of a period. */
   const START_MS = 1_000_000 * PERIOD_MS;
 
-  /** Sets the clock of the service. The member has taken the real one, which is earlier. */
+  /** Sets the clock of the service, which the member follows. */
   const setClock = (afterStartMs: number) => vi.spyOn(Date, 'now').mockReturnValue(START_MS + afterStartMs);
   const call = (key: string, handler: () => unknown = () => 'paid', scope = 'pay') =>
     runIdempotent(registers, { scope, caller: 'ann', key, payload: 1, keep: '1h', waitMs: 60_000 }, handler);
@@ -172,7 +172,15 @@ describe('idempotency keys that are kept for an hour', () => {
     setClock(0);
     const hash = (await call('cart 17')).id.slice(0, 32);
     const [one, two] = ['038c0a5d-6e40', '038c0a98-f0a0'].map((time) => `pay.${time}-7000-8000-000000000000.${hash}`);
-    expect(await coveredAt(3 * PERIOD_MS + 1)).toEqual([one, `${one}.1`, `${one}.2`, two]);
+    const stored = async () => {
+      const names: string[] = [];
+      for await (const { name } of registers.list('pay.>')) if (name.includes(hash)) names.push(name);
+      return names;
+    };
+    expect(await stored()).toEqual([one, `${one}.1`, `${one}.2`, two]);
+    // The mark moves in steps, so it has yet to reach the second period.
+    expect(await coveredAt(3 * PERIOD_MS + 1)).toEqual([two]);
+    expect(await stored()).toEqual([two]);
     expect(await call('cart 17', () => 'again')).toMatchObject({ result: 'again', isReplay: false });
   });
 

@@ -100,9 +100,9 @@ export function holdLease(steps: Steps, claim: ClaimStep, sinceMs: number): () =
     stopAnsweringRenewal?.();
     stopAnsweringRenewal = answerFor(registers, name, untilMs);
     // A renewal that failed is repeated under its number, so the numbers have no gap.
-    timer = setTimeout(renew, first.leaseMs / RENEWALS_A_TERM, written === undefined ? number : number + 1);
+    timer = tryLater(() => renew(written === undefined ? number : number + 1), first.leaseMs / RENEWALS_A_TERM);
   };
-  let timer = setTimeout(renew, Math.max(0, sinceMs + first.leaseMs / RENEWALS_A_TERM - performance.now()), 1);
+  let timer = tryLater(() => renew(1), Math.max(0, sinceMs + first.leaseMs / RENEWALS_A_TERM - performance.now()));
   return () => {
     isHeld = false;
     clearTimeout(timer);
@@ -120,9 +120,14 @@ function answerFor(registers: Registers, name: string, untilMs: number): () => v
     if (asked !== undefined && performance.now() < untilMs) await registers.write(`${name}.alive`, NOTHING);
   };
   // Without the answer, others go by their wall clocks.
-  const timer = setTimeout(() => void answer().catch(() => undefined), LISTEN_AFTER_MS);
+  const timer = tryLater(answer, LISTEN_AFTER_MS);
   return () => {
     clearTimeout(timer);
     ending?.abort();
   };
+}
+
+/** Runs work after a delay. Its failure costs a lease at most, and must not end the process. */
+function tryLater(work: () => Promise<void>, delayMs: number): ReturnType<typeof setTimeout> {
+  return setTimeout(() => void work().catch(() => undefined), delayMs);
 }
