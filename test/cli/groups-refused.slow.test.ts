@@ -66,5 +66,5 @@ test('a name is retired under the shared prefix, and its rule is shown by its gr
     .toMatchObject(refusal(/that of one group/));
   expect(await stele('retire', 'h', '--yes', '--timeout', '30000')).toMatchObject({ code: 0 });
   await expect.poll(() => stele('retired')).toMatchObject(refusal(/belongs to groups/));
-  expect((await stele('retired', '--prefix', own, '--timeout', '30000')).stdout).toMatch(/^h +all$/m);
+  expect((await stele('retired', '--prefix', own, '--timeout', '30000')).stdout).toMatch(/^h +all +\d{4}-/m);
 });

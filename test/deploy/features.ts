@@ -85,7 +85,7 @@ async function useCommands({ connect, operate, admin }: Entrances): Promise<void
   expect(await operate('stele read users.2')).toContain('bob');
   expect(await operate('stele members verify')).toMatch(/^agree/m);
   expect(await operate('stele retire users.2 --yes')).toMatch(/covers 1 register.*^retired/ms);
-  await until(() => operate('stele retired')).toMatch(/^users\.2 +all$/m);
+  await until(() => operate('stele retired')).toMatch(/^users\.2 +all +\d{4}-/m);
   const deletion = await (await connect('admin')).request('$JS.API.STREAM.DELETE.register_decided', '', {
     timeout: 30_000,
   });

@@ -50,6 +50,8 @@ async function fill(file: string): Promise<void> {
   for (let bytes = FILLER_BYTES; bytes >= 1; ) {
     try {
       await writeFile(file, Buffer.alloc(bytes), { flag: 'a' });
+      // A member that stops frees its logs, which would take minutes to fill byte by byte.
+      bytes = Math.min(FILLER_BYTES, 2 * bytes);
     } catch {
       bytes = Math.floor(bytes / 2);
     }
