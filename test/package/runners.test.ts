@@ -85,7 +85,7 @@ test('they pass under node:test', async () => {
       import { defineTests } from './suite.js';
       defineTests({
         test,
-        useFakeTimers: () => mock.timers.enable(),
+        useFakeTimers: () => mock.timers.enable({ now: Date.now() }),
         advance: (durationMs) => mock.timers.tick(durationMs),
         useRealTimers: () => mock.timers.reset(),
       });`,
