@@ -35,7 +35,8 @@ export async function ageStore(dataDir: string, moves: number): Promise<void> {
   } finally {
     await database.close();
   }
-  await settle(dataDir, async () => undefined);
+  // On a busy machine, the first close can come before the index of names is flushed.
+  for (let times = 0; times < 2; times += 1) await settle(dataDir, async () => undefined);
 }
 
 function changesOfMove(number: number): Change[] {

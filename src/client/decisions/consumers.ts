@@ -187,7 +187,8 @@ export class DurableConsumer implements Consumer {
 
 /** A consumer that reads a stream in order, for one loop, and keeps its position itself. */
 export class OrderedConsumer implements Consumer {
-  readonly freshMs = Number.POSITIVE_INFINITY;
+  /** Only the next message shows that one was lost on the way, and a quiet stream may have no next one. */
+  readonly freshMs = 60_000;
   readonly unacknowledgedMax = Number.POSITIVE_INFINITY;
   readonly witness: Witness;
   readonly #stream: JetStream;

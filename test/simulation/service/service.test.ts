@@ -6,7 +6,8 @@ import { simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
 
 describe('the library and the service tell applications the truth', () => {
-  test.each([1, 2, 3])('under random faults, seed %i', async (seed) => {
+  // With 40,006 a reader without a name loses the last decision on the way.
+  test.each([1, 2, 3, 40_006])('under random faults, seed %i', async (seed) => {
     const run = await simulateService(seed);
     expect([...explainService(run)]).toEqual([]);
     expect(run.world.recorder.calls.length).toBeGreaterThan(100);
