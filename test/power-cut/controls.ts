@@ -125,6 +125,8 @@ export const CONTROLS: readonly Control[] = [
         from: 'replayedFrom > this.#peersFlushed ? this.flushPeers() : ',
         to: '',
       },
+      // The mistake shows only if the index is saved after the last commit. A close would otherwise race with that.
+      { file: 'store/index/snapshots.ts', from: 'while (!this.#isEnding && ', to: 'while (' },
     ],
     explore: cutEverywhere,
   },
