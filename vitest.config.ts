@@ -3,7 +3,8 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** `npm run test:unit`: tests that need no build, no server and no SQLite. */
 const UNIT = [
-  'test/{codec,contract,core,follow,formats,members,mutation,node,observe,protocol,retire}/*.test.ts',
+  'test/{codec,contract,core,follow,formats,members,mutation,observe,protocol,retire,stream,timing}/**/*.test.ts',
+  'test/node/*.test.ts',
   'test/*.test.ts',
 ];
 

@@ -4,7 +4,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
-import { Distance } from './distance.ts';
+import { Distance } from './flow/distance.ts';
 import type { Life } from './life.ts';
 
 /** The peers that this member has admitted and can hear. */

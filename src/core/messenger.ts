@@ -4,11 +4,11 @@ import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
-import type { Acceptor } from './acceptor.ts';
-import type { BatchLimits } from './batch-queue.ts';
-import type { BatchWindow } from './batch-window.ts';
+import type { Acceptor } from './acceptor/acceptor.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import { LateAnswers, valueBytesIn } from './late-answers.ts';
+import type { BatchLimits } from './flow/batch-queue.ts';
+import type { BatchWindow } from './flow/batch-window.ts';
+import { LateAnswers, valueBytesIn } from './flow/late-answers.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 

@@ -1,12 +1,12 @@
 import { type ReadResult, type Refused, refused, type WriteResult } from '../contract/outcomes.ts';
 import { refusedAsRetired } from '../contract/retirement.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
-import { Backlog } from './backlog.ts';
 import type { Hearing, MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
-import type { QuorumReader } from './reader.ts';
-import type { TaskResult } from './task.ts';
-import type { Tasks } from './tasks.ts';
+import { Backlog } from './flow/backlog.ts';
+import type { TaskResult } from './proposer/task.ts';
+import type { Tasks } from './proposer/tasks.ts';
+import type { QuorumReader } from './reader/reader.ts';
 
 /** The conditions outside this member that affect the answer to a request. */
 interface Surroundings {

@@ -1,14 +1,14 @@
-import type { Acceptor } from '../core/acceptor.ts';
+import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
-import type { QuorumReader } from '../core/reader.ts';
+import type { QuorumReader } from '../core/reader/reader.ts';
 import { CatchUp } from '../follow/catch-up.ts';
 import type { QuorumRead } from '../follow/copy.ts';
 import { FloorJournals } from '../follow/floor-journals.ts';
 import { JournalPages } from '../follow/journal-pages.ts';
 import { Link } from '../follow/link.ts';
-import { ListBarrier } from '../follow/list-barrier.ts';
-import { Lister } from '../follow/lister.ts';
+import { ListBarrier } from '../follow/lists/list-barrier.ts';
+import { Lister } from '../follow/lists/lister.ts';
 import { withRulesFirst } from '../follow/retired-source.ts';
 import { peerSource, type Source } from '../follow/source.ts';
 import type { Peers } from '../members/peers.ts';

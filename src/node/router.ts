@@ -1,13 +1,13 @@
 import { runbookOf } from '../contract/runbook.ts';
-import type { Acceptor } from '../core/acceptor.ts';
+import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { InCharge } from '../core/in-charge.ts';
 import type { Learner } from '../core/learner.ts';
 import { batchBytesMaxOf, fittingOpened } from '../core/messenger.ts';
 import type { JournalPages } from '../follow/journal-pages.ts';
+import type { Reconfiguration } from '../members/change/reconfiguration.ts';
+import type { InCharge } from '../members/charge/in-charge.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
-import type { Reconfiguration } from '../members/reconfiguration.ts';
 import type { PeerMessage, Received, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';

@@ -1,7 +1,7 @@
-import type { Acceptor } from '../core/acceptor.ts';
+import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { TaskResult } from '../core/task.ts';
-import type { Tasks } from '../core/tasks.ts';
+import type { TaskResult } from '../core/proposer/task.ts';
+import type { Tasks } from '../core/proposer/tasks.ts';
 import { countsIn, GoneError, type Source } from '../follow/source.ts';
 import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
 import type { MemberId } from '../protocol/ballot.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { BatchWindow } from '../../src/core/batch-window.ts';
+import { BatchWindow } from '../../src/core/flow/batch-window.ts';
 import { ENTRY_OVERHEAD_BYTES, fitsMessage, fittingOpened, openingLimits } from '../../src/core/messenger.ts';
 import type { Opened } from '../../src/protocol/messages.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';

@@ -1,13 +1,13 @@
-import { Acceptor } from '../../src/core/acceptor.ts';
-import type { Job } from '../../src/core/acceptor-inbox.ts';
+import { Acceptor } from '../../src/core/acceptor/acceptor.ts';
+import type { Job } from '../../src/core/acceptor/acceptor-inbox.ts';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
-import { InCharge } from '../../src/core/in-charge.ts';
 import { Learner } from '../../src/core/learner.ts';
 import { Messenger } from '../../src/core/messenger.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
+import type { Reconfiguration } from '../../src/members/change/reconfiguration.ts';
+import { InCharge } from '../../src/members/charge/in-charge.ts';
 import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
-import type { Reconfiguration } from '../../src/members/reconfiguration.ts';
 import { Router } from '../../src/node/router.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Opening } from '../../src/protocol/messages.ts';

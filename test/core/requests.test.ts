@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
-import type { QuorumReader } from '../../src/core/reader.ts';
+import type { TaskResult } from '../../src/core/proposer/task.ts';
+import type { Tasks } from '../../src/core/proposer/tasks.ts';
+import type { QuorumReader } from '../../src/core/reader/reader.ts';
 import { Requests } from '../../src/core/requests.ts';
-import type { TaskResult } from '../../src/core/task.ts';
-import type { Tasks } from '../../src/core/tasks.ts';
 import { contextOf } from '../support/member/context.ts';
 import { accepted, proposal } from '../support/paxos.ts';
 

@@ -1,9 +1,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { acceptorMachine } from '../../src/core/acceptor-machine.ts';
-import { inChargeMachine } from '../../src/core/in-charge-machine.ts';
+import { acceptorMachine } from '../../src/core/acceptor/acceptor-machine.ts';
 import { memberMachine } from '../../src/core/member-machine.ts';
-import { proposerMachine } from '../../src/core/proposer-machine.ts';
-import { readerMachine } from '../../src/core/reader-machine.ts';
+import { proposerMachine } from '../../src/core/proposer/proposer-machine.ts';
+import { readerMachine } from '../../src/core/reader/reader-machine.ts';
+import { inChargeMachine } from '../../src/members/charge/in-charge-machine.ts';
 import { Cluster } from '../node/cluster.ts';
 
 const MACHINES = [acceptorMachine, proposerMachine, readerMachine, inChargeMachine, memberMachine];

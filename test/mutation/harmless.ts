@@ -94,7 +94,7 @@ export const HARMLESS: Reasons = {
     isWhole: [[NARROWS, `outcome.phase === 'chosen' ⟶ true`]],
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
-  'core/acceptor.ts': {
+  'core/acceptor/acceptor.ts': {
     'Acceptor.load': [
       ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
     ],
@@ -107,7 +107,7 @@ export const HARMLESS: Reasons = {
       [NARROWS, 'only !== undefined ⟶ true'],
     ],
   },
-  'core/proposer.ts': {
+  'core/proposer/proposer.ts': {
     'Proposer.#selectOpenable': [
       ['A write that would just fit waits for the next opening.', 'bytes > batchBytesMax ⟶ bytes >= batchBytesMax'],
     ],
@@ -116,7 +116,7 @@ export const HARMLESS: Reasons = {
       [TYPE_ERROR, `'decide' ⟶ ""`],
     ],
   },
-  'core/reader.ts': {
+  'core/reader/reader.ts': {
     'QuorumReader.read': [[UNSHARED, 'current !== undefined && this.#context.rules.mayJoin(current.isSent) ⟶ false']],
     'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true']],
     'QuorumReader.#runBatch': [
@@ -134,7 +134,7 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'found.length > 0 ⟶ true', 'found.length > 0 ⟶ found.length >= 0'],
     ],
   },
-  'core/tasks.ts': {
+  'core/proposer/tasks.ts': {
     'Tasks.#onUndecided': [
       [
         'A round that ran out of time has a `highest` too, which is at least its own ballot.',
@@ -185,7 +185,7 @@ export const HARMLESS: Reasons = {
       [EMPTY_ROUND, 'skip < names.length ⟶ skip <= names.length'],
     ],
   },
-  'follow/lister.ts': {
+  'follow/lists/lister.ts': {
     'Lister.#readUnknown': [
       ['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome'],
     ],
@@ -201,7 +201,7 @@ export const HARMLESS: Reasons = {
       ['Members always report the end in the page after it.', 'next === undefined ⟶ false', 'false ⟶ true'],
     ],
   },
-  'follow/peer-names.ts': {
+  'follow/lists/peer-names.ts': {
     'PeerNames.#skipFollowed': [
       ['Without a position the commit is 0, and the list is not used.', '[] ⟶ ["Stryker was here"]'],
       [
@@ -245,7 +245,7 @@ export const HARMLESS: Reasons = {
       ['A peer that was heard has a record.', 'peer.record?.session ⟶ peer.record.session'],
     ],
   },
-  'members/carryover.ts': {
+  'members/change/carryover.ts': {
     'Comparison.run': [
       [
         'The comparison would name the laggard later, when the pages under way have come.',
@@ -265,7 +265,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/entering.ts': {
+  'members/change/entering.ts': {
     enterEpoch: [
       [TYPE_ERROR, '[] ⟶ ["Stryker was here"]'],
       [
@@ -274,7 +274,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/reconfiguration.ts': {
+  'members/change/reconfiguration.ts': {
     'Reconfiguration.onDecided': [
       [
         'It only decides when a coordinator gives way. Paxos chooses one epoch however many go on.',
@@ -293,10 +293,10 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/seals.ts': {
+  'members/change/seals.ts': {
     'Seals.ask': [['The list is not empty here.', 'this.#stops.shift()?.() ⟶ this.#stops.shift()()']],
   },
-  'members/state-transfer.ts': {
+  'members/change/state-transfer.ts': {
     'StateTransfer.step': [[EMPTY_ROUND, 'this.#replaced < this.#votes.length ⟶ this.#replaced <= this.#votes.length']],
     'StateTransfer.choice': [[DECIDED_HOLDS, 'held.accepted !== null ⟶ true']],
     'StateTransfer.#adopt': [
@@ -304,7 +304,7 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'names.length === 0 ⟶ false'],
     ],
   },
-  'members/takeover.ts': {
+  'members/charge/takeover.ts': {
     'Takeover.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
   },
   'retire/entry-draft.ts': {

@@ -15,10 +15,10 @@ export interface Part {
 export const PARTS: Readonly<Record<string, Part>> = {
   protocol: { tests: ['protocol/*', 'contract/retirement'] },
   core: {
-    tests: ['core/*'],
-    without: ['core/{backlog,in-charge*,batch-*,distance,deadlines}'],
+    tests: ['core/**/*'],
+    without: ['core/flow/{backlog,batch-*,distance,deadlines}'],
     files: {
-      'acceptor.ts': [
+      'acceptor/acceptor.ts': [
         'Acceptor.askOpening',
         'Acceptor.raiseFloor',
         'Acceptor.floor',
@@ -37,8 +37,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'learner.ts': ['Learner.learn', 'Learner.onSaved', 'Learner.onChosenNotice', 'Learner.onOwnChosen'],
       'messenger.ts': ['Messenger.askOpening', 'Messenger.#askOthers'],
-      'opening-series.ts': ['OpeningSeries.next'],
-      'proposer.ts': [
+      'proposer/opening-series.ts': ['OpeningSeries.next'],
+      'proposer/proposer.ts': [
         'Proposer.open',
         'Proposer.floor',
         'Proposer.noteFloor',
@@ -54,7 +54,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Proposer.#runOpening',
         'Proposer.#proposeBatch',
       ],
-      'reader.ts': [
+      'reader/reader.ts': [
         'QuorumReader.read',
         'QuorumReader.#startRead',
         'QuorumReader.#runBatch',
@@ -63,13 +63,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'resultOf',
       ],
       'requests.ts': ['Requests.#ifRetired', 'Requests.#outcomeOf', 'Requests.#resultWithoutDecision'],
-      'round-batch.ts': ['RoundBatch.accept', 'RoundBatch.#count', 'RoundBatch.#takesVotes'],
-      'tasks.ts': ['Tasks.#join', 'Tasks.#onUndecided', 'Tasks.#answerEmpty'],
+      'proposer/round-batch.ts': ['RoundBatch.accept', 'RoundBatch.#count', 'RoundBatch.#takesVotes'],
+      'proposer/tasks.ts': ['Tasks.#join', 'Tasks.#onUndecided', 'Tasks.#answerEmpty'],
     },
   },
   follow: {
-    tests: ['follow/*'],
-    without: ['follow/stream-*'],
+    tests: ['follow/**/*'],
     files: {
       'copy.ts': ['copyMarked', 'copyByReads'],
       'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
@@ -82,10 +81,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Follower.#settle',
       ],
       'journal-pages.ts': ['JournalPages.read', 'JournalPages.#answer', 'JournalPages.#fill', 'JournalPages.#load'],
-      'list-barrier.ts': ['ListBarrier.#readMajority', 'ListBarrier.#namesOf'],
-      'lister.ts': ['Lister.#readUnknown', 'isAnswered', 'withUndecided'],
+      'lists/list-barrier.ts': ['ListBarrier.#readMajority', 'ListBarrier.#namesOf'],
+      'lists/lister.ts': ['Lister.#readUnknown', 'isAnswered', 'withUndecided'],
       'peer-journal.ts': ['PeerJournal.constructor', 'PeerJournal.follow'],
-      'peer-names.ts': [
+      'lists/peer-names.ts': [
         'PeerNames.readToEnd',
         'PeerNames.#pass',
         'PeerNames.#skipFollowed',
@@ -98,8 +97,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
     },
   },
   members: {
-    tests: ['members/*'],
-    without: ['members/{behind,changes,slow-member,state-transfer,presence}'],
+    tests: ['members/**/*'],
+    without: [
+      'members/presence',
+      'members/charge/in-charge*',
+      'members/change/{behind,changes,slow-member,state-transfer}',
+    ],
     files: {
       'admission.ts': [
         'Admission.consider',
@@ -108,7 +111,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Admission.#judge',
         'Admission.#judgeEarlier',
       ],
-      'carryover.ts': [
+      'change/carryover.ts': [
         'Comparison.run',
         'Comparison.#readJournal',
         'Comparison.#examine',
@@ -116,11 +119,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'EpochRegisters.#writePart',
         'EpochRegisters.takeCarryover',
       ],
-      'coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
-      'entering.ts': ['enterEpoch'],
+      'change/coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
+      'change/entering.ts': ['enterEpoch'],
       'known-peers.ts': ['KnownPeers.trusts'],
       'peers.ts': ['Peers.#join', 'Peers.#listenersNeeded', 'Peers.#hello'],
-      'reconfiguration.ts': [
+      'change/reconfiguration.ts': [
         'Reconfiguration.onSeal',
         'Reconfiguration.onDecided',
         'Reconfiguration.takeOver',
@@ -129,15 +132,15 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Reconfiguration.#copyPage',
         'Reconfiguration.#enter',
       ],
-      'seals.ts': ['Seals.ask', 'Seals.#note'],
-      'state-transfer.ts': [
+      'change/seals.ts': ['Seals.ask', 'Seals.#note'],
+      'change/state-transfer.ts': [
         'StateTransfer.isFrom',
         'StateTransfer.step',
         'StateTransfer.choice',
         'StateTransfer.#undecided',
         'StateTransfer.#adopt',
       ],
-      'takeover.ts': [
+      'charge/takeover.ts': [
         'Takeover.raise',
         'Takeover.open',
         'Takeover.abandon',

@@ -1,4 +1,4 @@
-import type { Tasks } from '../../src/core/tasks.ts';
+import type { Tasks } from '../../src/core/proposer/tasks.ts';
 import { withRulesFirst } from '../../src/follow/retired-source.ts';
 import { GoneError, type Source } from '../../src/follow/source.ts';
 import type { Proposal } from '../../src/protocol/register.ts';

@@ -1,7 +1,7 @@
 import type { MsgRequest, StoredMsg } from 'nats';
 import { BadInputError, RetiredError } from '../../contract/errors.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
-import { walk } from '../../follow/stream-walk.ts';
+import { walk } from '../../stream/walk.ts';
 import { EXIT } from '../failure.ts';
 import { compareJournals, NAMES_SHOWN } from './compare.ts';
 import { apiErrorOf, type CommandResult, requireStream, type StreamContext } from './context.ts';

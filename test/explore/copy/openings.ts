@@ -1,4 +1,4 @@
-import { Acceptor } from '../../../src/core/acceptor.ts';
+import { Acceptor } from '../../../src/core/acceptor/acceptor.ts';
 import { DecisionCache } from '../../../src/core/decision-cache.ts';
 import { Learner } from '../../../src/core/learner.ts';
 import type { JournalEnd } from '../../../src/protocol/learner.ts';

@@ -1,11 +1,11 @@
 import { FloorJournals } from '../../../src/follow/floor-journals.ts';
+import { PeerNames } from '../../../src/follow/lists/peer-names.ts';
 import { PeerJournal } from '../../../src/follow/peer-journal.ts';
-import { PeerNames } from '../../../src/follow/peer-names.ts';
 import { GoneError, type Source } from '../../../src/follow/source.ts';
 import type { Pull, Pulled } from '../../../src/formats/journal.ts';
-import { Comparison } from '../../../src/members/carryover.ts';
-import { enterEpoch } from '../../../src/members/entering.ts';
-import { StateTransfer } from '../../../src/members/state-transfer.ts';
+import { Comparison } from '../../../src/members/change/carryover.ts';
+import { enterEpoch } from '../../../src/members/change/entering.ts';
+import { StateTransfer } from '../../../src/members/change/state-transfer.ts';
 import type { Accepted } from '../../../src/protocol/register.ts';
 import { Host } from './host.ts';
 import { type Chosen, type Disk, REGISTER, type Rules, replicaOf, voteOf } from './world.ts';

@@ -1,7 +1,7 @@
 import { createActor } from 'xstate';
 import type { Child } from '../../../src/core/child.ts';
 import type { MemberContext } from '../../../src/core/context.ts';
-import { Distance } from '../../../src/core/distance.ts';
+import { Distance } from '../../../src/core/flow/distance.ts';
 import { type MemberMachineEvent, memberMachine } from '../../../src/core/member-machine.ts';
 import type { MemberEvent, MemberState } from '../../../src/events.ts';
 import type { Clock, PeerMessage, Store, Transport } from '../../../src/ports.ts';

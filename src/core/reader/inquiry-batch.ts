@@ -1,0 +1,71 @@
+import type { MemberId } from '../../protocol/ballot.ts';
+import type { Query, Reply } from '../../protocol/messages.ts';
+import type { Finding, Inquiry } from '../../protocol/reader.ts';
+import type { MemberContext } from '../context.ts';
+import { isLarge } from '../flow/late-answers.ts';
+import type { Messenger } from '../messenger.ts';
+import { type Worker, WorkerBatch } from '../workers.ts';
+import type { ReaderWork } from './reader-machine.ts';
+
+/** A batch of inquiries, one for each register, sent as one message. */
+export class InquiryBatch extends WorkerBatch implements ReaderWork {
+  readonly readGraceMs: number;
+  readonly #messenger: Messenger;
+  readonly #inquiries: Map<string, Inquiry>;
+  readonly #onDone: (findings: ReadonlyMap<string, Finding>) => void;
+
+  constructor(
+    context: MemberContext,
+    messenger: Messenger,
+    worker: Worker<ReaderWork>,
+    names: readonly string[],
+    onDone: (findings: ReadonlyMap<string, Finding>) => void,
+  ) {
+    super(context, worker, messenger.phaseTimeoutMs);
+    this.#messenger = messenger;
+    this.#inquiries = new Map(names.map((name) => [name, context.rules.startInquiry(name)]));
+    this.#onDone = onDone;
+    this.readGraceMs = context.settings.readGraceMs;
+  }
+
+  ask(): void {
+    const queries = Array.from(this.#inquiries.keys(), (name): Query => ({ type: 'query', name }));
+    const onReplies = (from: MemberId, replies: readonly Reply[]) =>
+      this.failOnError(() => {
+        const { onAnswer } = this.context.rules;
+        for (const reply of replies) {
+          const inquiry = this.#inquiries.get(reply.name);
+          if (inquiry !== undefined) this.#inquiries.set(reply.name, onAnswer(inquiry, from, reply));
+        }
+        this.#notifyOfProgress();
+      });
+    this.listenUntilDone(this.#messenger.ask(queries, onReplies));
+  }
+
+  /** Returns whether some member has reported a vote with a large value for a register. */
+  hasLargeVote(name: string): boolean {
+    const answers = this.#inquiries.get(name)?.answers ?? [];
+    return answers.some(({ accepted }) => isLarge(accepted?.proposal.value.length ?? 0));
+  }
+
+  report(): void {
+    this.finish(() => {
+      const findings = Array.from(this.#inquiries, ([name, inquiry]) => [name, this.#findingOf(inquiry)] as const);
+      this.#onDone(new Map(findings));
+    });
+  }
+
+  #notifyOfProgress(): void {
+    let isDivided = false;
+    for (const inquiry of this.#inquiries.values()) {
+      const { type } = this.#findingOf(inquiry);
+      if (type === 'pending') return;
+      isDivided ||= type === 'divided';
+    }
+    this.notify({ type: isDivided ? 'DIVIDED' : 'SETTLED' });
+  }
+
+  #findingOf(inquiry: Inquiry): Finding {
+    return this.context.rules.findingOf(inquiry, this.context.members);
+  }
+}

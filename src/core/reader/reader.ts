@@ -1,0 +1,261 @@
+import type { ReadResult } from '../../contract/outcomes.ts';
+import { refusedAsRetired } from '../../contract/retirement.ts';
+import type { PassOn } from '../../ports.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import type { Decide } from '../../protocol/messages.ts';
+import type { Finding } from '../../protocol/reader.ts';
+import { type Decision, isOfSystem, type RegisterState, registerOfEpoch } from '../../protocol/register.ts';
+import type { MemberContext } from '../context.ts';
+import { BatchQueue } from '../flow/batch-queue.ts';
+import { type Deadline, Deadlines } from '../flow/deadlines.ts';
+import { isLarge } from '../flow/late-answers.ts';
+import type { Learner } from '../learner.ts';
+import { fitsMessage, type Messenger } from '../messenger.ts';
+import type { TaskResult } from '../proposer/task.ts';
+import type { Tasks } from '../proposer/tasks.ts';
+import { type Worker, workerPool } from '../workers.ts';
+import { InquiryBatch } from './inquiry-batch.ts';
+import { type ReaderWork, readerMachine } from './reader-machine.ts';
+
+/*
+ * A reader cannot know the size of the answers that it asks for. If they are still queued on a slow link when the phase
+ * times out, asking again would queue them a second time. So after a timeout, the reader sends probes instead: queries
+ * with a tiny answer, which waits in the same queue. Once a majority answers one, the reads go on. If a message was
+ * merely lost, that costs one more round trip.
+ */
+
+/** The register that a probe asks for. Nobody writes it. */
+const PROBED_NAME = registerOfEpoch(NO_EPOCH);
+
+interface Caller {
+  readonly read: SharedRead;
+  /** `result` is undefined if the member goes on in another epoch. */
+  readonly settle: (result: ReadResult | undefined) => void;
+  deadline?: Deadline<Caller>;
+}
+
+/** One read of a register, shared by all callers that arrive before its query is sent. */
+interface SharedRead {
+  readonly name: string;
+  readonly callers: Set<Caller>;
+  isSent: boolean;
+  /** Whether some member is known to have a vote with a large value. */
+  isLarge: boolean;
+  /** See `ReadResult`. */
+  heldBytes?: number;
+}
+
+/**
+ * The reader of a member. It answers from its own store if that knows the decision, and asks a majority
+ * otherwise, a batch for each worker. The proposer finishes registers on which a majority is divided. An observer
+ * passes these reads on to a member, and so does a member that the others have left behind in an earlier epoch.
+ */
+export class QuorumReader {
+  readonly #context: MemberContext;
+  readonly #messenger: Messenger;
+  readonly #learner: Learner;
+  readonly #tasks: Tasks;
+  /** The reads that a new caller may still join, by register. */
+  readonly #joinable = new Map<string, SharedRead>();
+  readonly #callers = new Set<Caller>();
+  readonly #queue: BatchQueue<SharedRead>;
+  readonly #freeWorker: () => Worker<ReaderWork>;
+  readonly #deadlines: Deadlines<Caller>;
+  #isLeftBehind = false;
+  /** Whether a batch has timed out, and no probe has been answered since. */
+  #mustProbe = false;
+
+  constructor(context: MemberContext, messenger: Messenger, learner: Learner, tasks: Tasks) {
+    const { settings, clock } = context;
+    this.#context = context;
+    this.#messenger = messenger;
+    this.#learner = learner;
+    this.#tasks = tasks;
+    this.#freeWorker = workerPool(context, 'reader', readerMachine);
+    this.#queue = new BatchQueue(
+      settings,
+      ({ name }) => name.length,
+      (reads) => this.#runBatch(reads),
+      context,
+    );
+    this.#deadlines = new Deadlines(clock, settings.operationTimeoutMs, (caller) => {
+      this.#settle(caller, unavailable(caller.read));
+    });
+  }
+
+  read(name: string, settle: Caller['settle']): void {
+    const current = this.#joinable.get(name);
+    const read = current !== undefined && this.#context.rules.mayJoin(current.isSent) ? current : this.#startRead(name);
+    const caller: Caller = { read, settle };
+    read.callers.add(caller);
+    this.#callers.add(caller);
+    caller.deadline = this.#deadlines.add(caller);
+  }
+
+  #startRead(name: string): SharedRead {
+    const read: SharedRead = { name, callers: new Set(), isSent: false, isLarge: false };
+    this.#joinable.set(name, read);
+    this.#queue.add(read);
+    return read;
+  }
+
+  /** Leaves reads to the members of a later epoch, or takes them again. They ignore the queries of this member. */
+  setLeftBehind(isLeftBehind: boolean): void {
+    this.#isLeftBehind = isLeftBehind;
+    this.#context.readRouting?.takeReads(!isLeftBehind);
+  }
+
+  /** Takes reads once this member serves. It may have stopped that in the epoch before. */
+  start(): void {
+    this.#context.readRouting?.takeReads(!this.#isLeftBehind);
+  }
+
+  /** Hands all reads back, because the member goes on in another epoch. */
+  handBack(): void {
+    for (const caller of [...this.#callers]) this.#settle(caller, undefined);
+  }
+
+  #settle(caller: Caller, result: ReadResult | undefined): void {
+    if (!caller.read.callers.delete(caller)) return;
+    this.#callers.delete(caller);
+    if (caller.deadline !== undefined) this.#deadlines.remove(caller.deadline);
+    caller.settle(result);
+  }
+
+  #answer(read: SharedRead, result: ReadResult | undefined): void {
+    if (this.#joinable.get(read.name) === read) this.#joinable.delete(read.name);
+    for (const caller of read.callers) this.#settle(caller, result);
+  }
+
+  async #runBatch(all: readonly SharedRead[]): Promise<void> {
+    const { store, fail } = this.#context;
+    const reads = all.filter(({ callers }) => callers.size > 0);
+    for (const read of all) read.isSent = true;
+    for (const read of all) if (read.callers.size === 0) this.#answer(read, unavailable(read));
+    try {
+      const names = reads.map(({ name }) => name);
+      const states = store.find(names) ?? (await store.load(names));
+      const undecided = reads.filter((read) => !this.#answerFromStore(states.get(read.name), read));
+      const asked = undecided.filter((read) => !this.#passOn(read) && !this.#finishInTurn(read));
+      if (asked.length > 0) await this.#askMembers(asked);
+    } catch (cause) {
+      fail(cause);
+    }
+  }
+
+  /**
+   * Answers a read if this member's store knows the decision, or has retired the name.
+   * @returns whether it did.
+   */
+  #answerFromStore(state: RegisterState | undefined, read: SharedRead): boolean {
+    if (this.#context.store.retired.covers(read.name)) {
+      this.#answer(read, refusedAsRetired(read.name));
+      return true;
+    }
+    const heldBytes = state?.accepted?.proposal.value.length ?? 0;
+    read.isLarge ||= isLarge(heldBytes);
+    if (!fitsMessage(heldBytes, this.#context.transport)) read.heldBytes = heldBytes;
+    if (!state?.decided || state.accepted === null) return false;
+    this.#answer(read, decided(state.accepted));
+    return true;
+  }
+
+  /**
+   * Leaves a read to a paced round if its value is large and a link seems slow: see `Turns`. A query would only carry
+   * the value once more.
+   * @returns whether it did.
+   */
+  #finishInTurn(read: SharedRead, hasTimedOut = false): boolean {
+    const { name } = read;
+    const isPaced = this.#tasks.isPaced(name) || (read.isLarge && (hasTimedOut || this.#messenger.isLinkSlow));
+    if (!isPaced || isOfSystem(name)) return false;
+    this.#tasks.finishInTurn(name, (result) => this.#answer(read, resultOf(result, read)));
+    return true;
+  }
+
+  #askMembers(reads: readonly SharedRead[]): Promise<void> {
+    const worker = this.#freeWorker();
+    const isProbe = this.#mustProbe;
+    const names = isProbe ? [PROBED_NAME] : reads.map(({ name }) => name);
+    const batch = new InquiryBatch(this.#context, this.#messenger, worker, names, (findings) => {
+      const hasTimedOut = names.some((name) => findings.get(name)?.type === 'pending');
+      if (hasTimedOut || isProbe) this.#mustProbe = hasTimedOut;
+      for (const read of reads) read.isLarge ||= batch.hasLargeVote(read.name);
+      this.#onFindings(reads, findings);
+    });
+    return worker.run(batch, { type: 'READ' });
+  }
+
+  /**
+   * Passes a read on to a member if this one cannot ask a majority, and learns the result.
+   * @returns whether it did.
+   */
+  #passOn(read: SharedRead): boolean {
+    const passOn = this.#passOnFor(read.name);
+    passOn?.(read.name, (result) => {
+      if (result.outcome === 'decided') this.#learn([{ type: 'decide', name: read.name, decision: result.decision }]);
+      this.#answer(read, result);
+    });
+    return passOn !== undefined;
+  }
+
+  /** The service of other members answers for the registers of clients only. */
+  #passOnFor(name: string): PassOn | undefined {
+    const { passOn, readRouting } = this.#context;
+    return passOn ?? (this.#isLeftBehind && !isOfSystem(name) ? readRouting?.passOn : undefined);
+  }
+
+  #onFindings(reads: readonly SharedRead[], findings: ReadonlyMap<string, Finding>): void {
+    const found: Decide[] = [];
+    for (const read of reads) {
+      const finding = findings.get(read.name) ?? { type: 'pending' };
+      if (finding.type === 'decided') found.push({ type: 'decide', name: read.name, decision: finding.decision });
+      this.#onFinding(read, finding);
+    }
+    if (found.length > 0) this.#learn(found);
+  }
+
+  #learn(found: readonly Decide[]): void {
+    this.#learner.learn(found);
+    this.#messenger.recordDecided(found);
+  }
+
+  #onFinding(read: SharedRead, finding: Finding): void {
+    switch (finding.type) {
+      case 'decided':
+        this.#answer(read, decided(finding.decision));
+        return;
+      case 'empty':
+        this.#answer(read, { outcome: 'empty' });
+        return;
+      case 'retired':
+        this.#answer(read, refusedAsRetired(read.name));
+        return;
+      case 'divided':
+        if (!this.#finishInTurn(read))
+          this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
+        return;
+      case 'pending':
+        if (this.#finishInTurn(read, this.#mustProbe)) return;
+        // No majority answered in time, or only a probe was sent. Ask again if anybody still waits.
+        if (read.callers.size > 0) this.#queue.add(read);
+        else this.#answer(read, unavailable(read));
+        return;
+    }
+  }
+}
+
+function resultOf(result: TaskResult, read: SharedRead): ReadResult | undefined {
+  if (result.type === 'moved') return undefined;
+  if (result.type === 'decided') return decided(result.decision);
+  if (result.type === 'retired') return refusedAsRetired(read.name);
+  return result.type === 'empty' ? { outcome: 'empty' } : unavailable(read);
+}
+
+function unavailable({ heldBytes }: SharedRead): ReadResult {
+  return heldBytes === undefined ? { outcome: 'unavailable' } : { outcome: 'unavailable', heldBytes };
+}
+
+function decided(decision: Decision): ReadResult {
+  return { outcome: 'decided', decision };
+}

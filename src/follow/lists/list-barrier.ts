@@ -1,0 +1,135 @@
+import type { Follows } from '../../ports.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { registerOfEpoch } from '../../protocol/register.ts';
+import type { CatchUpParts } from '../catch-up.ts';
+import type { QuorumRead, Target } from '../copy.ts';
+import type { FollowerContext } from '../peer-journal.ts';
+import { PeerNames } from './peer-names.ts';
+
+/*
+ * A request waits for the barrier for one operation timeout, or longer if the last barrier that passed took long: the
+ * peers may be far away. If it times out, the work goes on while lists are asked for, and further requests wait only
+ * briefly until that work ends, because another member may answer them sooner. None of this changes what is listed.
+ */
+
+/** The longest wait, and the time for which journals are read after the last request, in operation timeouts. */
+const TIMEOUTS_MAX = 3;
+const BEHIND_WAIT_MS = 100;
+
+interface BarrierContext extends FollowerContext {
+  readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
+  /** Stops the member, because its store failed or an invariant of the protocol broke. */
+  readonly fail: (cause: unknown) => void;
+}
+
+interface BarrierParts extends Pick<CatchUpParts, 'up' | 'sourceOf'>, Pick<Target, 'take'> {
+  readonly read: QuorumRead;
+  /** Returns the epoch whose members this store knows. */
+  readonly epoch: () => number;
+  /** Returns how far the member has followed its peers in the background. */
+  readonly follows: () => readonly Follows[];
+}
+
+export type BarrierResult =
+  /** Every register that was decided before the call is in this member's journal, or in `undecided`. */
+  | { readonly type: 'passed'; readonly undecided: readonly string[] }
+  /** The member is still copying, and goes on with it. */
+  | { readonly type: 'copying' }
+  | { readonly type: 'no-majority' };
+
+/** Holds a list back until this member knows the names in the journals of a majority. */
+export class ListBarrier {
+  readonly #context: BarrierContext;
+  readonly #parts: BarrierParts;
+  readonly #peers = new Map<MemberId, { readonly key: string; readonly names: PeerNames }>();
+  #askedMs = Number.NEGATIVE_INFINITY;
+  /** The number of calls that have timed out, and whose journals are still being read. */
+  #overdue = 0;
+  #lastPassageMs = 0;
+  #isStopped = false;
+
+  constructor(context: BarrierContext, parts: BarrierParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** Waits for the barrier, for a limited time. The work that it has begun is not lost then. */
+  wait(): Promise<BarrierResult> {
+    const { clock, settings, fail } = this.#context;
+    const askedMs = clock.now();
+    this.#askedMs = askedMs;
+    const isBehind = this.#overdue > 0;
+    const { operationTimeoutMs } = settings;
+    const waitMs = Math.min(Math.max(operationTimeoutMs, 2 * this.#lastPassageMs), TIMEOUTS_MAX * operationTimeoutMs);
+    return new Promise((resolve) => {
+      let isOverdue = false;
+      const onTimeout = () => {
+        // A brief wait that times out does not show that the member is still behind.
+        isOverdue = !isBehind;
+        if (isOverdue) this.#overdue += 1;
+        resolve({ type: this.#isAdvancing ? 'copying' : 'no-majority' });
+      };
+      const timer = clock.setTimeout(onTimeout, isBehind ? BEHIND_WAIT_MS : waitMs);
+      const end = (result: BarrierResult) => {
+        clock.clearTimeout(timer);
+        if (isOverdue) this.#overdue -= 1;
+        if (result.type === 'passed') this.#lastPassageMs = clock.now() - askedMs;
+        resolve(result);
+      };
+      this.#readMajority().then(end, (cause: unknown) => {
+        end({ type: 'no-majority' });
+        if (!this.#isStopped) fail(cause);
+      });
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  get #isAdvancing(): boolean {
+    const { clock, settings } = this.#context;
+    return [...this.#peers.values()].some(({ names }) => clock.now() - names.advancedMs < settings.operationTimeoutMs);
+  }
+
+  async #readMajority(): Promise<BarrierResult> {
+    const { store, rules } = this.#context;
+    const { members, epoch: votesIn } = store.identity;
+    const epoch = this.#parts.epoch();
+    const choice = registerOfEpoch(epoch + 1);
+    const own = store.find([choice]) ?? (await store.load([choice]));
+    if (epoch === NO_EPOCH) return { type: 'no-majority' };
+    // A store without a vote does not count towards the majority.
+    const needed =
+      rules.journalsToList(members.length) - (rules.countsForList(epoch, votesIn, own.get(choice)) ? 1 : 0);
+    if (needed <= 0) return { type: 'passed', undecided: [] };
+    const peers = Array.from(this.#parts.up(), ([member, { storeId }]) => this.#namesOf({ member, storeId }, epoch));
+    const counted: PeerNames[] = [];
+    return await new Promise((resolve, reject) => {
+      const read = async (names: PeerNames) => {
+        if (!(await names.readToEnd(epoch)) || counted.push(names) !== needed) return;
+        resolve({ type: 'passed', undecided: counted.flatMap(({ undecided }) => undecided) });
+      };
+      Promise.all(peers.map(read)).then(() => resolve({ type: 'no-majority' }), reject);
+    });
+  }
+
+  /** An observer outlives epochs, and a pass of one epoch says nothing about another. */
+  #namesOf(replica: Replica, epoch: number): PeerNames {
+    const key = `${epoch} ${replica.storeId}`;
+    const known = this.#peers.get(replica.member);
+    if (known?.key === key) return known.names;
+    const { clock, settings } = this.#context;
+    const { sourceOf, take, read, follows } = this.#parts;
+    const names = new PeerNames(this.#context, {
+      source: sourceOf(replica),
+      take,
+      read,
+      follows: () => follows().find(({ storeId }) => storeId === replica.storeId),
+      isWanted: () => !this.#isStopped && clock.now() - this.#askedMs < TIMEOUTS_MAX * settings.operationTimeoutMs,
+    });
+    this.#peers.set(replica.member, { key, names });
+    return names;
+  }
+}

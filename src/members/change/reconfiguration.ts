@@ -1,0 +1,290 @@
+import { DISK_SILENT_MS } from '../../contract/status.ts';
+import type { Acceptor } from '../../core/acceptor/acceptor.ts';
+import { Child } from '../../core/child.ts';
+import type { MemberContext } from '../../core/context.ts';
+import type { Proposer } from '../../core/proposer/proposer.ts';
+import type { Tasks } from '../../core/proposer/tasks.ts';
+import type { QuorumReader } from '../../core/reader/reader.ts';
+import type { CatchUp } from '../../follow/catch-up.ts';
+import type { Link } from '../../follow/link.ts';
+import { GoneError, type Source } from '../../follow/source.ts';
+import { decodeChoice } from '../../formats/epoch.ts';
+import type { PeerMessage, Respond } from '../../ports.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import {
+  type Choice,
+  type Epoch,
+  type MembershipChange,
+  NO_EPOCH,
+  type Replica,
+  replicasAfter,
+  UNKNOWN_STORE,
+} from '../../protocol/epochs.ts';
+import { type Credentials, MEMBERS_MAX } from '../../protocol/membership.ts';
+import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
+import type { InCharge } from '../charge/in-charge.ts';
+import type { Peers } from '../peers.ts';
+import type { PrefixWatch } from '../presence.ts';
+import { EpochRegisters } from './carryover.ts';
+import { Coordinator } from './coordinator.ts';
+import { type Donor, Donors, OvertakenError } from './donors.ts';
+import { enterEpoch } from './entering.ts';
+import { OtherEpochs } from './other-epochs.ts';
+import {
+  RETRY_DELAY_MS,
+  type ReconfigurationEvent,
+  type ReconfigurationWork,
+  reconfigurationMachine,
+} from './reconfiguration-machine.ts';
+import { StateTransfer } from './state-transfer.ts';
+import { type Step, Steps } from './step.ts';
+
+/** The parts of a member that a change of members needs. */
+export interface ReconfigurationParts {
+  readonly peers: Peers;
+  readonly presence: PrefixWatch;
+  readonly inCharge: InCharge;
+  readonly acceptor: Acceptor;
+  readonly proposer: Proposer;
+  readonly tasks: Tasks;
+  readonly reader: QuorumReader;
+  readonly catchUp: CatchUp;
+  readonly sourceOf: (replica: Replica) => Source;
+  readonly linkTo: (member: MemberId) => Link;
+}
+
+/**
+ * Takes this member from one epoch to the next: see `protocol/epochs.ts`. An operator may want other members, another
+ * member may seal this one's store to choose them, or others may have gone on without it.
+ */
+export class Reconfiguration implements ReconfigurationWork {
+  readonly child: Child<ReconfigurationEvent>;
+  readonly patienceMs: number;
+  readonly #context: MemberContext;
+  readonly #parts: ReconfigurationParts;
+  readonly #steps: Steps;
+  readonly #registers: EpochRegisters;
+  readonly #coordinator: Coordinator;
+  readonly #donors: Donors;
+  readonly #otherEpochs: OtherEpochs;
+  #choice: Choice | undefined;
+  #transfer: StateTransfer | undefined;
+  /** The epoch that the store is ready to enter, and how that was chosen if this member knows. */
+  #ready: { readonly epoch: Epoch; readonly choice?: Choice | undefined } | undefined;
+  #timer: unknown;
+
+  /** @param before the same part of this member in the epoch before. */
+  constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
+    this.#context = context;
+    this.#parts = parts;
+    this.#steps = new Steps(context, (event) => this.child.send(event));
+    this.#registers = new EpochRegisters(context, parts);
+    const report = (what: string) => this.#steps.report(what);
+    this.#coordinator = new Coordinator(context, { ...parts, registers: this.#registers, report });
+    this.#donors = new Donors(context, parts.linkTo);
+    this.#otherEpochs = new OtherEpochs(context, parts.peers, before === undefined ? undefined : before.#otherEpochs);
+    this.patienceMs = context.rules.patienceMs(context.random());
+    this.child = new Child('reconfiguration', reconfigurationMachine, { work: this });
+  }
+
+  get isVoter(): boolean {
+    return this.#context.store.identity.epoch !== NO_EPOCH;
+  }
+
+  get isChosen(): boolean {
+    return this.#choice !== undefined;
+  }
+
+  start(): void {
+    if (this.#context.store.isSealed && this.isVoter) this.child.send({ type: 'SEALED' });
+    this.#look();
+  }
+
+  stop(): void {
+    this.#steps.stop();
+    this.#context.clock.clearTimeout(this.#timer);
+  }
+
+  /** See `Member.change`. */
+  change(number: number, change: MembershipChange): string | null {
+    const { self, life } = this.#context;
+    const { epoch } = this.#parts.peers;
+    const nothing = 'Nothing was changed.';
+    if (life.state !== 'serving') {
+      return `Member ${self} is ${life.state}, and cannot change the members. ${nothing} Ask another one, or wait until it serves.`;
+    }
+    if (this.#parts.acceptor.savingMs >= DISK_SILENT_MS) {
+      return `The disk of ${self} does not answer, so it cannot change the members. ${nothing} Ask another one.`;
+    }
+    if (number !== epoch.number) {
+      return `The members have changed since: this is epoch ${epoch.number}. ${nothing} Look at the new ones, and try again.`;
+    }
+    const replicas = replicasAfter(epoch, change);
+    if (replicas.length < 1 || replicas.length > MEMBERS_MAX) {
+      return `A cluster has 1 to ${MEMBERS_MAX} members, and this would leave ${replicas.length}. ${nothing}`;
+    }
+    const unknown = replicas.find(({ storeId }) => storeId === UNKNOWN_STORE);
+    if (unknown !== undefined) {
+      return `Member ${self} does not know yet which store ${unknown.member} votes with. ${nothing} Start ${unknown.member}, or replace it.`;
+    }
+    this.#coordinator.wanted = replicas;
+    this.child.send({ type: 'CHANGE' });
+    return null;
+  }
+
+  /** Seals this member's store for the member that chooses the next epoch. */
+  onSeal({ epoch }: Extract<PeerMessage, { type: 'seal' }>, respond: Respond): void {
+    const { store, credentials, fail } = this.#context;
+    const { acceptor, catchUp } = this.#parts;
+    if (epoch !== store.identity.epoch + 1) return;
+    // A repeated request may mean that the coordinator waits for this member to catch up.
+    if (store.isSealed) catchUp.wake();
+    acceptor.seal().then(() => {
+      if (this.#steps.isStopped) return;
+      this.child.send({ type: 'SEALED' });
+      respond({ type: 'sealed', sender: credentials(), follows: catchUp.follows });
+    }, fail);
+  }
+
+  /** Learns who the members of the next epoch are, or how far another member is with choosing them. */
+  onDecided(name: string, { proposal }: Decision): void {
+    if (this.#coordinator.isOvertakenBy(name)) this.child.send({ type: 'OVERTAKEN' });
+    if (name !== registerOfEpoch(this.#context.store.identity.epoch + 1) || this.isChosen) return;
+    this.#choice = decodeChoice(proposal.value);
+    this.child.send({ type: 'CHOSEN' });
+  }
+
+  /** Handles the news that a member votes in a later epoch. */
+  onMoved(epoch: Epoch, { member, storeId, commits }: Credentials): void {
+    const { rules, store, isObserver, fail } = this.#context;
+    if (epoch.number <= store.identity.epoch || epoch.number < (this.#donors.best?.epoch.number ?? 0)) return;
+    // An observer never votes, even if an epoch names it.
+    if (!isObserver && rules.mayEnter(store.identity, epoch)) {
+      this.#donors.hear({ member, storeId, commit: commits, epoch });
+      if (this.#donors.best !== undefined) this.child.send({ type: 'LATER_EPOCH' });
+    } else if (this.#otherEpochs.hear(epoch, { member, storeId })) {
+      // The learner follows those members from now on, still without a vote.
+      this.#enter({ number: NO_EPOCH, replicas: epoch.replicas }).catch(fail);
+    }
+  }
+
+  seal(): void {
+    this.#steps.run((step) => this.#coordinator.seal(step));
+  }
+
+  collect(): void {
+    this.#steps.run((step) => this.#coordinator.collect(step));
+  }
+
+  awaitLaggard(): void {
+    this.#steps.run((step) => this.#coordinator.awaitLaggard(step));
+  }
+
+  choose(): void {
+    const name = registerOfEpoch(this.#context.store.identity.epoch + 1);
+    this.#steps.run(async (step) => {
+      const decision = await this.#coordinator.choose(step);
+      if (decision === undefined) return 'FAILED';
+      this.#context.reach?.('choosing: chosen');
+      this.onDecided(name, decision);
+      return undefined;
+    });
+  }
+
+  giveWay(): void {
+    this.#context.reach?.('choosing: coordinator gives way');
+    this.#steps.run(async (step) => void step.waitsFor('waits for another member to end the epoch'));
+  }
+
+  takeOver(): void {
+    const { store, rules } = this.#context;
+    const choice = this.#choice;
+    this.#steps.run(async (step) => {
+      step.waitsFor(`waits for a member of epoch ${choice?.number}`);
+      if (!choice?.seals.includes(store.identity.storeId) || !rules.mayEnter(store.identity, choice)) return undefined;
+      step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
+      while (!step.isOver && !(await this.#registers.takeCarryover(choice))) await step.pause();
+      if (!step.isOver) this.#ready = { epoch: choice, choice };
+      return 'READY';
+    });
+  }
+
+  copy(): void {
+    this.#steps.run(async (step) => {
+      step.waitsFor('waits for its disk');
+      this.#setCopying(true);
+      await this.#parts.acceptor.seal();
+      for (let donor = this.#donors.best; donor !== undefined && !step.isOver; donor = this.#donors.best) {
+        if (await this.#copyPage(donor, step)) return 'READY';
+      }
+      this.#context.reach?.('copying: no donor left');
+      this.#setCopying(false);
+      return 'FAILED';
+    });
+  }
+
+  enter(): void {
+    if (this.#ready === undefined) return;
+    this.#enter(this.#ready.epoch, this.#ready.choice).catch(this.#context.fail);
+  }
+
+  /** A member that copies can decide nothing, so it leaves the clients' requests to the members of the later epoch. */
+  #setCopying(isCopying: boolean): void {
+    const { catchUp, reader, inCharge } = this.#parts;
+    if (this.#steps.isStopped) return;
+    catchUp.pause(isCopying);
+    reader.setLeftBehind(isCopying);
+    inCharge.setLeftBehind(isCopying);
+  }
+
+  /** Copies one page from a donor, or drops the donor if it does not answer. Returns whether the store is ready. */
+  async #copyPage(donor: Donor, step: Step): Promise<boolean> {
+    const { member, epoch } = donor;
+    if (!this.#transfer?.isFrom(donor)) {
+      const source = this.#donors.whileFast(donor, this.#parts.sourceOf(donor));
+      this.#transfer = new StateTransfer(this.#context, this.#parts.acceptor, donor, source);
+    }
+    const transfer = this.#transfer;
+    step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
+    try {
+      if (!(await transfer.step())) return false;
+      this.#context.reach?.('copying: complete');
+      this.#ready = { epoch, choice: await transfer.choice() };
+      return true;
+    } catch (cause) {
+      if (cause instanceof OvertakenError) return false;
+      if (!(cause instanceof GoneError)) throw cause;
+      this.#context.reach?.('copying: donor lost');
+      const what = `This member was copying from ${member} to enter epoch ${epoch.number}, and ${member} does not answer. It continues with any member of that epoch that does.`;
+      if (this.#donors.drop(donor) && !step.isOver) this.#steps.report(what);
+      return false;
+    }
+  }
+
+  async #enter(epoch: Epoch, choice?: Choice): Promise<void> {
+    const { proposer, peers, presence, acceptor, catchUp, inCharge, tasks, reader } = this.#parts;
+    this.#steps.stop();
+    // Stop proposing: round 0 of the next epoch may belong to another member.
+    proposer.stop();
+    // Stop hellos first: they would pair the old epoch number with the new member list.
+    peers.stop();
+    presence.stop(true);
+    acceptor.stopVoting();
+    catchUp.stop();
+    await enterEpoch(this.#context, epoch, choice);
+    this.#context.life.send({ type: 'MOVED' });
+    // This emits no event, since the machines have ended. So the service keeps its write subscription.
+    inCharge.stop();
+    tasks.handBack();
+    reader.handBack();
+  }
+
+  /** Repeats the hello sooner while this store is sealed: a member of a later epoch answers with that epoch. */
+  #look(): void {
+    const { clock, store, settings } = this.#context;
+    if (store.isSealed) this.#parts.peers.beat();
+    this.#steps.reportIfLate();
+    const delayMs = store.isSealed && this.isVoter ? RETRY_DELAY_MS : settings.heartbeatMs;
+    this.#timer = clock.setTimeout(() => this.#look(), delayMs);
+  }
+}

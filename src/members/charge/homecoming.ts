@@ -1,0 +1,162 @@
+import type { Hearing, MemberContext } from '../../core/context.ts';
+import type { CatchUp } from '../../follow/catch-up.ts';
+import { GoneError, type Source } from '../../follow/source.ts';
+import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../formats/journal.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { speaksVersion6 } from '../../protocol/floor.ts';
+import type { InCharge } from './in-charge.ts';
+
+/*
+ * Keeps a returning home from taking the writes while it would be slower than its stand-in. It votes all the same.
+ *
+ * While the home joins, it probes the others. If one reports that the writes are taken, the home measures two things:
+ * how many registers it lacks, and how long a page of a journal takes on its link. It repeats that until both are
+ * good, or until nobody reports a writer any more. A healthy home is done before it serves. If the measurement is too
+ * strict, the stand-in keeps the writes for longer. If it is too lenient, writes are slow for a while.
+ */
+
+/** The most registers that the home may lack. It has to copy them before it writes in one round trip. */
+const LACKING_MAX = 256;
+/** A link is slow below this rate (2 Mbit/s). A higher one would take a busy peer for a slow link. */
+const BYTES_PER_MS_MIN = 250;
+/** A smaller page, or one that adds less time to a round trip, does not show a slow link. */
+const MEASURED_BYTES_MIN = 2_048;
+const MEASURED_MS_MIN = 50;
+/** The pause after a measurement, as a multiple of its duration, so that it takes little of a slow link. */
+const PAUSE_FACTOR = 10;
+const PAUSE_MS_MAX = 5_000;
+/** The first probes follow each other quickly, because peers ignore them until they have admitted this process. */
+const QUICK_PROBES = 8;
+const QUICK_PROBE_DELAY_MS = 40;
+/** The number of latest probes whose answers are still listened for. */
+const PROBES_MAX = 16;
+
+export interface HomecomingParts {
+  readonly peers: Pick<Hearing, 'trusts'>;
+  readonly inCharge: Pick<InCharge, 'takesWrites' | 'setReturning'>;
+  readonly catchUp: Pick<CatchUp, 'behind'>;
+  readonly sourceOf: (replica: Replica) => Source;
+}
+
+/** How the member came into its epoch: with the start of its process, or from an epoch in which it did either. */
+export type Arrival = 'start' | 'stood-aside' | 'took-part';
+
+/** Decides when a home that returns takes the writes back. */
+export class Homecoming {
+  readonly #context: MemberContext;
+  readonly #parts: HomecomingParts;
+  readonly #arrival: Arrival;
+  /** The peers that have reported a writer since the last measurement. */
+  readonly #reporters = new Map<MemberId, Replica>();
+  readonly #stops: (() => void)[] = [];
+  #reportedMs = Number.NEGATIVE_INFINITY;
+  #nextMeasurementMs = Number.NEGATIVE_INFINITY;
+  #probes = 0;
+  #hasLogged = false;
+  #isOver = false;
+  #timer: unknown;
+
+  constructor(context: MemberContext, parts: HomecomingParts, arrival: Arrival) {
+    this.#context = context;
+    this.#parts = parts;
+    this.#arrival = arrival;
+  }
+
+  start(): void {
+    const { self, store, rules, members, clock } = this.#context;
+    const isHome = store.identity.epoch !== NO_EPOCH && rules.isHome(self, store.identity.members);
+    if (!isHome || members === 1 || !store.enrolled || this.#arrival === 'took-part') return;
+    // A member serves at once in a further epoch, before any probe is answered.
+    if (this.#arrival === 'stood-aside') this.#reportedMs = clock.now();
+    this.#probe();
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    this.#context.clock.clearTimeout(this.#timer);
+    for (const stop of this.#stops.splice(0)) stop();
+  }
+
+  #probe(): void {
+    const { transport, clock, settings, credentials, life, fail } = this.#context;
+    const { peers, inCharge } = this.#parts;
+    inCharge.setReturning(clock.now() - this.#reportedMs < settings.peerSilentMs);
+    if (inCharge.takesWrites) {
+      this.stop();
+      return;
+    }
+    this.#probes += 1;
+    const delayMs = this.#probes < QUICK_PROBES ? QUICK_PROBE_DELAY_MS : settings.probeDelayMs;
+    this.#timer = clock.setTimeout(() => this.#probe(), delayMs);
+    const stop = transport.ask({ type: 'probe', sender: credentials() }, (answer) => {
+      if (answer.type !== 'charge' || !peers.trusts(answer.sender) || !answer.hasWriter || inCharge.takesWrites) return;
+      // No stand-in writes in one round trip beside an earlier release.
+      if (!speaksVersion6(answer.sender.session)) return this.#takeWrites();
+      this.#reportedMs = clock.now();
+      this.#reporters.set(answer.sender.member, answer.sender);
+      inCharge.setReturning(true);
+    });
+    if (this.#stops.push(stop) > PROBES_MAX) this.#stops.shift()?.();
+    if (this.#reporters.size === 0 || clock.now() < this.#nextMeasurementMs) return;
+    this.#measure().catch((cause: unknown) => life.hasEnded || fail(cause));
+  }
+
+  async #measure(): Promise<void> {
+    const { clock, store } = this.#context;
+    const startedMs = clock.now();
+    // The first one in the succession is the stand-in.
+    const reporters = store.identity.members.flatMap((member) => this.#reporters.get(member) ?? []);
+    this.#nextMeasurementMs = Number.POSITIVE_INFINITY;
+    try {
+      const handicap = await this.#handicap(reporters);
+      if (this.#isOver) return;
+      if (handicap === undefined) this.#takeWrites();
+      else this.#log(handicap);
+    } catch (cause) {
+      if (!(cause instanceof GoneError)) throw cause;
+    }
+    this.#reporters.clear();
+    this.#nextMeasurementMs = clock.now() + Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (clock.now() - startedMs));
+  }
+
+  /** Returns why the home would be slower than its stand-in, as the end of a sentence; undefined if it would not. */
+  async #handicap(reporters: readonly Replica[]): Promise<string | undefined> {
+    const { clock, store, distance } = this.#context;
+    const { sourceOf, catchUp } = this.#parts;
+    // One quick link is enough, because the slow end of another may be that of the peer.
+    for (const replica of reporters) {
+      const source = sourceOf(replica);
+      const askedMs = clock.now();
+      const { end } = await source({ type: 'pull', after: JOURNAL_END, withProposals: false });
+      const answeredMs = clock.now();
+      // The counts also differ by registers that were never decided, which the home does not copy.
+      const hasCaughtUp = catchUp.behind.some(({ member, commits }) => member === replica.member && commits === 0);
+      if (!hasCaughtUp && (end?.registers ?? 0) - store.registers > LACKING_MAX) return 'it has caught up';
+      const { registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true });
+      const bytes = registers.reduce((sum, register) => sum + pulledBytes(register), 0);
+      const tookMs = clock.now() - answeredMs;
+      // Subtract the lower of two estimates of the round trip, because either may have queued behind other pages.
+      const transferMs = Math.max(tookMs - (answeredMs - askedMs), distance.workMs(tookMs, replica.member, 1));
+      if (bytes < MEASURED_BYTES_MIN || transferMs < Math.max(MEASURED_MS_MIN, bytes / BYTES_PER_MS_MIN))
+        return undefined;
+    }
+    return 'its link to them is faster';
+  }
+
+  #takeWrites(): void {
+    this.stop();
+    this.#parts.inCharge.setReturning(false);
+  }
+
+  /** Logs once why the home waits, if it does so while it serves. */
+  #log(handicap: string): void {
+    const { life, emit } = this.#context;
+    if (this.#hasLogged || life.state !== 'serving') return;
+    this.#hasLogged = true;
+    emit({
+      type: 'trouble',
+      what: `This member is the home, and votes. It leaves the writes to the others until ${handicap}.`,
+    });
+  }
+}

@@ -1,0 +1,279 @@
+import { Child } from '../../core/child.ts';
+import type { Hearing, MemberContext } from '../../core/context.ts';
+import type { PeerMessage, Respond } from '../../ports.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
+
+/** A member that is ahead of this one in the succession. */
+interface Ahead {
+  readonly member: MemberId;
+  /** `gone`: it reported that nobody takes the writes, was silent for too long, or is not there. */
+  state: 'unknown' | 'up' | 'gone';
+  /** The time of the first probe without an answer. */
+  waitingSinceMs: number | undefined;
+  /** The longest time that it took to answer a probe. Each answer lets this decay. */
+  slowestMs: number;
+  /** Functions that each stop listening for the answer to one probe. */
+  readonly stops: (() => void)[];
+}
+
+/** How long a member waits for the answer to a probe, even if it sends further probes meanwhile. */
+const PROBE_LISTEN_MS = 1_200;
+/** The least number of probes whose answers it waits for. */
+const PROBES_MIN = 8;
+/** A member counts as gone once it has been silent for this multiple of its slowest answer. */
+const PATIENCE = 2;
+/** The decay of the slowest answer with each further one. It halves in ten seconds. */
+const FADING = 0.99;
+
+/**
+ * Keeps one member in charge of the clients' writes. Each member probes the nearest one ahead of it that is up, and
+ * takes the writes when every member ahead is gone. So the second member watches the home, and the third watches the
+ * second.
+ *
+ * A member that hears no majority reports itself as gone, so that one with a majority stands in. It keeps taking
+ * writes until it learns of such a member: if nobody took them, NATS would tell clients that nothing was started,
+ * while an earlier attempt of the same write may still win.
+ *
+ * A member also reports itself as gone while it stands aside: see `setLeftBehind` and `setReturning`.
+ */
+export class InCharge {
+  readonly child: Child<InChargeEvent>;
+  readonly #context: MemberContext;
+  readonly #peers: Hearing;
+  /** The members ahead of this one, the nearest first. */
+  readonly #ahead: readonly Ahead[];
+  /** Resolves once this member has left the writes to others. */
+  readonly #left: Promise<void>;
+  readonly #resolveLeft: () => void;
+  /** Functions that each stop listening for the answers to one `#askWhoTakes`. */
+  readonly #questions: (() => void)[] = [];
+  /** The state of the machine, which alone sets it. */
+  #state: InChargeState = 'joining';
+  /** The last time at which a member with a majority answered that it takes the writes. */
+  #takenElsewhereMs = Number.NEGATIVE_INFINITY;
+  /** The time since which this member has been copying from a later epoch. */
+  #leftBehindMs: number | undefined;
+  #isReturning = false;
+  #timer: unknown;
+
+  /** @param succession see `protocol/round-zero.ts`. */
+  constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing) {
+    this.#context = context;
+    this.#peers = peers;
+    const place = succession.indexOf(context.self);
+    this.#ahead = succession
+      .slice(0, place)
+      .reverse()
+      .map((member) => ({ member, state: 'unknown', waitingSinceMs: undefined, slowestMs: 0, stops: [] }));
+    const onEnter = (state: InChargeState) => this.#onEnter(state);
+    this.child = new Child('inCharge', inChargeMachine, { isHome: place === 0, onEnter });
+    let resolveLeft: () => void = () => undefined;
+    this.#left = new Promise((resolve) => {
+      resolveLeft = resolve;
+    });
+    this.#resolveLeft = resolveLeft;
+  }
+
+  get takesWrites(): boolean {
+    return TAKING_WRITES.has(this.#state);
+  }
+
+  /** Whether another member stands in for this one, because it is a returning home or has been copying for a while. */
+  get isRelieved(): boolean {
+    const { clock, settings } = this.#context;
+    const copyingMs = this.#leftBehindMs === undefined ? 0 : clock.now() - this.#leftBehindMs;
+    return this.#isReturning || copyingMs >= settings.chargeSilentMs;
+  }
+
+  /** A member that copies keeps the writes that it has until a stand-in notices its silence. Most copies end sooner. */
+  get #standsAside(): boolean {
+    return this.isRelieved || (this.#leftBehindMs !== undefined && !this.takesWrites);
+  }
+
+  /** Starts to watch who takes the writes, once this member serves. */
+  start(): void {
+    this.child.send({ type: this.#standsAside ? 'STAND_ASIDE' : 'SERVING' });
+    this.#watchAhead();
+  }
+
+  /** Sets whether this member copies from a later epoch. The members of that epoch ignore its probes and proposals. */
+  setLeftBehind(isLeftBehind: boolean): void {
+    this.#leftBehindMs = isLeftBehind ? (this.#leftBehindMs ?? this.#context.clock.now()) : undefined;
+  }
+
+  /** Sets whether this home leaves the writes to its stand-in for now: see `Homecoming`. */
+  setReturning(isReturning: boolean): void {
+    if (isReturning === this.#isReturning) return;
+    this.#isReturning = isReturning;
+    this.#watchAhead();
+  }
+
+  /** Handles a message of another member about who takes the writes. */
+  hear(message: Extract<PeerMessage, { readonly type: 'probe' | 'charge' }>, respond: Respond): void {
+    if (message.type === 'probe') {
+      const hasWriter = this.#hasWriter();
+      // Do not answer while this is unknown: the sender then treats this member as down.
+      if (hasWriter !== undefined) respond(this.#chargeMessage(hasWriter));
+      return;
+    }
+    this.#onCharge(message.sender.member, message.hasWriter);
+    if (message.hasWriter && this.#state === 'handingOver') this.child.send({ type: 'TAKEN_OVER' });
+    if (!message.hasWriter && this.takesWrites) respond(this.#chargeMessage());
+  }
+
+  /** Hands the writes over. Resolves once another member takes them, or after a timeout. */
+  handOver(): Promise<void> {
+    const { transport, members } = this.#context;
+    if (this.#state === 'joining') this.stop();
+    if (!this.#isWatching) return this.#left;
+    this.#stopWatching();
+    if (this.takesWrites && members > 1 && this.#peers.hearsMajority) {
+      this.child.send({ type: 'HAND_OVER' });
+      this.#askWhoTakes();
+    } else {
+      this.stop();
+      transport.tell(this.#chargeMessage());
+    }
+    return this.#left;
+  }
+
+  stop(): void {
+    this.#stopWatching();
+    this.child.send({ type: 'LEAVING' });
+    // At the end of an epoch the machine has already stopped, and the service keeps its subscription to writes.
+    this.#resolveLeft();
+  }
+
+  get #isWatching(): boolean {
+    return !this.#context.life.hasEnded && !['joining', 'handingOver', 'left'].includes(this.#state);
+  }
+
+  #onEnter(state: InChargeState): void {
+    const tookWrites = this.takesWrites;
+    this.#state = state;
+    const { takesWrites } = this;
+    if (takesWrites !== tookWrites) this.#context.emit({ type: 'charge', takesWrites });
+    // Tell the others at once, so that a stand-in steps back without having to probe.
+    if (takesWrites && !tookWrites) this.#context.transport.tell(this.#chargeMessage());
+    if (state !== 'left') return;
+    this.#stopWatching();
+    this.#resolveLeft();
+  }
+
+  /** Returns whether this member or one ahead of it takes the writes and can decide them; undefined if unknown. */
+  #hasWriter(): boolean | undefined {
+    if (this.#state === 'joining') return undefined;
+    if (!this.#isWatching || this.#state === 'standingAside' || !this.#peers.hearsMajority) return false;
+    if (this.takesWrites || this.#ahead.some(({ state }) => state === 'up')) return true;
+    return undefined;
+  }
+
+  #chargeMessage(hasWriter = this.#hasWriter() ?? false): PeerMessage {
+    return { type: 'charge', sender: this.#context.credentials(), hasWriter };
+  }
+
+  #watchAhead(): void {
+    const { clock, settings, rules, members } = this.#context;
+    if (!this.#isWatching) return;
+    clock.clearTimeout(this.#timer);
+    // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
+    if (members > 1) this.#timer = clock.setTimeout(() => this.#watchAhead(), settings.probeDelayMs);
+    if (this.#standsAside) {
+      this.child.send({ type: 'STAND_ASIDE' });
+      for (const ahead of this.#ahead) this.#reset(ahead);
+      return;
+    }
+    if (this.#state === 'standingAside') this.child.send({ type: 'NEEDED' });
+    const { hearsMajority } = this.#peers;
+    if (!hearsMajority) this.#askWhoTakes();
+    if (!hearsMajority && this.#isTakenElsewhere()) this.child.send({ type: 'CUT_OFF' });
+    else if (this.#state === 'cutOff') this.child.send({ type: 'NEEDED' });
+    const near = this.#ahead.findIndex((ahead) => !this.#isGone(ahead));
+    const asked = near < 0 ? this.#ahead : this.#ahead.slice(0, near + 1);
+    for (const ahead of asked) this.#probe(ahead);
+    // Members further ahead are not probed, so their state would go stale.
+    for (const ahead of this.#ahead.slice(asked.length)) this.#reset(ahead);
+    const isGone = this.#ahead.map(({ state }) => state === 'gone');
+    const standsIn = rules.mustStandIn(isGone, this.takesWrites);
+    this.child.send({ type: standsIn ? 'AHEAD_GONE' : 'AHEAD_BACK' });
+  }
+
+  /** Tells the others that this member cannot decide writes. A member that takes them answers. */
+  #askWhoTakes(): void {
+    const { transport, clock } = this.#context;
+    this.#makeRoom(this.#questions);
+    const stop = transport.ask(this.#chargeMessage(false), (answer) => {
+      if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender) || !answer.hasWriter) return;
+      this.#takenElsewhereMs = clock.now();
+      this.child.send({ type: 'TAKEN_OVER' });
+    });
+    this.#questions.push(stop);
+  }
+
+  /** Returns whether others take the writes. If NATS denies this member their messages, it has to assume so. */
+  #isTakenElsewhere(): boolean {
+    const { transport, clock, settings } = this.#context;
+    return transport.isDenied === true || clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
+  }
+
+  /** Stops listening for the answers to the oldest question, if there are too many. */
+  #makeRoom(stops: (() => void)[]): void {
+    if (stops.length >= Math.max(PROBES_MIN, PROBE_LISTEN_MS / this.#context.settings.probeDelayMs)) stops.shift()?.();
+  }
+
+  #isGone(ahead: Ahead): boolean {
+    const { settings } = this.#context;
+    // Wait longer for a member that has been slow, because repeated takeovers would add to its load. The wait is
+    // capped, because a suspension of this process also looks like a slow answer.
+    const patienceMs = Math.min(PATIENCE * ahead.slowestMs, settings.peerSilentMs);
+    const longestMs = Math.max(settings.chargeSilentMs, patienceMs);
+    if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';
+    return ahead.state === 'gone';
+  }
+
+  #silentMs({ waitingSinceMs }: Ahead): number {
+    return waitingSinceMs === undefined ? 0 : this.#context.clock.now() - waitingSinceMs;
+  }
+
+  #probe(ahead: Ahead): void {
+    const { transport, clock } = this.#context;
+    this.#makeRoom(ahead.stops);
+    const askedMs = clock.now();
+    ahead.waitingSinceMs ??= askedMs;
+    const stop = transport.askOne(
+      ahead.member,
+      { type: 'probe', sender: this.#context.credentials() },
+      (answer) => {
+        if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender)) return;
+        // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
+        ahead.slowestMs = Math.max(FADING * ahead.slowestMs, clock.now() - askedMs);
+        this.#onCharge(ahead.member, answer.hasWriter);
+      },
+      () => this.#onCharge(ahead.member, false),
+    );
+    ahead.stops.push(stop);
+  }
+
+  /** Records whether a member ahead reports the writes as taken. */
+  #onCharge(member: MemberId, hasWriter: boolean): void {
+    const ahead = this.#ahead.find((one) => one.member === member);
+    if (ahead === undefined) return;
+    const before = ahead.state;
+    this.#reset(ahead);
+    ahead.state = hasWriter ? 'up' : 'gone';
+    if (before !== ahead.state) this.#watchAhead();
+  }
+
+  #reset(ahead: Ahead): void {
+    for (const stop of ahead.stops.splice(0)) stop();
+    ahead.waitingSinceMs = undefined;
+    ahead.state = 'unknown';
+  }
+
+  #stopWatching(): void {
+    this.#context.clock.clearTimeout(this.#timer);
+    for (const stop of this.#questions.splice(0)) stop();
+    for (const ahead of this.#ahead) this.#reset(ahead);
+  }
+}

@@ -1,0 +1,165 @@
+import { runbookOf } from '../../contract/runbook.ts';
+import type { Acceptor } from '../../core/acceptor/acceptor.ts';
+import { Child } from '../../core/child.ts';
+import type { Hearing, MemberContext } from '../../core/context.ts';
+import type { Proposer } from '../../core/proposer/proposer.ts';
+import type { FloorJournals } from '../../follow/floor-journals.ts';
+import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts';
+import { type FloorReport, isFloor, speaksVersion6 } from '../../protocol/floor.ts';
+import type { Credentials } from '../../protocol/membership.ts';
+import { majority } from '../../protocol/quorum.ts';
+import { type TakeoverEvent, type TakeoverWork, takeoverMachine } from './takeover-machine.ts';
+
+export interface TakeoverParts {
+  readonly peers: Pick<Hearing, 'trusts'>;
+  readonly acceptor: Pick<Acceptor, 'raiseFloor'>;
+  readonly proposer: Pick<Proposer, 'floor' | 'noteFloor' | 'newFloor' | 'openAt' | 'stopOpening'>;
+  readonly journals: Pick<FloorJournals, 'readUpTo'>;
+}
+
+/** One attempt to raise the floor. */
+interface Attempt {
+  readonly ballot: Ballot;
+  /** The members that promised the ballot, and whose journals have been read since. */
+  readonly read: Set<MemberId>;
+}
+
+/**
+ * Lets the member in charge write in one round trip where round 0 cannot: as a stand-in, and as a home after one. With
+ * every heartbeat it sends all members its ballot, or asks for their floors if it has none. That repeats a lost
+ * request, raises the floor of a member that was down, and finds a rival.
+ */
+export class Takeover implements TakeoverWork {
+  readonly child: Child<TakeoverEvent>;
+  readonly #context: MemberContext;
+  readonly #parts: TakeoverParts;
+  #attempt: Attempt | undefined;
+  #inChargeSinceMs = 0;
+  #hasReportedEarlier = false;
+  #timer: unknown;
+  #stopAsking: () => void = () => undefined;
+
+  constructor(context: MemberContext, parts: TakeoverParts) {
+    this.#context = context;
+    this.#parts = parts;
+    this.child = new Child('takeover', takeoverMachine, { work: this });
+  }
+
+  /** Called when this member starts or stops taking the clients' writes. */
+  onCharge(takesWrites: boolean): void {
+    if (!takesWrites) this.stop();
+    this.child.send({ type: takesWrites ? 'IN_CHARGE' : 'RELIEVED' });
+  }
+
+  stop(): void {
+    this.#context.clock.clearTimeout(this.#timer);
+    this.#stopAsking();
+    this.abandon();
+  }
+
+  get pauseMs(): number {
+    const { settings, random } = this.#context;
+    return 2 * settings.heartbeatMs * (1 + random());
+  }
+
+  watch(): void {
+    this.#inChargeSinceMs = this.#context.clock.now();
+    // A lone member is the home, and nobody else can have raised its floor.
+    if (this.#context.members > 1) this.#ask();
+  }
+
+  raise(): void {
+    this.#attempt = { ballot: this.#parts.proposer.newFloor(), read: new Set() };
+    this.#ask();
+    this.#context.reach?.('floor: asked');
+  }
+
+  open(): void {
+    this.#context.reach?.('floor: complete');
+    if (this.#attempt !== undefined) this.#parts.proposer.openAt(this.#attempt.ballot);
+  }
+
+  abandon(): void {
+    if (this.#attempt !== undefined) this.#parts.proposer.stopOpening();
+    this.#attempt = undefined;
+  }
+
+  #ask(): void {
+    const { transport, clock, settings, credentials, store } = this.#context;
+    const { peers, acceptor } = this.#parts;
+    clock.clearTimeout(this.#timer);
+    this.#stopAsking();
+    this.#timer = clock.setTimeout(() => this.#ask(), settings.heartbeatMs);
+    if (store.isSealed || this.#hasEarlierRelease()) return;
+    const ballot = this.#attempt?.ballot ?? NO_BALLOT;
+    const answered = new Set<MemberId>();
+    let isListening = true;
+    const onReport = (sender: Credentials, report: FloorReport) => {
+      if (isListening) this.#onReport(sender, report, answered.add(sender.member).size);
+    };
+    const stop = transport.ask({ type: 'raise', sender: credentials(), ballot }, (answer) => {
+      if (answer.type === 'floor' && peers.trusts(answer.sender)) onReport(answer.sender, answer.report);
+    });
+    this.#stopAsking = () => {
+      isListening = false;
+      stop();
+    };
+    acceptor.raiseFloor(this.#context.self, ballot, (report) => onReport(credentials(), report));
+  }
+
+  /** @param answers the number of members that have answered this request. */
+  #onReport(sender: Credentials, report: FloorReport, answers: number): void {
+    const { rules, members } = this.#context;
+    const attempt = this.#attempt;
+    this.#parts.proposer.noteFloor(report.floor);
+    // A member that is cut off would only raise its own floor, and so end the openings of the others on its return.
+    if (attempt === undefined) {
+      if (answers >= majority(members) && this.#isDue) this.child.send({ type: 'DUE' });
+    } else if (rules.isOutbid(attempt.ballot, report.floor)) {
+      this.#context.reach?.('floor: outbid');
+      this.child.send({ type: 'OUTBID' });
+    } else {
+      const commit = rules.journalEndFor(attempt.ballot, report);
+      if (commit !== undefined) this.#read(attempt, sender, commit);
+    }
+  }
+
+  get #isDue(): boolean {
+    const { self, store, rules, clock, settings } = this.#context;
+    if (rules.isHome(self, store.identity.members)) return isFloor(this.#parts.proposer.floor);
+    return rules.mustTakeOver(clock.now() - this.#inChargeSinceMs, settings.homeAwayMs);
+  }
+
+  /** Reads the journal of a member that has promised the ballot. If that fails, its next answer starts it again. */
+  #read(attempt: Attempt, sender: Credentials, commit: number): void {
+    const { rules, members, life, fail } = this.#context;
+    const isNeeded = () => this.#attempt === attempt && attempt.read.size < rules.journalsToOpen(members);
+    if (!isNeeded() || attempt.read.has(sender.member)) return;
+    this.#parts.journals.readUpTo(sender, commit, attempt.ballot, isNeeded).then(
+      (isRead) => {
+        if (!isRead || !isNeeded()) return;
+        attempt.read.add(sender.member);
+        if (!isNeeded()) this.child.send({ type: 'READ' });
+      },
+      (cause: unknown) => life.hasEnded || fail(cause),
+    );
+  }
+
+  /** Returns whether a member last ran a release that knows no floors. That ends this member's floor, too. */
+  #hasEarlierRelease(): boolean {
+    const { store, emit } = this.#context;
+    // A member that this one has never met has no session.
+    const earlier = store.identity.members.find((member) => {
+      const session = store.peers.get(member)?.session ?? '';
+      return session !== '' && !speaksVersion6(session);
+    });
+    if (earlier === undefined) return false;
+    this.child.send({ type: 'OUTBID' });
+    if (this.#isDue && !this.#hasReportedEarlier) {
+      this.#hasReportedEarlier = true;
+      const what = `Writes take two round trips, because ${earlier} runs a release before 0.2.0. Upgrade it, or run "stele members home" with a member that is up.`;
+      emit({ type: 'trouble', what, runbook: runbookOf('peer-down') });
+    }
+    return true;
+  }
+}

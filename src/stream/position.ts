@@ -1,0 +1,28 @@
+import type { StreamExtent } from '../ports.ts';
+import type { StoredDecision } from './sweep.ts';
+
+/** Records that the stream, as described here, had every decision in the journal up to `commit`. */
+export interface StreamPosition extends StreamExtent {
+  readonly commit: number;
+  /**
+   * The one of those decisions with the highest sequence. After a power failure a stream can lose its tail and reuse
+   * the sequences. While the witness is still at its sequence, the tail that was lost held none of the others.
+   */
+  readonly witness?: StoredDecision | undefined;
+  /**
+   * The registers up to `commit` that were undecided when they were compared. They can be decided without a further
+   * commit, so the lists of release 0.1.4 need their names, also after a rollback to it.
+   */
+  readonly open: readonly string[];
+  /** The `commit` at which `open` was saved. Releases before 0.1.4 advance `commit` without updating `open`. */
+  readonly openAt?: number;
+}
+
+/** The position before anything was compared. */
+export const NOWHERE: StreamPosition = { created: '', lastSequence: 0, commit: 0, open: [] };
+
+/** Keeps the position for the next start. Losing it costs work, never a decision. */
+export interface PositionFile {
+  read(): Promise<StreamPosition | undefined>;
+  write(position: StreamPosition): Promise<void>;
+}

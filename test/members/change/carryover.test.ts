@@ -1,0 +1,162 @@
+import { describe, expect, test } from 'vitest';
+import { type CarryoverParts, Comparison, EpochRegisters } from '../../../src/members/change/carryover.ts';
+import type { Sealed } from '../../../src/members/change/seals.ts';
+import type { Step } from '../../../src/members/change/step.ts';
+import type { Follows } from '../../../src/ports.ts';
+import type { Choice } from '../../../src/protocol/epochs.ts';
+import { RULES } from '../../../src/protocol/rules.ts';
+import { contextOf } from '../../support/member/context.ts';
+import { settled } from '../../support/member/manual-clock.ts';
+import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../../support/member/test-store.ts';
+import { accepted, state } from '../../support/paxos.ts';
+
+const STEP: Step = { isOver: false, waitsFor: () => undefined, pause: settled };
+
+/** Three sealed stores, which n1 compares. */
+function sealedStores() {
+  const stores = [new TestStore('n1'), new TestStore('n2'), new TestStore('n3')] as const;
+  const follows: Record<string, Follows[]> = {};
+  const comparisonOf = (some: readonly TestStore[], room = Number.POSITIVE_INFINITY) => {
+    const sealOf = ({ replica, commits }: TestStore): Sealed => ({
+      ...replica,
+      commit: commits,
+      follows: follows[replica.member] ?? [],
+    });
+    const sourceOf = ({ member }: { member: string }) =>
+      (some.find((one) => one.replica.member === member) ?? stores[0]).source;
+    return new Comparison({ rules: RULES, store: stores[0] }, some.map(sealOf), sourceOf, () => room);
+  };
+  const compare = async (some: readonly TestStore[] = stores, room?: number) => {
+    const comparison = comparisonOf(some, room);
+    expect(await comparison.run(STEP, () => true)).toBe(true);
+    return { ...comparison, names: comparison.registers.map(({ name }) => name).sort() };
+  };
+  return { stores, follows, comparisonOf, compare };
+}
+
+describe('the carryover', () => {
+  test('has each register once that not all stores know to be decided, with the proposal of the highest ballot', async () => {
+    const { stores, compare } = sealedStores();
+    const higher = accepted('2/n3/1', 'w');
+    for (const store of stores) await store.put(DECIDED, 'everywhere');
+    await stores[0].put(VOTED, 'contested', '_epoch.1');
+    await stores[1].put(DECIDED, 'at-one');
+    await stores[2].put(state('2/n3/1', higher), 'contested');
+    expect((await compare()).registers.toSorted((a, b) => a.name.localeCompare(b.name))).toEqual([
+      { name: 'at-one', accepted: DECISION, decided: true },
+      { name: 'contested', accepted: higher, decided: true },
+    ]);
+    const fetched = stores[0].pulls.flatMap(({ withProposals, names = [] }) => (withProposals ? names : []));
+    expect(fetched).not.toContain('everywhere');
+  });
+
+  test('has what any other store has not followed, or has found undecided', async () => {
+    const { stores, follows, compare } = sealedStores();
+    await stores[0].put(VOTED, 'followed', 'found-undecided', 'followed-by-one', 'not-followed');
+    follows.n2 = [{ storeId: 'disk-of-n1', commit: 3, undecided: [] }];
+    follows.n3 = [
+      { storeId: 'disk-of-n2', commit: 0, undecided: [] },
+      { storeId: 'disk-of-n1', commit: 2, undecided: ['found-undecided', 'dropped'] },
+    ];
+    expect((await compare()).names).toEqual(['followed-by-one', 'found-undecided', 'not-followed']);
+  });
+
+  test('has what was found undecided in this journal, among those that a store has followed', async () => {
+    const { stores, follows, compare } = sealedStores();
+    await stores[0].put(VOTED, 'a');
+    follows.n2 = [
+      { storeId: 'disk-of-n3', commit: 0, undecided: [] },
+      { storeId: 'disk-of-n1', commit: 1, undecided: ['a'] },
+    ];
+    expect((await compare(stores.slice(0, 2))).names).toEqual(['a']);
+  });
+
+  test('leaves out a name that this member has retired, although another store has a vote for it', async () => {
+    const { stores, compare } = sealedStores();
+    await stores[0].retire('gone');
+    await stores[1].put(VOTED, 'gone');
+    expect((await compare()).names).toEqual(['_retired.1']);
+  });
+
+  test('of a lone member is empty', async () => {
+    const { stores, compare } = sealedStores();
+    await stores[0].put(VOTED, 'a');
+    expect([(await compare([stores[0]])).names, stores[0].pulls]).toEqual([[], []]);
+  });
+});
+
+describe('a comparison', () => {
+  test('names the store that lacks more decisions than it may, and counts no mere votes for that', async () => {
+    const { stores, compare } = sealedStores();
+    const large = decidedWith(new Uint8Array(1_000));
+    await stores[0].put({ ...large, decided: false }, 'voted.1', 'voted.2');
+    for (const store of stores.slice(0, 2)) await store.put(large, 'decided.1');
+    expect((await compare(stores, 1_500)).laggard).toBeUndefined();
+    for (const store of stores.slice(0, 2)) await store.put(large, 'decided.2', 'decided.3', 'decided.4');
+    const { laggard, names } = await compare(stores, 1_500);
+    expect(laggard?.member).toBe('n3');
+    expect(names).not.toContain('decided.4');
+  });
+
+  test.each([
+    ['its step is over', { ...STEP, isOver: true }, true],
+    ['it is no longer wanted', STEP, false],
+  ])('is incomplete if %s, and pulls no further page', async (_, step, isWanted) => {
+    const { stores, comparisonOf } = sealedStores();
+    await stores[1].put(VOTED, 'a');
+    const answer = new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+    stores[1].onPull = () => answer;
+    expect(await comparisonOf(stores).run(step, () => isWanted)).toBe(false);
+    await answer;
+    await settled();
+    expect(stores[1].pulls).toHaveLength(1);
+  });
+
+  test('waits for a slow store', async () => {
+    const { stores, compare } = sealedStores();
+    await stores[1].put(VOTED, 'a');
+    stores[1].onPull = settled;
+    expect((await compare()).names).toEqual(['a']);
+  });
+});
+
+describe('the registers of an epoch', () => {
+  const REGISTERS = ['a', 'b'].map((name) => ({ name, ...DECIDED }));
+
+  /** Registers that are decided at the second attempt, and a member that takes the carryover from them. */
+  function world() {
+    const store = new TestStore('n1');
+    const decided = new Map<string, typeof DECISION | undefined>();
+    const tasks: Pick<CarryoverParts['tasks'], 'write'> = {
+      write: (name, proposal, settle) => {
+        const decision = decided.has(name) ? { ...DECISION, proposal } : undefined;
+        decided.set(name, decision);
+        settle(decision === undefined ? { type: 'timeout', isProposed: true } : { type: 'decided', decision });
+      },
+    };
+    const reader: Pick<CarryoverParts['reader'], 'read'> = {
+      read: (name, settle) => {
+        const decision = decided.get(name);
+        settle(name === 'moved' ? undefined : decision ? { outcome: 'decided', decision } : { outcome: 'unavailable' });
+      },
+    };
+    // Each register of the carryover takes a part of its own.
+    const { context } = contextOf({ settings: { batchBytesMax: 400 } });
+    const registers = new EpochRegisters(context, { tasks, reader, acceptor: store } as unknown as CarryoverParts);
+    const take = (carryover: readonly string[] = []) => registers.takeCarryover({ carryover } as Choice);
+    return { store, registers, take };
+  }
+
+  test('bring every part of a carryover to the store that takes it, as decided', async () => {
+    const { store, registers, take } = world();
+    const names = await registers.writeCarryover(1, REGISTERS, STEP);
+    expect(names).toEqual(['_epoch.1.session-of-n1.1', '_epoch.1.session-of-n1.2']);
+    expect(await take(names)).toBe(true);
+    expect(Object.entries(store.states).map(([name, held]) => ({ name, ...held }))).toEqual(REGISTERS);
+  });
+
+  test('do not count as taken while one part cannot be read', async () => {
+    const { take } = world();
+    expect([await take(['unreadable']), await take(['moved'])]).toEqual([false, false]);
+  });
+});

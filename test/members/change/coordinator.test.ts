@@ -1,0 +1,139 @@
+import { describe, expect, test } from 'vitest';
+import { GoneError } from '../../../src/follow/source.ts';
+import { decodeChoice } from '../../../src/formats/epoch.ts';
+import type { PulledRegister } from '../../../src/formats/journal.ts';
+import { Coordinator, type CoordinatorParts } from '../../../src/members/change/coordinator.ts';
+import type { Replica } from '../../../src/protocol/epochs.ts';
+import { contextOf } from '../../support/member/context.ts';
+import { settled } from '../../support/member/manual-clock.ts';
+import { DECISION, decidedWith, TestStore, VOTED } from '../../support/member/test-store.ts';
+
+const replicaOf = (member: string): Replica => ({ member, storeId: `disk-of-${member}` });
+
+/** Member n1 of three, which ends epoch 0 for some next members. */
+function world(...next: string[]) {
+  const stores = [new TestStore('n1'), new TestStore('n2'), new TestStore('n3')] as const;
+  const { context, clock, asked } = contextOf({ credentials: stores[0].credentials });
+  const step = { isOver: false, waitsFor: () => undefined, pause: settled };
+  const written = new Map<string, Uint8Array>();
+  const registers = {
+    writeCarryover: async (_: number, carryover: readonly PulledRegister[]) =>
+      step.isOver ? undefined : carryover.map(({ name }) => `part-with-${name}`),
+    write: async (name: string, value: Uint8Array) => written.set(name, value) && DECISION,
+  };
+  const coordinator = new Coordinator(context, {
+    peers: { epoch: { number: 0, replicas: stores.map(({ replica }) => replica) }, trusts: () => true },
+    acceptor: { seal: async () => undefined },
+    catchUp: { follows: [] },
+    sourceOf: ({ member }: Replica) => stores.find(({ replica }) => replica.member === member)?.source,
+    registers,
+    report: () => undefined,
+  } as unknown as CoordinatorParts);
+  coordinator.wanted = next.map(replicaOf);
+  const sealing = { result: undefined as string | undefined };
+  /** Begins to seal, and lets some peers answer the first request. */
+  const seal = async (...answering: TestStore[]) => {
+    void coordinator.seal(step).then((result) => Object.assign(sealing, { result }));
+    await clock.pass(0);
+    for (const { credentials } of answering) asked[0]?.answer({ type: 'sealed', sender: credentials(), follows: [] });
+    await clock.pass(200);
+    return sealing.result;
+  };
+  return { stores, clock, coordinator, step, written, seal };
+}
+
+describe('the seals are enough', () => {
+  test('only with a majority of the present members', async () => {
+    expect(await world('n1').seal()).toBeUndefined();
+  });
+
+  test('only with enough stores that stay', async () => {
+    const { stores, seal } = world('n1', 'n3', 'n4');
+    expect(await seal(stores[1])).toBeUndefined();
+  });
+});
+
+test('nothing is collected before the seals are enough', async () => {
+  const { coordinator, step } = world('n1', 'n2', 'n3');
+  expect(await coordinator.collect(step)).toBe('FAILED');
+});
+
+test('the choice names the seals that count, their carryover, and the journals of those among them that stay', async () => {
+  const { stores, coordinator, step, written, seal } = world('n2', 'n3');
+  await stores[1].put(VOTED, 'a');
+  await stores[2].put(VOTED, 'not-sealed');
+  expect(await seal(stores[1])).toBe('MAJORITY_SEALED');
+  expect(await coordinator.collect(step)).toBe('COLLECTED');
+  expect(await coordinator.choose(step)).toBe(DECISION);
+  expect(decodeChoice(written.get('_epoch.1') ?? new Uint8Array())).toEqual({
+    number: 1,
+    replicas: ['n2', 'n3'].map(replicaOf),
+    seals: ['disk-of-n1', 'disk-of-n2'],
+    carryover: ['part-with-a'],
+    journals: [{ ...replicaOf('n2'), commit: 1 }],
+  });
+});
+
+test('no epoch is proposed whose carryover was not written to its end', async () => {
+  const { stores, coordinator, step, written, seal } = world('n1', 'n2', 'n3');
+  await seal(stores[1]);
+  await coordinator.collect(step);
+  step.isOver = true;
+  expect([await coordinator.choose(step), written.size]).toEqual([undefined, 0]);
+});
+
+describe('an incomplete comparison is not the carryover', () => {
+  const LARGE = decidedWith(new Uint8Array(70_000));
+
+  test.each([
+    ['LAGGING', 2],
+    ['LEFT_OUT', 3],
+  ])('if a store lacks many decisions (%s with %i seals)', async (result, seals) => {
+    const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    for (const store of [stores[0], stores[2]]) await store.put(LARGE, 'a');
+    await seal(...stores.slice(1, seals));
+    expect(await coordinator.collect(step)).toBe(result);
+  });
+
+  test.each([
+    ['FAILED', 2],
+    ['LEFT_OUT', 3],
+  ])('if a store does not answer (%s with %i seals)', async (result, seals) => {
+    const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    await seal(...stores.slice(1, seals));
+    stores[1].onPull = () => Promise.reject(new GoneError('n2'));
+    expect(await coordinator.collect(step)).toBe(result);
+  });
+
+  test('if a store fails', async () => {
+    const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    await seal(stores[1]);
+    stores[0].onPull = () => Promise.reject(new Error('The disk failed.'));
+    await expect(coordinator.collect(step)).rejects.toThrow('The disk failed.');
+  });
+
+  test.each([
+    ['LEFT_OUT', () => new Promise(() => undefined)],
+    ['FAILED', () => undefined],
+  ])('if the step ends meanwhile (%s)', async (result, onPull) => {
+    const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    await seal(stores[1]);
+    stores[1].onPull = onPull;
+    step.isOver = true;
+    expect(await coordinator.collect(step)).toBe(result);
+  });
+});
+
+test('a comparison waits for a slow store, unless that takes long and the others are enough', async () => {
+  const { stores, clock, coordinator, step, seal } = world('n1', 'n2', 'n3');
+  await seal(stores[1], stores[2]);
+  stores[1].onPull = settled;
+  stores[2].onPull = () => new Promise(() => undefined);
+  const results: string[] = [];
+  void coordinator.collect(step).then((result) => results.push(result));
+  for (let turn = 0; turn < 3; turn += 1) await settled();
+  expect(results).toEqual([]);
+  clock.step(10_000);
+  for (let turn = 0; turn < 3; turn += 1) await settled();
+  expect([results, await coordinator.collect(step)]).toEqual([['LEFT_OUT'], 'COLLECTED']);
+});

@@ -1,0 +1,178 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
+import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
+import { encodeEntry } from '../../src/protocol/retirement-log.ts';
+import { StreamEraser } from '../../src/stream/eraser.ts';
+import { MemoryStore } from '../../src/testing/memory-store.ts';
+import { ManualClock } from '../support/member/manual-clock.ts';
+import { ballotOf } from '../support/paxos.ts';
+import { FakeErasableStream } from './fake-erasable-stream.ts';
+
+/** A stream in memory, a store with rules, and the eraser of both. */
+class World extends FakeErasableStream {
+  readonly clock = new ManualClock();
+  readonly store = new MemoryStore('n1', ['n1']);
+  /** The live decisions that were removed. */
+  readonly wronged: string[] = [];
+  /** The decisions that were deleted without overwriting them. */
+  readonly unlinked: string[] = [];
+  readonly marks = new Retirements();
+  readonly counts = { reads: 0, purges: 0, gaps: 0 };
+  readonly eraser = new StreamEraser({
+    store: this.store,
+    stream: this,
+    clock: this.clock,
+    isInCharge: () => true,
+    onUnexplainedGaps: () => {
+      this.counts.gaps += 1;
+    },
+  });
+
+  constructor(removal: World['removal']) {
+    super();
+    this.removal = removal;
+    void this.eraser.run();
+  }
+
+  override nextFrom(from: number, pattern: string) {
+    this.counts.reads += 1;
+    return super.nextFrom(from, pattern);
+  }
+
+  override delete(sequence: number, how: 'overwrite' | 'unlink') {
+    if (this.removal !== 'delete') this.wronged.push('a delete is denied');
+    const message = this.messages.find((one) => one.sequence === sequence);
+    if (how === 'unlink' && message !== undefined) this.unlinked.push(message.name);
+    return super.delete(sequence, how);
+  }
+
+  override purge(pattern: string, before?: number) {
+    if (this.removal !== 'purge') this.wronged.push('a purge is denied');
+    this.counts.purges += 1;
+    return super.purge(pattern, before);
+  }
+
+  protected override remove(isGone: (message: { name: string; sequence: number }) => boolean): number {
+    this.wronged.push(
+      ...this.messages.filter((one) => isGone(one) && !this.store.retired.covers(one.name)).map(({ name }) => name),
+    );
+    return super.remove(isGone);
+  }
+
+  publish(name: string, isAcknowledged = true): void {
+    this.append(name);
+    if (isAcknowledged) this.eraser.onStored(name, this.lastSequence);
+  }
+
+  retire(rule: Retirement): Promise<void> {
+    if (rule.kind !== 'name') this.marks.apply([rule]);
+    const accepted = { ballot: ballotOf(1, 'n1'), proposal: { opId: 'op', value: encodeEntry([rule]) } };
+    const after = { promised: accepted.ballot, accepted, decided: true };
+    return this.store.save([{ name: retirementEntryOf(this.store.retired.entries + 1), before: UNTOUCHED, after }]);
+  }
+
+  get retiredNames(): string[] {
+    return this.messages.map(({ name }) => name).filter((name) => this.store.retired.covers(name));
+  }
+}
+
+const day = (number: number) => `2020-01-0${number}`;
+const namesOf = (n: number) => [
+  `log.${n}`,
+  `log.${n}.x`,
+  `log.v${n}`,
+  `log.5.${n}`,
+  `pay.${day(n)}.k`,
+  'log.meta',
+  'a',
+];
+
+/** The things that can happen to a world, each with two numbers from 1 to 9. */
+const STEPS: Readonly<Record<string, (world: World, n: number, k: number) => unknown>> = {
+  publish: (world, n, k) => world.publish(namesOf(n)[k - 1] ?? `log.${n}`),
+  'publish without an acknowledgement': (world, n, k) => world.publish(namesOf(n)[k - 1] ?? `log.${n}`, false),
+  'leave a gap': (world, n) => Object.assign(world, { lastSequence: world.lastSequence + n * 300 }),
+  'move a number': (world, n) => world.retire({ kind: 'number', name: 'log', stem: '', before: n }),
+  'move a stem': (world, n) => world.retire({ kind: 'number', name: 'log', stem: 'v', before: n }),
+  'move an inner mark': (world, n) => world.retire({ kind: 'number', name: 'log.5', stem: '', before: n }),
+  'move a time': (world, n) => world.retire({ kind: 'time', name: 'pay', before: Date.parse(day(n)) }),
+  'retire a name': (world, n, k) => world.retire({ kind: 'name', name: namesOf(n)[k - 1] ?? 'pay' }),
+  wait: ({ clock }, n, k) => clock.pass(n * k * 20),
+  'start again': ({ eraser }) => eraser.forget(),
+  'answer from a leader that is behind': async (world, n, k) => {
+    world.publish(`log.${n}`, k < 5);
+    world.lag = 1;
+    await world.clock.pass(900);
+    world.lag = 0;
+  },
+  'create the stream again': (world) =>
+    Object.assign(world, { created: world.created + 1, lastSequence: 0, messages: [] }),
+};
+
+test.each(['delete', 'purge'] as const)('every retired decision goes, and no other (%s)', async (removal) => {
+  const number = fc.integer({ min: 1, max: 9 });
+  const kinds = [...Object.keys(STEPS), 'publish', 'publish', 'publish', 'publish', 'wait', 'wait'];
+  const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), number, number), { minLength: 20, maxLength: 60 });
+  const property = fc.asyncProperty(steps, async (all) => {
+    const world = new World(removal);
+    for (const [name, n, k] of all) await STEPS[name]?.(world, n, k);
+    await world.clock.pass(20_000);
+    expect(world.wronged).toEqual([]);
+    expect(world.retiredNames).toEqual([]);
+    expect(world.unlinked.filter((name) => !world.marks.covers(name))).toEqual([]);
+    expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: world.store.retired.entries });
+  });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
+});
+
+test.each(['delete', 'purge'] as const)('a strict mark leaves a padded number alone (%s)', async (removal) => {
+  const world = new World(removal);
+  const padded = `pay.${'17'.padStart(26, '0')}`;
+  for (const name of [padded, `pay.${day(1)}`]) world.publish(name);
+  await world.retire({ kind: 'time', name: 'pay', before: Date.parse(day(5)), isStrict: true });
+  await world.clock.pass(5_000);
+  expect(world.messages.map(({ name }) => name)).toEqual([padded]);
+  expect(world.eraser.erasedEntries).toBe(1);
+});
+
+test('a large subtree that takes long to overwrite holds up neither a mark nor a small subtree', async () => {
+  const world = new World('delete');
+  const quick = world.delete.bind(world);
+  world.delete = async (sequence, how) => {
+    if (how === 'overwrite') await new Promise<void>((wake) => world.clock.setTimeout(wake, 50));
+    return await quick(sequence, how);
+  };
+  for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
+  for (const name of ['small.a', 'log.1', 'log.2']) world.publish(name);
+  await world.retire({ kind: 'name', name: 'large' });
+  await world.clock.pass(5_000);
+  await world.retire({ kind: 'name', name: 'small' });
+  await world.retire({ kind: 'number', name: 'log', stem: '', before: 2 });
+  await world.clock.pass(15_000);
+  expect(new Set(world.messages.map(({ name }) => name.replace(/^large.*/, 'large')))).toEqual(
+    new Set(['large', 'log.2']),
+  );
+  expect(world.eraser.erasedEntries).toBe(0);
+  await world.clock.pass(60_000);
+  expect(world.eraser.erasedEntries).toBe(3);
+});
+
+test.each([
+  ['purge', { reads: 1_024, purges: 2, gaps: 0 }],
+  ['delete', { reads: 4_094, purges: 0, gaps: 0 }],
+] as const)('a mark that moves reads at most what it passes, and one run (%s)', async (removal, counts) => {
+  const world = new World(removal);
+  await world.retire({ kind: 'number', name: 'log', stem: '', before: 1 });
+  await world.clock.pass(2_000);
+  world.publish('config');
+  for (let n = 1; n <= 5_000; n += 1) world.publish(`log.${n}`);
+  await world.retire({ kind: 'number', name: 'log', stem: '', before: 3_500 });
+  await world.clock.pass(5_000);
+  expect(world.messages).toHaveLength(1_502);
+  expect(world.counts).toEqual(counts);
+
+  world.messages.pop();
+  await world.clock.pass(2_000);
+  expect(world.counts.gaps).toBe(1);
+});
