@@ -4,6 +4,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
+import { Lifetime } from '../timing/lifetime.ts';
 import { Distance } from './flow/distance.ts';
 import type { Life } from './life.ts';
 
@@ -30,6 +31,8 @@ export interface MemberContext extends Ports {
   /** Returns the identity of this process, with the current count of commits. */
   readonly credentials: () => Credentials;
   readonly life: Pick<Life, 'state' | 'hasMoved' | 'hasEnded' | 'send' | 'spawn'>;
+  /** Ends when the member has stopped, failed or gone on to another epoch. Its background work runs in it. */
+  readonly lifetime: Lifetime;
   readonly emit: Emit;
   /** Stops the member, because its store failed or an invariant of the protocol broke. */
   readonly fail: (cause: unknown) => void;
@@ -56,6 +59,7 @@ export function newContext(
     settings: distance.settings,
     credentials: life.credentials,
     life,
+    lifetime: new Lifetime(ports.clock, fail),
     emit,
     fail,
   };

@@ -274,6 +274,7 @@ export class Member {
   }
 
   async #shutDown(): Promise<boolean> {
+    this.#context.lifetime.end();
     for (const part of [this.#peers, this.#takeover, this.#proposer, this.#journals, this.#reconfiguration])
       part.stop();
     this.#homecoming.stop();

@@ -8,6 +8,7 @@ import type { Clock, PeerMessage, Store, Transport } from '../../../src/ports.ts
 import { RULES, type Rules } from '../../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../../src/settings.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
+import { Lifetime } from '../../../src/timing/lifetime.ts';
 import { ManualClock } from './manual-clock.ts';
 import { processOf } from './process.ts';
 
@@ -83,6 +84,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
       send: ({ type }) => steps.push(type),
       spawn: (child) => live(context, child),
     },
+    lifetime: new Lifetime(around.clock ?? clock, (cause) => context.fail(cause)),
     emit: (event) => events.push(event),
     fail: (cause) => failures.push(cause),
   };
