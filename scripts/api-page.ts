@@ -12,7 +12,11 @@ const ENTRIES = [
     'src/recipes/index.ts',
     'Common uses of registers. [RECIPES.md](RECIPES.md) has an example of each, and its limits.',
   ],
-  ['stele/testing', 'src/testing/index.ts', '[TESTING.md](TESTING.md) describes the faults, and has examples.'],
+  [
+    'stele/testing',
+    'src/testing/index.ts',
+    '[TEST-YOUR-SERVICE.md](TEST-YOUR-SERVICE.md) describes the faults, and has examples.',
+  ],
 ] as const;
 
 const HEAD = `# API
@@ -22,14 +26,20 @@ Written from the docstrings by \`npm run api\`. All fields are read-only, and ev
 which explain each field.
 `;
 
-/** Types whose parts are not listed, because nobody writes them by hand. */
-const OPAQUE = ['Connection', 'GivenConnection', 'Provided', 'Settings', 'StandardSchema', 'UnnoticedGap'];
+/** Types that are exported only so that programs of earlier releases compile. */
+const UNLISTED = ['Provided', 'UnnoticedGap'];
 
-/** Beside functions and classes: the types that have the methods, and those that callers fill in. */
-const SHOWN_WHOLE = /^(Registers|ClientMethods|SteleNode|Codec|\w+(Options|Settings))$/;
+/** The main types, in the order in which a reader needs them. */
+const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'SteleNode'];
+
+/** Types whose parts are not listed, because nobody writes them by hand. */
+const OPAQUE = ['Connection', 'GivenConnection', 'Settings', 'StandardSchema'];
+
+/** Beside functions, classes and the main types: those that callers fill in. */
+const SHOWN_WHOLE = /^(Codec|\w+(Options|Settings))$/;
 
 function isShownWhole(name: string, node: ts.Declaration): boolean {
-  return ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node) || SHOWN_WHOLE.test(name);
+  return ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node) || MAIN.includes(name) || SHOWN_WHOLE.test(name);
 }
 
 /** The page of everything that the package exports, made from its declarations and their docstrings. */
@@ -45,7 +55,7 @@ export function apiPage(): string {
     const found = (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((symbol) => {
       const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
       const [declaration] = target.declarations ?? [];
-      if (declaration === undefined || seen.has(declaration)) return [];
+      if (declaration === undefined || seen.has(declaration) || UNLISTED.includes(symbol.name)) return [];
       seen.add(declaration);
       return [{ name: symbol.name, declaration }];
     });
@@ -68,7 +78,8 @@ export function apiPage(): string {
 function rankOf({ name, declaration }: { name: string; declaration: ts.Declaration }): number {
   if (name.endsWith('Error')) return 3;
   if (ts.isFunctionDeclaration(declaration)) return 0;
-  return ts.isClassDeclaration(declaration) || name === 'Registers' || name === 'SteleNode' ? 1 : 2;
+  if (MAIN.includes(name)) return 1 + MAIN.indexOf(name) / MAIN.length;
+  return ts.isClassDeclaration(declaration) ? 1 : 2;
 }
 
 const [, script] = process.argv;

@@ -32,8 +32,8 @@ Give all members the same settings, and restart them one after the other:
     STELE_SETTING=operationTimeoutMs=3000,phaseTimeoutMs=800 stele node --data /var/lib/stele
 
 A program that embeds a member passes them to \`createNode({ settings })\`. Every setting is a whole
-number from 1 on, in the unit that its name says; \`homeAwayMs\` can also be 0. Anything else keeps a
-member from starting. Its page \`/status\` shows the settings that differ from their defaults.
+number from 1 on, in the unit that its name says; \`homeAwayMs\` can also be 0. With any other value,
+a member does not start. \`/status\` of a member shows the settings that differ from their defaults.
 `;
 
 /** The page of all settings, made from their rules and docstrings. */

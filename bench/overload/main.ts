@@ -16,7 +16,7 @@ ${NAMES.map((name) => `  ${name.padEnd(7)} ${SCENARIOS[name].title}`).join('\n')
 
 Each has a cluster of its own: three members over three NATS servers. The load comes from another process, which does not wait for
 answers. A quiet client writes beside it, before, meanwhile and afterwards. In the end every register whose write was won is read.
-docs/OVERLOAD.md explains the figures. The slow disk takes strace.
+docs/OPERATIONS.md explains the figures. The slow disk takes strace.
 
 Examples:
   npm run build && npm run bench:overload

@@ -14,7 +14,9 @@ export function describe(name: string, node: ts.Declaration, isBrief: boolean): 
   const members = [...node.members].filter((member) => isOfUse(member, name));
   const methods = members.filter((member) => ts.isMethodSignature(member) || ts.isMethodDeclaration(member));
   const fields = members.filter((member) => !methods.includes(member as (typeof methods)[number]));
-  const bases = (node.heritageClauses ?? []).flatMap(({ types }) => types.map((base) => `\`${base.getText()}\``));
+  const bases = (node.heritageClauses ?? []).flatMap(({ types }) =>
+    types.map((base) => `\`${base.getText().replace(/^Provided<(.*)>$/, '$1')}\``),
+  );
   const extended = bases.length === 0 ? '' : `Extends ${bases.join(', ')}.`;
   // A type with a few short methods is one list; one with much to say of each has a section for each.
   if (methods.every((method) => docstringOf(method).length < 200)) {

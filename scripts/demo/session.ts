@@ -3,8 +3,8 @@ import { gatherStatus } from '../../src/cli/status/gather.ts';
 import type { Cluster } from '../../test/support/cluster.ts';
 import { parseConsole, runShown, type Shown } from './shell.ts';
 
-/** The process id that README shows. The real one differs from run to run. */
-const SHOWN_PID = '4711';
+/** Stands for the process id in README. A shell refuses it, so pasting the line kills nothing. */
+const SHOWN_PID = '<pid>';
 
 /** A step of the recorded session, and the members after it. A step without a command starts the killed members again. */
 export interface Step extends Shown {

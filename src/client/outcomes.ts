@@ -78,7 +78,8 @@ export interface RetirePreview {
   readonly warnings?: string[];
 }
 
-/** A decision that `watch` yields. Leave out `Kind`. */
+// `Kind` is only for `UnnoticedGap`.
+/** A decision that `watch` yields. */
 export interface WatchedDecision<Value = unknown, Kind = 'decided'> extends Decided<Value> {
   /** `decided`. */
   readonly type: TypeOf<Kind>;

@@ -207,7 +207,7 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   untyped(): RegisterClient;
 }
 
-/** The registers that `createRegisters` returns. */
+/** The client that `createRegisters` returns. Most of its methods are those of `Registers` and `ClientMethods`. */
 export interface RegisterClient<Input = unknown, Value = unknown>
   extends Registers<Input, Value>,
     Provided<ClientMethods<Input, Value>> {

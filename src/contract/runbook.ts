@@ -10,7 +10,7 @@ export const RUNBOOK = {
   STELE_STORE_CORRUPT: 'RUNBOOK.md#a-store-is-damaged',
   STELE_STORE_FAILED: 'RUNBOOK.md#the-disk-is-full',
   STELE_DRIVER_MISSING: 'OPERATIONS.md#what-a-machine-needs',
-  STELE_INVARIANT: 'RUNBOOK.md#a-rule-is-broken',
+  STELE_INVARIANT: 'RUNBOOK.md#an-invariant-is-broken',
   STELE_PREFIX_TAKEN: 'RUNBOOK.md#two-clusters-on-one-prefix',
   STELE_CONNECTION_CLOSED: 'RUNBOOK.md#a-member-has-lost-nats',
   STELE_SERVICE_STOPPED: 'RUNBOOK.md#nats-refuses-a-user',
@@ -37,7 +37,7 @@ export const RUNBOOK = {
   'message-dropped': 'RUNBOOK.md#messages-between-members-are-dropped',
   'new-store': 'RUNBOOK.md#a-new-cluster-does-not-serve',
   'other-version': 'UPGRADES.md#replace-one-member-at-a-time',
-  'short-connection': 'OPERATIONS.md#embed-a-member',
+  'short-connection': 'GUIDE.md#embed-a-member',
 } as const;
 
 /** A problem with an entry in the runbook. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { apiPage } from '../../scripts/api-page.ts';
+import { commandsPage } from '../../scripts/commands-page.ts';
 import { settingsPage } from '../../scripts/settings-page.ts';
 import { stateCharts } from '../../scripts/state-charts.ts';
 import { readPage } from './page.ts';
@@ -14,4 +15,8 @@ test('docs/API.md has the exports and their docstrings: run `npm run api` after 
 
 test('docs/SETTINGS.md has every setting as the code has it: run `npm run settings` after a change of one', () => {
   expect(readPage('docs/SETTINGS.md')).toBe(settingsPage());
+});
+
+test('docs/COMMANDS.md has every command as its help has it: run `npm run commands` after a change of one', () => {
+  expect(readPage('docs/COMMANDS.md')).toBe(commandsPage());
 });

@@ -23,7 +23,7 @@ test('a link to a file that the reader lacks is found', () => {
   expect(deadLinksIn(ROOT, lacking)).toContain('README.md: docs/GUIDE.md');
 });
 
-test('README lists every page', () => {
-  const listed = linksOf(ROOT, 'README.md');
+test('README lists every page, or CONTRIBUTING does', () => {
+  const listed = ['README.md', 'CONTRIBUTING.md'].flatMap((page) => linksOf(ROOT, page));
   expect(files.filter((path) => /^docs\/[^/]+\.md$/.test(path) && !listed.includes(path))).toEqual([]);
 });

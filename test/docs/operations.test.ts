@@ -10,7 +10,7 @@ test('the example of an embedded member runs as it stands', async () => {
   const dataDir = await temporaryDirectory();
   const { url } = await natsServer();
   await initStore({ dataDir, member: 'n1', members: ['n1'] });
-  const [example = ''] = blocksOf('docs/OPERATIONS.md', 'ts');
+  const example = blocksOf('docs/GUIDE.md', 'ts').find((text) => text.includes('createNode')) ?? '';
   const text = example.replace('nats://127.0.0.1:4222', url).replace('/var/lib/stele', dataDir);
   const running = await startText(text);
   const env = { STELE_NATS: url };

@@ -9,7 +9,7 @@ export function readPage(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
 }
 
-/** Finds the anchors of a page's headings, as GitHub makes them. */
+/** Finds the anchors of a page's headings, as GitHub makes them, and those that it keeps for older links. */
 export function anchorsOf(path: string): string[] {
   const text = readPage(path).replaceAll(/^```.*?^```/gms, '');
   const slugs = [...text.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
@@ -18,10 +18,11 @@ export function anchorsOf(path: string): string[] {
       .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
       .replaceAll(/\s/g, '-'),
   );
-  return slugs.map((slug, index) => {
+  const ofHeadings = slugs.map((slug, index) => {
     const before = slugs.slice(0, index).filter((other) => other === slug).length;
     return before === 0 ? slug : `${slug}-${before}`;
   });
+  return [...ofHeadings, ...Array.from(text.matchAll(/<a id="([^"]+)">/g), ([, id = '']) => id)];
 }
 
 /** Reads the code blocks of a page that have this language. */

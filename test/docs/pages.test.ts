@@ -21,10 +21,13 @@ afterAll(async () => {
   await jetStream?.remove();
 });
 
-test.each(['README.md', 'docs/GUIDE.md', 'docs/RECIPES.md', 'docs/IDEMPOTENCY.md', 'docs/DECISIONS.md'])(
+test.each(['README.md', 'docs/GUIDE.md', 'docs/RECIPES.md', 'docs/IDEMPOTENCY.md', 'docs/STREAM.md'])(
   'the examples of %s run as they stand, one after the other, and print what their comments say',
   async (path) => {
-    const examples = blocksOf(path, 'ts').join('\n');
+    // The embedded member needs a store: operations.test.ts runs that example.
+    const blocks = blocksOf(path, path === 'README.md' ? 'js' : 'ts').filter((text) => !text.includes('createNode'));
+    const examples = blocks.join('\n');
+    expect(blocks).not.toEqual([]);
     const { code, stdout, stderr } = await (
       await startText(`${examples.replaceAll(URL_SHOWN, cluster.url)}\nprocess.exit();\n`)
     ).ended;

@@ -36,7 +36,7 @@ test('every message that leads to a page leads to an entry that exists', () => {
   }
 });
 
-test('what the first release links has kept its heading, in the page that is linked there or in the runbook, which that names first', () => {
+test('what the first release links has kept its anchor, in the page that is linked there or in the runbook, which that names first', () => {
   const [operations, runbook] = [anchorsOf('docs/OPERATIONS.md'), anchorsOf(PAGE)];
   expect(OF_FIRST_RELEASE.filter((anchor) => !operations.includes(anchor) && !runbook.includes(anchor))).toEqual([]);
   expect(readPage('docs/OPERATIONS.md').slice(0, 500)).toContain('**Incidents are in the [RUNBOOK](RUNBOOK.md)**');

@@ -6,12 +6,12 @@ import { startScript } from '../cli/support.ts';
 import { blocksOf, ROOT } from '../docs/page.ts';
 import { createProject } from './project.ts';
 
-test('the examples of TESTING.md compile and pass under vitest, with the packed package', async () => {
+test('the examples of TEST-YOUR-SERVICE.md compile and pass under vitest, with the packed package', async () => {
   const project = await createProject();
   onTestFinished(() => project.remove());
   const vitest = join(project.directory, 'node_modules/vitest');
   await symlink(join(ROOT, 'node_modules/vitest'), vitest, 'dir');
-  await project.write('page.test.ts', blocksOf('docs/TESTING.md', 'ts').join('\n'));
+  await project.write('page.test.ts', blocksOf('docs/TEST-YOUR-SERVICE.md', 'ts').join('\n'));
   expect(project.compile(['page.test.ts'], { module: ts.ModuleKind.NodeNext })).toEqual([]);
   const flags = ['run', '--root', project.directory, '--testTimeout', '60000'];
   const { code, stdout, stderr } = await startScript(join(vitest, 'vitest.mjs'), flags, { NO_COLOR: '1' }).ended;

@@ -18,7 +18,7 @@ const configOf = (member: string) => `
   jetstream { store_dir: "${storeDir}" }
   authorization { users = [ { user: admin, password: admin }, { user: member, password: member ${member} } ] }`;
 
-/** What a member needs, as docs/DECISIONS.md lists it. */
+/** What a member needs, as docs/STREAM.md lists it. */
 const permissions = (published: string) => `, permissions: {
   subscribe: ["register.>", "_register.>", "$SRV.>"]
   publish: [${published} "_register.>", "_INBOX.>", "$JS.API.STREAM.INFO.${STREAM}", "$JS.API.DIRECT.GET.${STREAM}.>"]

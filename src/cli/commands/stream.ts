@@ -12,7 +12,7 @@ const REPLICAS_MAX = 5;
 const ABOUT = `
 The stream of decisions is a JetStream stream with one message for each decided register. Any
 JetStream consumer can read it, from the start or from where it stopped. The members fill it and
-keep it complete, including decisions that are older than the stream. See docs/DECISIONS.md.
+keep it complete, including decisions that are older than the stream. See docs/STREAM.md.
 Groups (docs/SCALE.md) cannot have a stream.
 
 Examples:

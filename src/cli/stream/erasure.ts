@@ -14,7 +14,7 @@ const MEMBER_TIMEOUT_MS = 8_000;
 
 /** The consequence of a stream that an earlier release has created. */
 export const NOT_ERASABLE =
-  'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/DECISIONS.md.';
+  'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/STREAM.md.';
 
 /** How far the stream of decisions is erased. */
 export interface StreamProgress {

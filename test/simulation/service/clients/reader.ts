@@ -30,7 +30,7 @@ export interface Delivery {
 const DECIDED = 'register.decided.';
 const AWAY_MAX_MS = 5_000;
 
-/** A program that reads the stream as DECISIONS.md shows, and records what passes between the library and JetStream. */
+/** A program that reads the stream as STREAM.md shows, and records what passes between the library and JetStream. */
 export class Reader {
   readonly habits: Habits;
   readonly pattern: string;

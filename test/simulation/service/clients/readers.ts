@@ -64,7 +64,7 @@ export class Readers {
     for (const reader of this.#all) {
       const { name, isOftenAway } = reader.habits;
       const missed = missedBy(reader);
-      // A consumer that nobody reads cannot notice a lost end, as DECISIONS.md says.
+      // A consumer that nobody reads cannot notice a lost end, as STREAM.md says.
       if (missed.length > 0 && !(hasLostEnd && isOftenAway))
         this.#recorder.flag(GETS_ALL, `the reader "${name}" misses ${missed.length}`, missed[0]);
       const repetition = hasLostEnd ? undefined : repetitionAt(reader, mayForget);
