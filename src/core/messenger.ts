@@ -1,10 +1,11 @@
 import { VALUE_AROUND_BYTES } from '../nats-libraries/sending.ts';
-import type { PeerMessage, Transport } from '../ports.ts';
+import type { Transport } from '../ports.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
+import { askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
 import type { BatchLimits } from './flow/batch-queue.ts';
 import type { BatchWindow } from './flow/batch-window.ts';
@@ -58,10 +59,7 @@ export function fittingOpened({ number, refusals }: Opened, opening: Ballot, byt
   return { number, refusals: fitting };
 }
 
-/**
- * Sends requests to all members, and to this member's own acceptor in memory. Drops answers of processes
- * that this member has not admitted.
- */
+/** Sends requests to all other members, and to this member's own acceptor in memory. */
 export class Messenger {
   readonly #context: MemberContext;
   readonly #peers: Pick<Hearing, 'trusts'>;
@@ -90,23 +88,20 @@ export class Messenger {
    * @returns a function that stops listening for replies.
    */
   ask(requests: readonly Request[], onReplies: (from: MemberId, replies: readonly Reply[]) => void): () => void {
-    const { self, emit, clock, settings, members } = this.#context;
+    const { self, emit, clock, settings, members, transport, credentials } = this.#context;
     emit({ type: 'asked', requests });
     const askedMs = clock.now();
     const answered = new Set([self]);
     // A phase that has ended may be listened to for long, and must not keep its values in memory.
     const sentBytes = valueBytesIn(requests);
     let listener: typeof onReplies | undefined = onReplies;
-    const stop = this.#askOthers(
-      { type: 'requests', sender: this.#context.credentials(), requests },
-      (from, answer) => {
-        if (answer.type !== 'replies') return;
-        const isNeeded = answered.size < majority(members);
-        answered.add(from);
-        if (listener !== undefined) listener(from, answer.replies);
-        else if (isNeeded) this.#late.note(sentBytes + valueBytesIn(answer.replies), clock.now() - askedMs);
-      },
-    );
+    const question = { type: 'requests', sender: credentials(), requests } as const;
+    const stop = askPeers(transport, this.#peers, question, ({ sender, replies }) => {
+      const isNeeded = answered.size < majority(members);
+      answered.add(sender.member);
+      if (listener !== undefined) listener(sender.member, replies);
+      else if (isNeeded) this.#late.note(sentBytes + valueBytesIn(replies), clock.now() - askedMs);
+    });
     this.#acceptor.ask({ from: self, requests, respond: (replies) => listener?.(self, replies) });
     return () => {
       listener = undefined;
@@ -128,14 +123,10 @@ export class Messenger {
     onOpened: (from: MemberId, opened: Opened) => void,
     onSaved: () => void,
   ): () => void {
-    const { self, emit } = this.#context;
+    const { self, emit, transport, credentials } = this.#context;
     emit({ type: 'opening', opening });
-    const stop = this.#askOthers(
-      { type: 'open', sender: this.#context.credentials(), opening, awaited },
-      (from, answer) => {
-        if (answer.type === 'opened') onOpened(from, answer.opened);
-      },
-    );
+    const question = { type: 'open', sender: credentials(), opening, awaited } as const;
+    const stop = askPeers(transport, this.#peers, question, ({ sender, opened }) => onOpened(sender.member, opened));
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     void Promise.resolve().then(() =>
@@ -164,11 +155,5 @@ export class Messenger {
   /** Records decisions at this member's own acceptor only. */
   recordDecided(decides: readonly Decide[]): void {
     this.#acceptor.ask({ from: this.#context.self, requests: decides, respond: () => undefined });
-  }
-
-  #askOthers(message: PeerMessage, onAnswer: (from: MemberId, answer: PeerMessage) => void): () => void {
-    return this.#context.transport.ask(message, (answer) => {
-      if (this.#peers.trusts(answer.sender)) onAnswer(answer.sender.member, answer);
-    });
   }
 }

@@ -35,8 +35,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Acceptor.#apply',
         'namesIn',
       ],
+      'ask-peers.ts': ['askPeers', 'askPeer', 'counts'],
       'learner.ts': ['Learner.learn', 'Learner.onSaved', 'Learner.onChosenNotice', 'Learner.onOwnChosen'],
-      'messenger.ts': ['Messenger.askOpening', 'Messenger.#askOthers'],
+      'messenger.ts': ['Messenger.askOpening'],
       'proposer/opening-series.ts': ['OpeningSeries.next'],
       'proposer/proposer.ts': [
         'Proposer.open',

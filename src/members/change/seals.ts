@@ -1,7 +1,8 @@
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
+import { askPeers } from '../../core/ask-peers.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
-import type { Follows, PeerMessage } from '../../ports.ts';
+import type { Follows } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { JournalBefore } from '../../protocol/epochs.ts';
 import type { Credentials } from '../../protocol/membership.ts';
@@ -58,16 +59,14 @@ export class Seals {
     await new Promise<void>((resolve) => {
       const answered = new Set<MemberId>();
       let timer = clock.setTimeout(resolve, settings.phaseTimeoutMs);
-      const onAnswer = (answer: PeerMessage) => {
-        if (answer.type !== 'sealed' || !peers.trusts(answer.sender)) return;
+      const stop = askPeers(transport, peers, { type: 'seal', sender: credentials(), epoch }, (answer) => {
         this.#note(answer.sender, answer.follows);
         answered.add(answer.sender.member);
         const isAll = 1 + answered.size === members;
         if (!isAll && !isEnough(this.all)) return;
         clock.clearTimeout(timer);
         timer = clock.setTimeout(resolve, isAll ? 0 : GRACE_MS);
-      };
-      const stop = transport.ask({ type: 'seal', sender: credentials(), epoch }, onAnswer);
+      });
       if (this.#stops.push(stop) > REQUESTS_MAX) this.#stops.shift()?.();
     });
   }

@@ -1,3 +1,4 @@
+import { askPeers } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
@@ -89,8 +90,8 @@ export class Homecoming {
     this.#probes += 1;
     const delayMs = this.#probes < QUICK_PROBES ? QUICK_PROBE_DELAY_MS : settings.probeDelayMs;
     this.#timer = clock.setTimeout(() => this.#probe(), delayMs);
-    const stop = transport.ask({ type: 'probe', sender: credentials() }, (answer) => {
-      if (answer.type !== 'charge' || !peers.trusts(answer.sender) || !answer.hasWriter || inCharge.takesWrites) return;
+    const stop = askPeers(transport, peers, { type: 'probe', sender: credentials() }, (answer) => {
+      if (!answer.hasWriter || inCharge.takesWrites) return;
       // No stand-in writes in one round trip beside an earlier release.
       if (!speaksVersion6(answer.sender.session)) return this.#takeWrites();
       this.#reportedMs = clock.now();

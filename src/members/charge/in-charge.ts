@@ -1,3 +1,4 @@
+import { askPeer, askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
@@ -169,7 +170,7 @@ export class InCharge {
     return undefined;
   }
 
-  #chargeMessage(hasWriter = this.#hasWriter() ?? false): PeerMessage {
+  #chargeMessage(hasWriter = this.#hasWriter() ?? false): Extract<PeerMessage, { readonly type: 'charge' }> {
     return { type: 'charge', sender: this.#context.credentials(), hasWriter };
   }
 
@@ -203,8 +204,8 @@ export class InCharge {
   #askWhoTakes(): void {
     const { transport, clock } = this.#context;
     this.#makeRoom(this.#questions);
-    const stop = transport.ask(this.#chargeMessage(false), (answer) => {
-      if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender) || !answer.hasWriter) return;
+    const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
+      if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
       this.child.send({ type: 'TAKEN_OVER' });
     });
@@ -241,11 +242,12 @@ export class InCharge {
     this.#makeRoom(ahead.stops);
     const askedMs = clock.now();
     ahead.waitingSinceMs ??= askedMs;
-    const stop = transport.askOne(
+    const stop = askPeer(
+      transport,
+      this.#peers,
       ahead.member,
       { type: 'probe', sender: this.#context.credentials() },
       (answer) => {
-        if (answer.type !== 'charge' || !this.#peers.trusts(answer.sender)) return;
         // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
         ahead.slowestMs = Math.max(FADING * ahead.slowestMs, clock.now() - askedMs);
         this.#onCharge(ahead.member, answer.hasWriter);

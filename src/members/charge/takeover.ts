@@ -1,5 +1,6 @@
 import { runbookOf } from '../../contract/runbook.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
+import { askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
@@ -97,9 +98,8 @@ export class Takeover implements TakeoverWork {
     const onReport = (sender: Credentials, report: FloorReport) => {
       if (isListening) this.#onReport(sender, report, answered.add(sender.member).size);
     };
-    const stop = transport.ask({ type: 'raise', sender: credentials(), ballot }, (answer) => {
-      if (answer.type === 'floor' && peers.trusts(answer.sender)) onReport(answer.sender, answer.report);
-    });
+    const question = { type: 'raise', sender: credentials(), ballot } as const;
+    const stop = askPeers(transport, peers, question, ({ sender, report }) => onReport(sender, report));
     this.#stopAsking = () => {
       isListening = false;
       stop();
