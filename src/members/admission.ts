@@ -52,7 +52,7 @@ export class Admission {
       const refusal = await this.#admit(hello);
       // Record the current commit count, so that a copy of the store with fewer commits is refused. The hello itself
       // has only the count at the start of the process.
-      if (refusal === undefined) this.#peers.trusts(sender);
+      if (refusal === undefined) this.#peers.noteSender(sender);
       return refusal;
     });
     this.#last = considered;

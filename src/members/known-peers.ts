@@ -16,6 +16,8 @@ export interface Peer {
   left: string | undefined;
 }
 
+type AdmittedPeer = Peer & { record: PeerRecord };
+
 /** The other members: by which store and process each is known, and which are up. */
 export class KnownPeers {
   readonly #context: MemberContext;
@@ -46,21 +48,37 @@ export class KnownPeers {
   }
 
   /**
-   * Returns whether the sender of a message is the process that this member accepts for its id. Records that
-   * it was heard.
+   * Returns whether a message may count, because its sender is the process that this member has admitted. It also does
+   * what `noteSender` does, so that no vote counts without its commit count being recorded.
    */
   trusts(sender: Credentials): boolean {
+    const peer = this.#peerAdmittedAs(sender);
+    if (peer !== undefined) this.#noteMessage(peer, sender);
+    return peer !== undefined;
+  }
+
+  /** Records that an admitted process is up, and how many commits it has. Ignores any other sender. */
+  noteSender(sender: Credentials): void {
+    const peer = this.#peerAdmittedAs(sender);
+    if (peer !== undefined) this.#noteMessage(peer, sender);
+  }
+
+  /** Returns the peer that a sender claims to be, if this member has admitted that very process in this epoch. */
+  #peerAdmittedAs(sender: Credentials): AdmittedPeer | undefined {
     const { rules, store } = this.#context;
     const peer = this.#peers.get(sender.member);
-    if (peer?.record === undefined || !rules.isOfEpoch(store.identity.epoch, sender)) return false;
+    if (!hasRecord(peer) || !rules.isOfEpoch(store.identity.epoch, sender)) return undefined;
     const { storeId, incarnation, session } = peer.record;
-    if (session !== sender.session || storeId !== sender.storeId || incarnation !== sender.incarnation) return false;
-    if (sender.commits > peer.record.commits) {
-      peer.record = { ...peer.record, commits: sender.commits };
-      this.#context.store.notePeerCommits(sender.member, sender.commits);
+    const isSame = session === sender.session && storeId === sender.storeId && incarnation === sender.incarnation;
+    return isSame ? peer : undefined;
+  }
+
+  #noteMessage(peer: AdmittedPeer, { member, commits }: Credentials): void {
+    if (commits > peer.record.commits) {
+      peer.record = { ...peer.record, commits };
+      this.#context.store.notePeerCommits(member, commits);
     }
-    this.heard(sender.member, peer);
-    return true;
+    this.heard(member, peer);
   }
 
   heard(member: MemberId, peer: Peer): void {
@@ -129,6 +147,10 @@ export class KnownPeers {
       silentMs: heardMs === undefined ? null : Math.round(nowMs - heardMs),
     }));
   }
+}
+
+function hasRecord(peer: Peer | undefined): peer is AdmittedPeer {
+  return peer?.record !== undefined;
 }
 
 function isHeard({ up, left, record }: Peer): boolean {

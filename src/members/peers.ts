@@ -240,7 +240,7 @@ export class Peers extends KnownPeers {
 
   #onRefusal(peer: Peer, refuser: Credentials, refusal: Refusal): void {
     const { store, emit, rules } = this.#context;
-    this.trusts(refuser);
+    this.noteSender(refuser);
     if (rules.believesRefusal(store.enrolled, peer.record, refuser, refusal)) {
       peer.refusal = refusal;
       this.#weighRefusals(refuser.member, refusal);

@@ -168,7 +168,7 @@ export class PrefixWatch {
     if (stage === 'left') this.#gone.add(session);
     // Messages that a process sent before its goodbye may arrive after it.
     else if (this.#gone.has(session)) return;
-    this.#peers.trusts(sender);
+    this.#peers.noteSender(sender);
     if (stage === 'left') this.#peers.leaves(sender);
     if (this.#peers.isRival(hello)) this.#noteRival(message);
     const clash = this.#clashWith(message, isAnswer);

@@ -220,3 +220,11 @@ describe('hellos', () => {
     expect(answers).toEqual([]);
   });
 });
+
+test('a sender is noted only if it is the admitted process', () => {
+  const { peers, noted, statusOf } = world({ known: { n2: {} } });
+  peers.noteSender(processOf('n2', { session: 'of-a-stranger', commits: 30 }));
+  expect([noted, statusOf('n2')?.up]).toEqual([[], false]);
+  peers.noteSender(processOf('n2', { commits: 20 }));
+  expect([noted, statusOf('n2')?.up]).toEqual([[['n2', 20]], true]);
+});

@@ -122,7 +122,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'change/coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
       'change/entering.ts': ['enterEpoch'],
-      'known-peers.ts': ['KnownPeers.trusts'],
+      'known-peers.ts': [
+        'KnownPeers.trusts',
+        'KnownPeers.noteSender',
+        'KnownPeers.#peerAdmittedAs',
+        'KnownPeers.#noteMessage',
+        'hasRecord',
+      ],
       'peers.ts': ['Peers.#join', 'Peers.#listenersNeeded', 'Peers.#hello'],
       'change/reconfiguration.ts': [
         'Reconfiguration.onSeal',
