@@ -293,9 +293,6 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/change/seals.ts': {
-    'Seals.ask': [['The list is not empty here.', 'this.#stops.shift()?.() ⟶ this.#stops.shift()()']],
-  },
   'members/change/state-transfer.ts': {
     'StateTransfer.step': [[EMPTY_ROUND, 'this.#replaced < this.#votes.length ⟶ this.#replaced <= this.#votes.length']],
     'StateTransfer.choice': [[DECIDED_HOLDS, 'held.accepted !== null ⟶ true']],

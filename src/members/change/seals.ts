@@ -6,6 +6,7 @@ import type { Follows } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { JournalBefore } from '../../protocol/epochs.ts';
 import type { Credentials } from '../../protocol/membership.ts';
+import { OpenRequests } from '../../timing/open-requests.ts';
 import type { Peers } from '../peers.ts';
 
 /** A member that has sealed its store, and how far it had followed the others. */
@@ -29,7 +30,7 @@ export class Seals {
   readonly #context: MemberContext;
   readonly #parts: SealsParts;
   readonly #sealed = new Map<MemberId, Sealed>();
-  readonly #stops: (() => void)[] = [];
+  readonly #requests = new OpenRequests(REQUESTS_MAX);
 
   constructor(context: MemberContext, parts: SealsParts) {
     this.#context = context;
@@ -67,13 +68,13 @@ export class Seals {
         clock.clearTimeout(timer);
         timer = clock.setTimeout(resolve, isAll ? 0 : GRACE_MS);
       });
-      if (this.#stops.push(stop) > REQUESTS_MAX) this.#stops.shift()?.();
+      this.#requests.add(stop);
     });
   }
 
   /** Stops listening for answers. */
   stop(): void {
-    for (const stop of this.#stops.splice(0)) stop();
+    this.#requests.clear();
   }
 
   #note({ member, storeId, commits }: Credentials, follows: readonly Follows[]): void {

@@ -6,6 +6,7 @@ import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../formats/journal.t
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { speaksVersion6 } from '../../protocol/floor.ts';
+import { OpenRequests } from '../../timing/open-requests.ts';
 import type { InCharge } from './in-charge.ts';
 
 /*
@@ -50,7 +51,7 @@ export class Homecoming {
   readonly #arrival: Arrival;
   /** The peers that have reported a writer since the last measurement. */
   readonly #reporters = new Map<MemberId, Replica>();
-  readonly #stops: (() => void)[] = [];
+  readonly #openProbes = new OpenRequests(PROBES_MAX);
   #reportedMs = Number.NEGATIVE_INFINITY;
   #nextMeasurementMs = Number.NEGATIVE_INFINITY;
   #probes = 0;
@@ -76,7 +77,7 @@ export class Homecoming {
   stop(): void {
     this.#isOver = true;
     this.#context.clock.clearTimeout(this.#timer);
-    for (const stop of this.#stops.splice(0)) stop();
+    this.#openProbes.clear();
   }
 
   #probe(): void {
@@ -98,7 +99,7 @@ export class Homecoming {
       this.#reporters.set(answer.sender.member, answer.sender);
       inCharge.setReturning(true);
     });
-    if (this.#stops.push(stop) > PROBES_MAX) this.#stops.shift()?.();
+    this.#openProbes.add(stop);
     if (this.#reporters.size === 0 || clock.now() < this.#nextMeasurementMs) return;
     this.#measure().catch((cause: unknown) => life.hasEnded || fail(cause));
   }

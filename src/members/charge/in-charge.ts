@@ -3,6 +3,7 @@ import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import { OpenRequests } from '../../timing/open-requests.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
 /** A member that is ahead of this one in the succession. */
@@ -14,8 +15,8 @@ interface Ahead {
   waitingSinceMs: number | undefined;
   /** The longest time that it took to answer a probe. Each answer lets this decay. */
   slowestMs: number;
-  /** Functions that each stop listening for the answer to one probe. */
-  readonly stops: (() => void)[];
+  /** The probes since its last answer. */
+  readonly probes: OpenRequests;
 }
 
 /** How long a member waits for the answer to a probe, even if it sends further probes meanwhile. */
@@ -47,8 +48,8 @@ export class InCharge {
   /** Resolves once this member has left the writes to others. */
   readonly #left: Promise<void>;
   readonly #resolveLeft: () => void;
-  /** Functions that each stop listening for the answers to one `#askWhoTakes`. */
-  readonly #questions: (() => void)[] = [];
+  /** The requests of `#askWhoTakes`. */
+  readonly #questions: OpenRequests;
   /** The state of the machine, which alone sets it. */
   #state: InChargeState = 'joining';
   /** The last time at which a member with a majority answered that it takes the writes. */
@@ -62,11 +63,19 @@ export class InCharge {
   constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing) {
     this.#context = context;
     this.#peers = peers;
+    const openMax = Math.max(PROBES_MIN, Math.ceil(PROBE_LISTEN_MS / context.settings.probeDelayMs));
+    this.#questions = new OpenRequests(openMax);
     const place = succession.indexOf(context.self);
     this.#ahead = succession
       .slice(0, place)
       .reverse()
-      .map((member) => ({ member, state: 'unknown', waitingSinceMs: undefined, slowestMs: 0, stops: [] }));
+      .map((member) => ({
+        member,
+        state: 'unknown',
+        waitingSinceMs: undefined,
+        slowestMs: 0,
+        probes: new OpenRequests(openMax),
+      }));
     const onEnter = (state: InChargeState) => this.#onEnter(state);
     this.child = new Child('inCharge', inChargeMachine, { isHome: place === 0, onEnter });
     let resolveLeft: () => void = () => undefined;
@@ -203,24 +212,18 @@ export class InCharge {
   /** Tells the others that this member cannot decide writes. A member that takes them answers. */
   #askWhoTakes(): void {
     const { transport, clock } = this.#context;
-    this.#makeRoom(this.#questions);
     const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
       if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
       this.child.send({ type: 'TAKEN_OVER' });
     });
-    this.#questions.push(stop);
+    this.#questions.add(stop);
   }
 
   /** Returns whether others take the writes. If NATS denies this member their messages, it has to assume so. */
   #isTakenElsewhere(): boolean {
     const { transport, clock, settings } = this.#context;
     return transport.isDenied === true || clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
-  }
-
-  /** Stops listening for the answers to the oldest question, if there are too many. */
-  #makeRoom(stops: (() => void)[]): void {
-    if (stops.length >= Math.max(PROBES_MIN, PROBE_LISTEN_MS / this.#context.settings.probeDelayMs)) stops.shift()?.();
   }
 
   #isGone(ahead: Ahead): boolean {
@@ -239,7 +242,6 @@ export class InCharge {
 
   #probe(ahead: Ahead): void {
     const { transport, clock } = this.#context;
-    this.#makeRoom(ahead.stops);
     const askedMs = clock.now();
     ahead.waitingSinceMs ??= askedMs;
     const stop = askPeer(
@@ -254,7 +256,7 @@ export class InCharge {
       },
       () => this.#onCharge(ahead.member, false),
     );
-    ahead.stops.push(stop);
+    ahead.probes.add(stop);
   }
 
   /** Records whether a member ahead reports the writes as taken. */
@@ -268,14 +270,14 @@ export class InCharge {
   }
 
   #reset(ahead: Ahead): void {
-    for (const stop of ahead.stops.splice(0)) stop();
+    ahead.probes.clear();
     ahead.waitingSinceMs = undefined;
     ahead.state = 'unknown';
   }
 
   #stopWatching(): void {
     this.#context.clock.clearTimeout(this.#timer);
-    for (const stop of this.#questions.splice(0)) stop();
+    this.#questions.clear();
     for (const ahead of this.#ahead) this.#reset(ahead);
   }
 }
