@@ -7,6 +7,7 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { speaksVersion6 } from '../../protocol/floor.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
+import { pauseAfter } from '../../timing/share.ts';
 import type { InCharge } from './in-charge.ts';
 
 /*
@@ -25,8 +26,8 @@ const BYTES_PER_MS_MIN = 250;
 /** A smaller page, or one that adds less time to a round trip, does not show a slow link. */
 const MEASURED_BYTES_MIN = 2_048;
 const MEASURED_MS_MIN = 50;
-/** The pause after a measurement, as a multiple of its duration, so that it takes little of a slow link. */
-const PAUSE_FACTOR = 10;
+/** The share of the time for measurements, so that they take little of a slow link. */
+const MEASURING_PERCENT = 10;
 const PAUSE_MS_MAX = 5_000;
 /** The first probes follow each other quickly, because peers ignore them until they have admitted this process. */
 const QUICK_PROBES = 8;
@@ -41,7 +42,7 @@ export interface HomecomingParts {
   readonly sourceOf: (replica: Replica) => Source;
 }
 
-/** How the member came into its epoch: with the start of its process, or from an epoch in which it did either. */
+/** Whether the process has just started, or stood aside or took part in the previous epoch. */
 export type Arrival = 'start' | 'stood-aside' | 'took-part';
 
 /** Decides when a home that returns takes the writes back. */
@@ -119,7 +120,8 @@ export class Homecoming {
       if (!(cause instanceof GoneError)) throw cause;
     }
     this.#reporters.clear();
-    this.#nextMeasurementMs = clock.now() + Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (clock.now() - startedMs));
+    this.#nextMeasurementMs =
+      clock.now() + Math.min(PAUSE_MS_MAX, pauseAfter(clock.now() - startedMs, MEASURING_PERCENT));
   }
 
   /** Returns why the home would be slower than its stand-in, as the end of a sentence; undefined if it would not. */

@@ -4,6 +4,7 @@ import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
+import { RecentPeak } from '../../timing/recent-peak.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
 /** A member that is ahead of this one in the succession. */
@@ -13,8 +14,8 @@ interface Ahead {
   state: 'unknown' | 'up' | 'gone';
   /** The time of the first probe without an answer. */
   waitingSinceMs: number | undefined;
-  /** The longest time that it took to answer a probe. Each answer lets this decay. */
-  slowestMs: number;
+  /** How long it may be silent, given its slowest recent answer to a probe. */
+  readonly patience: RecentPeak;
   /** The probes since its last answer. */
   readonly probes: OpenRequests;
 }
@@ -23,10 +24,8 @@ interface Ahead {
 const PROBE_LISTEN_MS = 1_200;
 /** The least number of probes whose answers it waits for. */
 const PROBES_MIN = 8;
-/** A member counts as gone once it has been silent for this multiple of its slowest answer. */
-const PATIENCE = 2;
-/** The decay of the slowest answer with each further one. It halves in ten seconds. */
-const FADING = 0.99;
+/** After this time a slow answer earns a member half as much patience. */
+const PATIENCE_HALF_LIFE_MS = 10_000;
 
 /**
  * Keeps one member in charge of the clients' writes. Each member probes the nearest one ahead of it that is up, and
@@ -73,7 +72,7 @@ export class InCharge {
         member,
         state: 'unknown',
         waitingSinceMs: undefined,
-        slowestMs: 0,
+        patience: new RecentPeak(context.clock, PATIENCE_HALF_LIFE_MS),
         probes: new OpenRequests(openMax),
       }));
     const onEnter = (state: InChargeState) => this.#onEnter(state);
@@ -228,9 +227,9 @@ export class InCharge {
 
   #isGone(ahead: Ahead): boolean {
     const { settings } = this.#context;
-    // Wait longer for a member that has been slow, because repeated takeovers would add to its load. The wait is
-    // capped, because a suspension of this process also looks like a slow answer.
-    const patienceMs = Math.min(PATIENCE * ahead.slowestMs, settings.peerSilentMs);
+    // Wait longer for a member that has been slow, because moving the writes back and forth adds to its load. The
+    // wait is capped, because a suspension of this process also looks like a slow answer.
+    const patienceMs = Math.min(ahead.patience.timeoutMs, settings.peerSilentMs);
     const longestMs = Math.max(settings.chargeSilentMs, patienceMs);
     if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';
     return ahead.state === 'gone';
@@ -251,7 +250,7 @@ export class InCharge {
       { type: 'probe', sender: this.#context.credentials() },
       (answer) => {
         // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
-        ahead.slowestMs = Math.max(FADING * ahead.slowestMs, clock.now() - askedMs);
+        ahead.patience.note(clock.now() - askedMs);
         this.#onCharge(ahead.member, answer.hasWriter);
       },
       () => this.#onCharge(ahead.member, false),
