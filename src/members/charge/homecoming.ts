@@ -6,6 +6,7 @@ import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../formats/journal.t
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { speaksVersion6 } from '../../protocol/floor.ts';
+import type { Lifetime } from '../../timing/lifetime.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
 import { pauseAfter } from '../../timing/share.ts';
 import type { InCharge } from './in-charge.ts';
@@ -50,6 +51,8 @@ export class Homecoming {
   readonly #context: MemberContext;
   readonly #parts: HomecomingParts;
   readonly #arrival: Arrival;
+  /** Ends when the home takes the writes. */
+  readonly #waiting: Lifetime;
   /** The peers that have reported a writer since the last measurement. */
   readonly #reporters = new Map<MemberId, Replica>();
   readonly #openProbes = new OpenRequests(PROBES_MAX);
@@ -57,13 +60,13 @@ export class Homecoming {
   #nextMeasurementMs = Number.NEGATIVE_INFINITY;
   #probes = 0;
   #hasLogged = false;
-  #isOver = false;
-  #timer: unknown;
 
   constructor(context: MemberContext, parts: HomecomingParts, arrival: Arrival) {
     this.#context = context;
     this.#parts = parts;
     this.#arrival = arrival;
+    this.#waiting = context.lifetime.child();
+    this.#waiting.onEnd(() => this.#openProbes.clear());
   }
 
   start(): void {
@@ -75,23 +78,17 @@ export class Homecoming {
     this.#probe();
   }
 
-  stop(): void {
-    this.#isOver = true;
-    this.#context.clock.clearTimeout(this.#timer);
-    this.#openProbes.clear();
-  }
-
   #probe(): void {
-    const { transport, clock, settings, credentials, life, fail } = this.#context;
+    const { transport, clock, settings, credentials, lifetime } = this.#context;
     const { peers, inCharge } = this.#parts;
     inCharge.setReturning(clock.now() - this.#reportedMs < settings.peerSilentMs);
     if (inCharge.takesWrites) {
-      this.stop();
+      this.#waiting.end();
       return;
     }
     this.#probes += 1;
     const delayMs = this.#probes < QUICK_PROBES ? QUICK_PROBE_DELAY_MS : settings.probeDelayMs;
-    this.#timer = clock.setTimeout(() => this.#probe(), delayMs);
+    this.#waiting.after(delayMs, () => this.#probe());
     const stop = askPeers(transport, peers, { type: 'probe', sender: credentials() }, (answer) => {
       if (!answer.hasWriter || inCharge.takesWrites) return;
       // No stand-in writes in one round trip beside an earlier release.
@@ -102,7 +99,8 @@ export class Homecoming {
     });
     this.#openProbes.add(stop);
     if (this.#reporters.size === 0 || clock.now() < this.#nextMeasurementMs) return;
-    this.#measure().catch((cause: unknown) => life.hasEnded || fail(cause));
+    // A failure of the store stops the member, even if the home takes the writes by then.
+    lifetime.run(this.#measure());
   }
 
   async #measure(): Promise<void> {
@@ -113,7 +111,7 @@ export class Homecoming {
     this.#nextMeasurementMs = Number.POSITIVE_INFINITY;
     try {
       const handicap = await this.#handicap(reporters);
-      if (this.#isOver) return;
+      if (this.#waiting.hasEnded) return;
       if (handicap === undefined) this.#takeWrites();
       else this.#log(handicap);
     } catch (cause) {
@@ -149,7 +147,7 @@ export class Homecoming {
   }
 
   #takeWrites(): void {
-    this.stop();
+    this.#waiting.end();
     this.#parts.inCharge.setReturning(false);
   }
 

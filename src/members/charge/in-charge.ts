@@ -3,6 +3,7 @@ import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import type { Cancel } from '../../timing/lifetime.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
 import { RecentPeak } from '../../timing/recent-peak.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
@@ -56,7 +57,7 @@ export class InCharge {
   /** The time since which this member has been copying from a later epoch. */
   #leftBehindMs: number | undefined;
   #isReturning = false;
-  #timer: unknown;
+  #cancelNextWatch: Cancel | undefined;
 
   /** @param succession see `protocol/round-zero.ts`. */
   constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing) {
@@ -147,6 +148,7 @@ export class InCharge {
     return this.#left;
   }
 
+  /** Gives up the writes at once. A member calls it before it ends, so that its service learns of it. */
   stop(): void {
     this.#stopWatching();
     this.child.send({ type: 'LEAVING' });
@@ -183,11 +185,11 @@ export class InCharge {
   }
 
   #watchAhead(): void {
-    const { clock, settings, rules, members } = this.#context;
+    const { lifetime, settings, rules, members } = this.#context;
     if (!this.#isWatching) return;
-    clock.clearTimeout(this.#timer);
+    this.#cancelNextWatch?.();
     // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
-    if (members > 1) this.#timer = clock.setTimeout(() => this.#watchAhead(), settings.probeDelayMs);
+    if (members > 1) this.#cancelNextWatch = lifetime.after(settings.probeDelayMs, () => this.#watchAhead());
     if (this.#standsAside) {
       this.child.send({ type: 'STAND_ASIDE' });
       for (const ahead of this.#ahead) this.#reset(ahead);
@@ -275,7 +277,7 @@ export class InCharge {
   }
 
   #stopWatching(): void {
-    this.#context.clock.clearTimeout(this.#timer);
+    this.#cancelNextWatch?.();
     this.#questions.clear();
     for (const ahead of this.#ahead) this.#reset(ahead);
   }

@@ -9,6 +9,7 @@ import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts'
 import { type FloorReport, isFloor, speaksVersion6 } from '../../protocol/floor.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
+import type { Lifetime } from '../../timing/lifetime.ts';
 import { type TakeoverEvent, type TakeoverWork, takeoverMachine } from './takeover-machine.ts';
 
 export interface TakeoverParts {
@@ -37,25 +38,23 @@ export class Takeover implements TakeoverWork {
   #attempt: Attempt | undefined;
   #inChargeSinceMs = 0;
   #hasReportedEarlier = false;
-  #timer: unknown;
-  #stopAsking: () => void = () => undefined;
+  /** The time in which answers to the latest request count. The next request ends it. */
+  #request: Lifetime | undefined;
 
   constructor(context: MemberContext, parts: TakeoverParts) {
     this.#context = context;
     this.#parts = parts;
     this.child = new Child('takeover', takeoverMachine, { work: this });
+    context.lifetime.onEnd(() => this.abandon());
   }
 
   /** Called when this member starts or stops taking the clients' writes. */
   onCharge(takesWrites: boolean): void {
-    if (!takesWrites) this.stop();
+    if (!takesWrites) {
+      this.#request?.end();
+      this.abandon();
+    }
     this.child.send({ type: takesWrites ? 'IN_CHARGE' : 'RELIEVED' });
-  }
-
-  stop(): void {
-    this.#context.clock.clearTimeout(this.#timer);
-    this.#stopAsking();
-    this.abandon();
   }
 
   get pauseMs(): number {
@@ -86,24 +85,20 @@ export class Takeover implements TakeoverWork {
   }
 
   #ask(): void {
-    const { transport, clock, settings, credentials, store } = this.#context;
+    const { transport, lifetime, settings, credentials, store } = this.#context;
     const { peers, acceptor } = this.#parts;
-    clock.clearTimeout(this.#timer);
-    this.#stopAsking();
-    this.#timer = clock.setTimeout(() => this.#ask(), settings.heartbeatMs);
+    this.#request?.end();
+    const request = lifetime.child();
+    this.#request = request;
+    request.after(settings.heartbeatMs, () => this.#ask());
     if (store.isSealed || this.#hasEarlierRelease()) return;
     const ballot = this.#attempt?.ballot ?? NO_BALLOT;
     const answered = new Set<MemberId>();
-    let isListening = true;
     const onReport = (sender: Credentials, report: FloorReport) => {
-      if (isListening) this.#onReport(sender, report, answered.add(sender.member).size);
+      if (!request.hasEnded) this.#onReport(sender, report, answered.add(sender.member).size);
     };
     const question = { type: 'raise', sender: credentials(), ballot } as const;
-    const stop = askPeers(transport, peers, question, ({ sender, report }) => onReport(sender, report));
-    this.#stopAsking = () => {
-      isListening = false;
-      stop();
-    };
+    request.onEnd(askPeers(transport, peers, question, ({ sender, report }) => onReport(sender, report)));
     acceptor.raiseFloor(this.#context.self, ballot, (report) => onReport(credentials(), report));
   }
 
@@ -132,17 +127,15 @@ export class Takeover implements TakeoverWork {
 
   /** Reads the journal of a member that has promised the ballot. If that fails, its next answer starts it again. */
   #read(attempt: Attempt, sender: Credentials, commit: number): void {
-    const { rules, members, life, fail } = this.#context;
+    const { rules, members, lifetime } = this.#context;
     const isNeeded = () => this.#attempt === attempt && attempt.read.size < rules.journalsToOpen(members);
     if (!isNeeded() || attempt.read.has(sender.member)) return;
-    this.#parts.journals.readUpTo(sender, commit, attempt.ballot, isNeeded).then(
-      (isRead) => {
-        if (!isRead || !isNeeded()) return;
-        attempt.read.add(sender.member);
-        if (!isNeeded()) this.child.send({ type: 'READ' });
-      },
-      (cause: unknown) => life.hasEnded || fail(cause),
-    );
+    const onRead = (isRead: boolean) => {
+      if (!isRead || !isNeeded()) return;
+      attempt.read.add(sender.member);
+      if (!isNeeded()) this.child.send({ type: 'READ' });
+    };
+    lifetime.run(this.#parts.journals.readUpTo(sender, commit, attempt.ballot, isNeeded).then(onRead));
   }
 
   /** Returns whether a member last ran a release that knows no floors. That ends this member's floor, too. */
