@@ -9,6 +9,7 @@ import type {
   PeerRecord,
   Refusal,
 } from '../protocol/membership.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 import type { KnownPeers, Peer } from './known-peers.ts';
 
 /** Undefined if the process is accepted. */
@@ -21,21 +22,20 @@ type Objection = Refusal | 'earlier-epoch' | 'no-answer' | undefined;
 export class Admission {
   readonly #context: MemberContext;
   readonly #peers: KnownPeers;
+  readonly #lifetime: Lifetime;
   readonly #onMet: () => void;
   readonly #told = new RecentNames();
   #last: Promise<unknown> = Promise.resolve();
-  #isStopped = false;
 
-  /** @param onMet called for each process that this member meets for the first time. */
-  constructor(context: MemberContext, peers: KnownPeers, onMet: () => void) {
+  /**
+   * @param lifetime after its end nobody is admitted, because the store must not be written to any more.
+   * @param onMet called for each process that this member meets for the first time.
+   */
+  constructor(context: MemberContext, peers: KnownPeers, lifetime: Lifetime, onMet: () => void) {
     this.#context = context;
     this.#peers = peers;
+    this.#lifetime = lifetime;
     this.#onMet = onMet;
-  }
-
-  /** Stops deciding. The store of a member that has left must not be written to. */
-  stop(): void {
-    this.#isStopped = true;
   }
 
   /** Returns why a process belongs to another cluster, or undefined if nothing shows that it does. */
@@ -62,7 +62,7 @@ export class Admission {
   async #admit(hello: Hello): Promise<Objection> {
     const { rules, store } = this.#context;
     const { member, session, epoch } = hello.credentials;
-    if (this.#isStopped) return 'no-answer';
+    if (this.#lifetime.hasEnded) return 'no-answer';
     const peer = this.#peers.get(member);
     if (!rules.isOfEpoch(store.identity.epoch, hello.credentials)) {
       return epoch > store.identity.epoch ? 'no-answer' : this.#judgeEarlier(peer, hello);
@@ -104,7 +104,7 @@ export class Admission {
     for (const store of remembers) {
       const peer = this.#peers.get(store.member);
       const record = this.#context.rules.introduce(peer?.record, store);
-      if (peer === undefined || record === undefined || this.#isStopped) continue;
+      if (peer === undefined || record === undefined || this.#lifetime.hasEnded) continue;
       await this.#remember(store.member, peer, record);
     }
   }

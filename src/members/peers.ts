@@ -7,6 +7,7 @@ import type { MemberId } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
+import type { Cancel, Lifetime } from '../timing/lifetime.ts';
 import { Admission } from './admission.ts';
 import { KnownPeers, type Peer } from './known-peers.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';
@@ -27,12 +28,10 @@ export class Peers extends KnownPeers {
   readonly #openedCommits: number;
   readonly #startedMs: number;
   readonly #told = new RecentNames();
-  /** The hellos whose answers are still listened for, each with how to stop that. */
-  readonly #hellos: { readonly saidMs: number; readonly stop: () => void }[] = [];
-  #timer: unknown;
+  readonly #lifetime: Lifetime;
+  #cancelNextBeat: Cancel | undefined;
   #mayJoin = false;
   #admitted = false;
-  #stopped = false;
   /** The number of commits of the store at the last heartbeat. */
   #commitsAtBeat: number | undefined;
 
@@ -41,9 +40,10 @@ export class Peers extends KnownPeers {
     super(context);
     this.#onMoved = onMoved;
     this.#context = context;
+    this.#lifetime = context.lifetime.child();
     // A process that this member has just met may have started after the last hello. Say hello again, rather
     // than wait for the next heartbeat.
-    this.#admission = new Admission(context, this, () => this.#admitted || this.beat());
+    this.#admission = new Admission(context, this, this.#lifetime, () => this.#admitted || this.beat());
     this.#openedCommits = context.store.commits;
     this.#startedMs = context.clock.now();
   }
@@ -58,11 +58,9 @@ export class Peers extends KnownPeers {
     void this.#join();
   }
 
+  /** Stops hellos and admissions before the member ends, because its store is about to enter another epoch. */
   stop(): void {
-    this.#stopped = true;
-    this.#admission.stop();
-    this.#context.clock.clearTimeout(this.#timer);
-    this.#stopListening();
+    this.#lifetime.end();
   }
 
   /** Returns why a process belongs to another cluster, or undefined if nothing shows that it does. */
@@ -90,7 +88,7 @@ export class Peers extends KnownPeers {
     // The sender is in a later epoch. Say hello at once, because its answer names the members of that epoch.
     if (sender.epoch > this.#context.store.identity.epoch && this.#told.add(sender.session)) this.beat();
     void this.#admission.consider(sender, hello).then((refusal) => {
-      if (this.#stopped || refusal === 'no-answer') return;
+      if (this.#lifetime.hasEnded || refusal === 'no-answer') return;
       if (refusal === 'earlier-epoch') {
         respond({ type: 'moved', sender: this.#context.credentials(), epoch: this.epoch });
         return;
@@ -134,32 +132,24 @@ export class Peers extends KnownPeers {
 
   /** Says hello to every member now, and again with every heartbeat. */
   beat(): void {
-    if (this.#stopped) return;
+    if (this.#lifetime.hasEnded) return;
     const { clock, transport, settings, credentials, store, members } = this.#context;
-    clock.clearTimeout(this.#timer);
+    this.#cancelNextBeat?.();
     const sender = credentials();
     const message: PeerMessage = { type: 'hello', sender, hello: this.#hello(sender) };
     const askedMs = clock.now();
-    // Keep listening to recent hellos: a sealed store sends the next one before the answers arrive.
-    this.#stopListening(askedMs - settings.heartbeatMs);
     const onAnswer = (answer: PeerMessage) => this.#onAnswer(answer, clock.now() - askedMs);
     const isMinority = 1 + this.up().size < majority(members);
     const hasWaited = clock.now() - this.#startedMs >= settings.peerSilentMs;
     const mayBeNoMember = store.isSealed || (store.enrolled && isMinority && hasWaited);
-    const stop = mayBeNoMember ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer);
-    this.#hellos.push({ saidMs: askedMs, stop });
+    // Listen for a whole heartbeat: a sealed store sends its next hello before the answers arrive.
+    const listening = this.#lifetime.child();
+    listening.onEnd(mayBeNoMember ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer));
+    listening.after(settings.heartbeatMs, () => listening.end());
     this.noticeSilence();
     this.#explainWaiting();
     this.#flush();
-    this.#timer = clock.setTimeout(() => this.beat(), settings.heartbeatMs);
-  }
-
-  /** Stops listening for the answers to the hellos that were said up to a time. */
-  #stopListening(saidMs = Number.POSITIVE_INFINITY): void {
-    for (let [first] = this.#hellos; first !== undefined && first.saidMs <= saidMs; [first] = this.#hellos) {
-      first.stop();
-      this.#hellos.shift();
-    }
+    this.#cancelNextBeat = this.#lifetime.after(settings.heartbeatMs, () => this.beat());
   }
 
   /**
@@ -206,7 +196,7 @@ export class Peers extends KnownPeers {
 
   #onAnswer(answer: PeerMessage, tookMs: number): void {
     const peer = this.get(answer.sender.member);
-    if (this.#stopped) return;
+    if (this.#lifetime.hasEnded) return;
     if (answer.type === 'moved') {
       // A store that is behind gets no welcome, and has to copy a journal over this distance.
       this.#context.distance.note(answer.sender.member, tookMs);

@@ -6,10 +6,11 @@ import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 import type { Peers } from './peers.ts';
 import { type Clash, describeClash, describeSources } from './refusals.ts';
 
-/** The most learners that a member tells of: its status has to fit into a message. */
+/** The most learners that a member reports, because its status has to fit into a message. */
 const NON_VOTERS_MAX = 16;
 
 interface Heard extends LearnerStatus {
@@ -41,7 +42,7 @@ export class HeardNonVoters {
     return Array.from(this.#heard.values(), ({ member, storeId }) => ({ member, storeId }));
   }
 
-  /** The name of each, by its session. */
+  /** Returns their member ids, by session. */
   sessions(): ReadonlyMap<string, MemberId> {
     this.#forgetSilent();
     return new Map(Array.from(this.#heard, ([session, { member }]) => [session, member]));
@@ -73,13 +74,14 @@ export class PrefixWatch {
   clash: string | null = null;
   readonly #context: MemberContext;
   readonly #peers: Peers;
+  readonly #lifetime: Lifetime;
   /** The strangers by session. */
   readonly #strangers: Map<string, Stranger>;
   readonly #nonVoters: HeardNonVoters;
   readonly #told = new RecentNames();
   /** The sessions that said goodbye. */
   readonly #gone = new RecentNames();
-  /** Whether it has served, in this epoch or before. Then it need not listen first, nor leave the prefix to others. */
+  /** Whether this member has served in any epoch. If so, it joins without listening first, and never exits on a clash. */
   #hasServed: boolean;
   #stage: Stage = 'joining';
   #hasListened = false;
@@ -91,7 +93,6 @@ export class PrefixWatch {
   #answer: string | undefined;
   /** The time when another process was last heard that runs under this member's id on another store. */
   #rivalMs = Number.NEGATIVE_INFINITY;
-  #timer: unknown;
   #stopListening: () => void = () => undefined;
 
   /** @param before the presence of this member in the epoch before. */
@@ -103,6 +104,7 @@ export class PrefixWatch {
     this.#nonVoters = before === undefined ? new HeardNonVoters(context) : before.#nonVoters;
     this.#context = context;
     this.#peers = peers;
+    this.#lifetime = context.lifetime.child();
   }
 
   get hasServed(): boolean {
@@ -120,9 +122,8 @@ export class PrefixWatch {
   }
 
   start(): void {
-    const { clock, settings } = this.#context;
     this.#beat();
-    clock.setTimeout(() => this.#endListening(), this.#hasServed ? 0 : settings.joinListenMs);
+    this.#lifetime.after(this.#hasServed ? 0 : this.#context.settings.joinListenMs, () => this.#endListening());
   }
 
   /** Announces that this member takes requests, before it takes any. */
@@ -140,7 +141,7 @@ export class PrefixWatch {
    */
   stop(goesOn = false): void {
     this.#stage = 'left';
-    this.#context.clock.clearTimeout(this.#timer);
+    this.#lifetime.end();
     if (!goesOn) this.#announce();
     this.#stopListening();
   }
@@ -222,7 +223,6 @@ export class PrefixWatch {
   }
 
   #endListening(): void {
-    if (this.#stage === 'left') return;
     this.#hasListened = true;
     this.#look();
   }
@@ -264,10 +264,9 @@ export class PrefixWatch {
   }
 
   #beat(): void {
-    const { clock, settings } = this.#context;
     this.#announce();
     this.#look();
-    this.#timer = clock.setTimeout(() => this.#beat(), settings.heartbeatMs);
+    this.#lifetime.after(this.#context.settings.heartbeatMs, () => this.#beat());
   }
 
   #announce(): void {

@@ -275,7 +275,7 @@ export class Member {
 
   async #shutDown(): Promise<boolean> {
     this.#context.lifetime.end();
-    for (const part of [this.#peers, this.#proposer, this.#journals, this.#reconfiguration]) part.stop();
+    for (const part of [this.#proposer, this.#journals, this.#reconfiguration]) part.stop();
     this.#retirer.stop();
     this.#markMover.stop();
     this.#presence.stop(this.#life.hasMoved);
