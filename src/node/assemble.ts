@@ -33,6 +33,7 @@ import type { SqliteStore } from '../store/sqlite-store.ts';
 import { StreamEraser } from '../stream/eraser.ts';
 import { StreamKeeper } from '../stream/keeper.ts';
 import type { PositionFile } from '../stream/position.ts';
+import { Lifetime } from '../timing/lifetime.ts';
 import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
@@ -280,9 +281,11 @@ function observe(
 function reportRules(member: Epochs, store: Store, clock: Clock, onRule: (report: RuleReport) => void): () => void {
   const onError = (error: unknown) => member.report(`The listener onRule failed: ${asError(error).message}`);
   const report = (one: RuleReport) => void Promise.resolve(one).then(onRule).catch(onError);
-  const reporter = new RuleReporter({ store, clock, report });
+  // A store that fails stops its member, which reports that.
+  const lifetime: Lifetime = new Lifetime(clock, () => lifetime.end());
+  const reporter = new RuleReporter({ store, lifetime, report });
   member.listeners.on('committed', () => reporter.wake());
-  return () => reporter.stop();
+  return () => lifetime.end();
 }
 
 /** Makes a measurement that waits for commits answer with its last result if it is slow. A disk may hang. */

@@ -7,9 +7,9 @@ import type { RuleLog } from './rule-log.ts';
 
 /** The pause between two looks at the marks. */
 const LOOK_MS = 250;
-/** The longest that this member counts on from the members' time before it asks for it again. */
+/** How long this member extrapolates the members' agreed time before it asks for it again. */
 const TRUST_MS = 10_000;
-/** A move is this late before other members make it: the one that takes the writes may be too slow for it. */
+/** Any member makes a move that is this late, because the one that takes the writes may be too slow. */
 const OVERDUE_MS = 5_000;
 /** An upper bound for the bytes of one move in an entry, besides its name. */
 const AROUND_BYTES = 64;
@@ -25,9 +25,7 @@ export class MarkMover {
   readonly #seen = new Map<string, { readonly beforeMs: number; readonly sinceMs: number }>();
   /** When the members were last asked, by the monotonic clock, and how far their time was ahead of that clock. */
   #asked = { atMs: Number.NEGATIVE_INFINITY, aheadMs: 0 };
-  #timer: unknown;
   #isRunning = false;
-  #isStopped = false;
 
   constructor(context: MemberContext, log: RuleLog, inCharge: { readonly takesWrites: boolean }) {
     this.#context = context;
@@ -37,20 +35,14 @@ export class MarkMover {
 
   /** Starts to look at the marks, if there are any. Call it whenever the store may have applied a rule. */
   wake(): void {
-    if (this.#marks().size === 0 || this.#isRunning || this.#isStopped) return;
-    const { clock, fail } = this.#context;
+    if (this.#marks().size === 0 || this.#isRunning) return;
+    const { lifetime } = this.#context;
     const again = () => {
       this.#isRunning = false;
       this.wake();
     };
-    const look = () => this.#look().then(again, (cause: unknown) => this.#isStopped || fail(cause));
     this.#isRunning = true;
-    this.#timer = clock.setTimeout(look, LOOK_MS);
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#context.clock.clearTimeout(this.#timer);
+    lifetime.after(LOOK_MS, () => lifetime.run(this.#look().then(again)));
   }
 
   /** How far the slowest mark is overdue, by this member's clock. Undefined if the members move no mark. */
@@ -60,9 +52,9 @@ export class MarkMover {
     return lags.length === 0 ? undefined : Math.round(Math.max(0, ...lags));
   }
 
-  /** This member's wall clock has no say in when the others are asked: if it were slow, the marks would be stuck. */
+  /** Makes the moves that are due. It ignores this member's wall clock, because a slow one would hold the marks back. */
   async #look(): Promise<void> {
-    const { clock, life, store } = this.#context;
+    const { clock, life, lifetime, store } = this.#context;
     const nowMs = clock.now();
     const { atMs, aheadMs } = this.#asked;
     const lateMs = this.#inCharge.takesWrites ? 0 : OVERDUE_MS;
@@ -70,7 +62,7 @@ export class MarkMover {
     const isVoting = life.state === 'serving' && store.identity.epoch !== NO_EPOCH;
     if (!isDue || !isVoting || this.#log.earlierMember !== undefined) return;
     const agreedMs = await this.#log.catchUp();
-    if (agreedMs === undefined || this.#isStopped) return;
+    if (agreedMs === undefined || lifetime.hasEnded) return;
     this.#asked = { atMs: nowMs, aheadMs: agreedMs - nowMs };
     const moves = this.#moves(agreedMs, lateMs);
     if (moves.length > 0) await this.#log.append(moves);

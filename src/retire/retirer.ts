@@ -3,6 +3,7 @@ import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/messenger.ts';
 import type { Retirement } from '../protocol/retirement.ts';
+import type { Cancel } from '../timing/lifetime.ts';
 import { EntryDraft } from './entry-draft.ts';
 import type { RuleLog } from './rule-log.ts';
 
@@ -18,7 +19,7 @@ interface Waiting {
   readonly by: string | undefined;
   readonly isDryRun: boolean;
   readonly done: (result: RetireResult) => void;
-  readonly timer: unknown;
+  readonly cancelTimeout: Cancel;
   /** Whether an entry with this rule was proposed. From then on the request is never refused. */
   isProposed: boolean;
 }
@@ -33,28 +34,27 @@ export class Retirer {
   constructor(context: MemberContext, log: RuleLog) {
     this.#context = context;
     this.#log = log;
+    context.lifetime.onEnd(() => {
+      for (const request of this.#waiting) this.#settle(request, STOPPED);
+    });
   }
 
   /** @param done called once, within `operationTimeoutMs`. */
   retire({ by, isDryRun = false, ...rule }: RetireRequest, done: (result: RetireResult) => void): void {
-    const { clock, settings, life, fail } = this.#context;
+    const { lifetime, settings } = this.#context;
     const refusal = this.#refusal(rule);
     if (refusal !== undefined) {
       done(refusal);
       return;
     }
-    const timer = clock.setTimeout(() => this.#settle(request, NO_MAJORITY), settings.operationTimeoutMs);
-    const request: Waiting = { rule, by, isDryRun, done, timer, isProposed: false };
+    const cancelTimeout = lifetime.after(settings.operationTimeoutMs, () => this.#settle(request, NO_MAJORITY));
+    const request: Waiting = { rule, by, isDryRun, done, cancelTimeout, isProposed: false };
     this.#waiting.add(request);
-    if (!this.#isWorking) this.#work().catch((cause: unknown) => life.hasEnded || fail(cause));
-  }
-
-  /** Gives up the requests that wait. */
-  stop(): void {
-    for (const request of this.#waiting) this.#settle(request, STOPPED);
+    if (!this.#isWorking) lifetime.run(this.#work());
   }
 
   #refusal(rule: Retirement): Refused | undefined {
+    if (this.#context.lifetime.hasEnded) return STOPPED;
     const earlier = this.#log.earlierMember;
     if (earlier !== undefined) {
       return refused(
@@ -130,13 +130,13 @@ export class Retirer {
 
   #settle(request: Waiting, result: RetireResult): void {
     if (!this.#waiting.delete(request)) return;
-    this.#context.clock.clearTimeout(request.timer);
+    request.cancelTimeout();
     request.done(result.outcome === 'refused' && request.isProposed ? { outcome: 'unknown' } : result);
   }
 
   #pause(attempt: number): Promise<void> {
-    const { clock, settings } = this.#context;
-    return new Promise((wake) => clock.setTimeout(wake, Math.min(settings.heartbeatMs, PAUSE_MS * 2 ** attempt)));
+    const { lifetime, settings } = this.#context;
+    return lifetime.sleep(Math.min(settings.heartbeatMs, PAUSE_MS * 2 ** attempt));
   }
 }
 

@@ -96,7 +96,7 @@ export class RuleLog {
 
   /** Asks all voters for the end of their journal. Collects the answers of those that have applied some entries. */
   #ask(entries: number, graceMs: number): Promise<readonly Pulled[]> {
-    const { store, clock, members, settings, rules } = this.#context;
+    const { store, lifetime, members, settings, rules } = this.#context;
     const { identity } = store;
     const replicas = identity.members.flatMap((member) => {
       const storeId = member === identity.member ? identity.storeId : store.peers.get(member)?.storeId;
@@ -104,28 +104,25 @@ export class RuleLog {
     });
     return new Promise((resolve, reject) => {
       const pages: Pulled[] = [];
-      let isOver = false;
-      const end = () => {
-        isOver = true;
-        clock.clearTimeout(timer);
-        resolve([...pages]);
-      };
-      let timer = clock.setTimeout(end, settings.phaseTimeoutMs);
+      const asking = lifetime.child();
+      asking.onEnd(() => resolve([...pages]));
+      const end = () => asking.end();
+      const cancelTimeout = asking.after(settings.phaseTimeoutMs, end);
       // Once the epoch has ended, its members can copy entries that a majority of the next one has not applied.
       const counts = async (source: Source) =>
-        (entries === 0 || (await countsIn(identity.epoch, source, rules))) && !isOver;
+        (entries === 0 || (await countsIn(identity.epoch, source, rules))) && !asking.hasEnded;
       const askOne = async (replica: Replica): Promise<void> => {
         const pull = { type: 'pull', after: JOURNAL_END, withProposals: false, withTime: true } as const;
         const source = this.#parts.sourceOf(replica);
         const page = await source(pull);
-        if (isOver || page.sender.epoch !== identity.epoch) return;
+        if (asking.hasEnded || page.sender.epoch !== identity.epoch) return;
         if ((page.retirements ?? 0) < entries) {
-          await new Promise((wake) => clock.setTimeout(wake, AGAIN_MS));
+          await asking.sleep(AGAIN_MS);
           return await askOne(replica);
         }
         if (!(await counts(source)) || pages.push(page) !== majority(members)) return;
-        clock.clearTimeout(timer);
-        timer = clock.setTimeout(end, graceMs);
+        cancelTimeout();
+        asking.after(graceMs, end);
       };
       const orGone = (cause: unknown) => cause instanceof GoneError || Promise.reject(cause);
       Promise.all(replicas.map((replica) => askOne(replica).catch(orGone))).then(end, reject);

@@ -1,6 +1,7 @@
-import type { Clock, Store } from '../ports.ts';
+import type { Store } from '../ports.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 
 /** The pause between two looks at the store, while it has rules to erase. */
 const LOOK_MS = 500;
@@ -13,7 +14,7 @@ export interface RuleReport {
 
 interface ReporterParts {
   readonly store: Pick<Store, 'retired' | 'erasure' | 'load'>;
-  readonly clock: Clock;
+  readonly lifetime: Lifetime;
   readonly report: (report: RuleReport) => void;
 }
 
@@ -24,9 +25,8 @@ export class RuleReporter {
   /** The names whose marks the members move, as of `#entries`. */
   readonly #kept: Set<string>;
   #unerased: Retirement[];
-  #timer: unknown;
+  #isWatching = false;
   #isReading = false;
-  #isStopped = false;
 
   constructor(parts: ReporterParts) {
     const { retired, erasure } = parts.store;
@@ -43,18 +43,12 @@ export class RuleReporter {
   wake(): void {
     if (this.#isReading || this.#entries === this.#parts.store.retired.entries) return;
     this.#isReading = true;
-    // A store that fails stops its member, which reports that.
-    this.#read().catch(() => this.stop());
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#parts.clock.clearTimeout(this.#timer);
+    this.#parts.lifetime.run(this.#read());
   }
 
   async #read(): Promise<void> {
-    const { store } = this.#parts;
-    while (!this.#isStopped && this.#entries < store.retired.entries) {
+    const { store, lifetime } = this.#parts;
+    while (!lifetime.hasEnded && this.#entries < store.retired.entries) {
       const names = entriesAfter(this.#entries, store.retired.entries);
       const states = await store.load(names);
       for (const name of names) {
@@ -80,14 +74,15 @@ export class RuleReporter {
   }
 
   #watchErasure(): void {
-    if (this.#timer !== undefined || this.#isStopped || this.#unerased.length === 0) return;
-    const { store, clock, report } = this.#parts;
-    this.#timer = clock.setTimeout(() => {
+    if (this.#isWatching || this.#unerased.length === 0) return;
+    const { store, lifetime, report } = this.#parts;
+    this.#isWatching = true;
+    lifetime.after(LOOK_MS, () => {
       const isErased = ({ entry = 0 }: Retirement) => entry <= store.erasure.erasedEntries;
       for (const rule of this.#unerased.filter(isErased)) report({ stage: 'erased', rule });
       this.#unerased = this.#unerased.filter((rule) => !isErased(rule));
-      this.#timer = undefined;
+      this.#isWatching = false;
       this.#watchErasure();
-    }, LOOK_MS);
+    });
   }
 }

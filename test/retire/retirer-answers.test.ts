@@ -94,3 +94,15 @@ test('an observer before 0.2.0 stops every request but the end of a keep, and on
   await clock.pass(100);
   expect(stores[0].retired.isStrict('pay')).toBe(false);
 });
+
+test('the end of the member answers the requests that wait and later ones, and leaves no timer', async () => {
+  const { context, clock, retire } = world();
+  const proposed = retire('a');
+  await clock.pass(100);
+  const waiting = retire('b');
+  context.lifetime.end();
+  const stopped = [{ outcome: 'refused', code: 503, error: expect.stringContaining('This member stops') }];
+  expect([proposed, waiting, retire('c')]).toEqual([[{ outcome: 'unknown' }], stopped, stopped]);
+  await clock.pass(0);
+  expect(clock.timers).toBe(0);
+});

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { RuleReporter } from '../../src/retire/rule-reporter.ts';
+import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { TestStore } from '../support/member/test-store.ts';
 
@@ -11,7 +12,7 @@ test('a requested rule is reported when it is applied and when it is erased, als
   const reports: string[] = [];
   const reporter = new RuleReporter({
     store: { retired: store.retired, erasure, load: (names) => store.load(names) },
-    clock,
+    lifetime: new Lifetime(clock, (cause) => reports.push(`failed: ${cause}`)),
     report: ({ stage, rule }) => reports.push(`${stage} ${rule.kind} ${rule.name} ${rule.entry}`),
   });
   await store.retire({ kind: 'keep', name: 'pay', keepMs: 1_000 });
