@@ -1,63 +1,10 @@
-import { VALUE_AROUND_BYTES } from '../nats-libraries/sending.ts';
-import type { Transport } from '../ports.ts';
-import type { Ballot, MemberId } from '../protocol/ballot.ts';
+import type { MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
 import { majority } from '../protocol/quorum.ts';
-import type { Settings } from '../settings.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
 import { askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import type { BatchLimits } from './flow/batch-queue.ts';
-import type { BatchWindow } from './flow/batch-window.ts';
 import { LateAnswers, valueBytesIn } from './flow/late-answers.ts';
-
-type Room = Pick<Transport, 'payloadBytesMax'>;
-
-/** An upper bound for the bytes around one write in a message, and for a refusal in the answer, without its name. */
-export const ENTRY_OVERHEAD_BYTES = 128;
-
-/** Returns whether a value fits into a message between members at present. */
-export function fitsMessage(valueBytes: number, { payloadBytesMax }: Room): boolean {
-  return valueBytes <= payloadBytesMax - VALUE_AROUND_BYTES;
-}
-
-/** Returns the most bytes that the writes of one message may take at present. It cannot be split. */
-export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): number {
-  return Math.min(settings.batchBytesMax, payloadBytesMax - VALUE_AROUND_BYTES);
-}
-
-/** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
-export function openingLimits(settings: Settings, room: Room, batchWindow: BatchWindow): BatchLimits {
-  const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
-  return {
-    batchesInFlightMax: openingsInFlightMax,
-    fullBatchesInFlightMax,
-    get batchRegistersMax() {
-      return batchWindow.batchRegistersMax;
-    },
-    get batchBytesMax() {
-      return batchBytesMaxOf(settings, room);
-    },
-  };
-}
-
-/**
- * Shrinks the answer to an opening to a number of bytes. The transport cannot split it, and its decisions
- * carry values that the opening did not. A decision that does not fit is reported as a mere rejection,
- * and the next round finds it.
- */
-export function fittingOpened({ number, refusals }: Opened, opening: Ballot, bytesMax: number): Opened {
-  let bytes = refusals.reduce((sum, { name }) => sum + ENTRY_OVERHEAD_BYTES + name.length, 0);
-  const fitting = refusals.map((refusal): Opened['refusals'][number] => {
-    if (refusal.type !== 'decided') return refusal;
-    const { ballot, proposal } = refusal.decision;
-    const more = proposal.opId.length + proposal.value.length;
-    if (bytes + more > bytesMax) return { type: 'rejected', name: refusal.name, ballot: opening, promised: ballot };
-    bytes += more;
-    return refusal;
-  });
-  return { number, refusals: fitting };
-}
 
 /** Sends requests to all other members, and to this member's own acceptor in memory. */
 export class Messenger {

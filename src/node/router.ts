@@ -2,7 +2,7 @@ import { runbookOf } from '../contract/runbook.ts';
 import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
-import { batchBytesMaxOf, fittingOpened } from '../core/messenger.ts';
+import { batchBytesMaxOf, fittingOpened } from '../core/message-limits.ts';
 import type { JournalPages } from '../follow/journal-pages.ts';
 import type { Reconfiguration } from '../members/change/reconfiguration.ts';
 import type { InCharge } from '../members/charge/in-charge.ts';

@@ -1,5 +1,5 @@
 import type { MemberContext } from '../core/context.ts';
-import { batchBytesMaxOf } from '../core/messenger.ts';
+import { batchBytesMaxOf } from '../core/message-limits.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { type KeptMark, stepOf } from '../protocol/marks.ts';
 import type { Retirement } from '../protocol/retirement.ts';

@@ -1,7 +1,7 @@
 import { type Refused, refused } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import type { MemberContext } from '../core/context.ts';
-import { batchBytesMaxOf } from '../core/messenger.ts';
+import { batchBytesMaxOf } from '../core/message-limits.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import type { Cancel } from '../timing/lifetime.ts';
 import { EntryDraft } from './entry-draft.ts';

@@ -2,7 +2,7 @@ import { type Ballot, NO_BALLOT } from '../../protocol/ballot.ts';
 import type { Chosen, Round } from '../../protocol/proposer.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
 import type { Deadline } from '../flow/deadlines.ts';
-import { ENTRY_OVERHEAD_BYTES } from '../messenger.ts';
+import { ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
 
 /** The result of a task for one of its waiters. */
 export type TaskResult =

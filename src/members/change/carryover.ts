@@ -5,7 +5,7 @@
 
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
-import { batchBytesMaxOf } from '../../core/messenger.ts';
+import { batchBytesMaxOf } from '../../core/message-limits.ts';
 import type { Tasks } from '../../core/proposer/tasks.ts';
 import type { QuorumReader } from '../../core/reader/reader.ts';
 import { Follower } from '../../follow/follower.ts';
