@@ -1,5 +1,6 @@
 import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
+import { memberWithout, nonVoterWithout } from '../core/earlier-peers.ts';
 import type { TaskResult } from '../core/proposer/task.ts';
 import type { Tasks } from '../core/proposer/tasks.ts';
 import { countsIn, GoneError, type Source } from '../follow/source.ts';
@@ -38,17 +39,18 @@ export class RuleLog {
 
   /** A member that last ran a release which knows no retirement. */
   get earlierMember(): MemberId | undefined {
-    return this.#memberWithout(speaksVersion6);
+    return memberWithout(speaksVersion6, this.#context.store);
   }
 
   /** A learner or an observer that runs such a release now. It would keep the values, and give them out. */
   get earlierNonVoter(): MemberId | undefined {
-    return this.#nonVoterWithout(speaksVersion6);
+    return nonVoterWithout(speaksVersion6, this.#parts.presence.nonVoterSessions);
   }
 
   /** A process that would stop at a strict mark. Asking for it only spares that process: safety does not rest on it. */
   get stoppedByStrictMarks(): MemberId | undefined {
-    return this.#memberWithout(knowsStrictMarks) ?? this.#nonVoterWithout(knowsStrictMarks);
+    const { nonVoterSessions } = this.#parts.presence;
+    return memberWithout(knowsStrictMarks, this.#context.store) ?? nonVoterWithout(knowsStrictMarks, nonVoterSessions);
   }
 
   /**
@@ -79,19 +81,6 @@ export class RuleLog {
     if (result.type !== 'decided') return undefined;
     await this.#parts.acceptor.take([{ type: 'decide', name, decision: result.decision }]);
     return sameProposal(result.decision.proposal, proposal);
-  }
-
-  /** A member that was never met has no session. */
-  #memberWithout(hasAbility: (session: string) => boolean): MemberId | undefined {
-    const { identity, peers } = this.#context.store;
-    return identity.members.find((member) => {
-      const session = peers.get(member)?.session ?? '';
-      return session !== '' && !hasAbility(session);
-    });
-  }
-
-  #nonVoterWithout(hasAbility: (session: string) => boolean): MemberId | undefined {
-    return [...this.#parts.presence.nonVoterSessions].find(([session]) => !hasAbility(session))?.[1];
   }
 
   /** Asks all voters for the end of their journal. Collects the answers of those that have applied some entries. */

@@ -3,6 +3,7 @@ import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
+import { memberWithout } from '../../core/earlier-peers.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
 import type { FloorJournals } from '../../follow/floor-journals.ts';
 import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts';
@@ -141,11 +142,7 @@ export class Takeover implements TakeoverWork {
   /** Returns whether a member last ran a release that knows no floors. That ends this member's floor, too. */
   #hasEarlierRelease(): boolean {
     const { store, emit } = this.#context;
-    // A member that this one has never met has no session.
-    const earlier = store.identity.members.find((member) => {
-      const session = store.peers.get(member)?.session ?? '';
-      return session !== '' && !speaksVersion6(session);
-    });
+    const earlier = memberWithout(speaksVersion6, store);
     if (earlier === undefined) return false;
     this.child.send({ type: 'OUTBID' });
     if (this.#isDue && !this.#hasReportedEarlier) {
