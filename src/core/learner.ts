@@ -1,10 +1,17 @@
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opening, Reply } from '../protocol/messages.ts';
-import type { Decision } from '../protocol/register.ts';
+import { type Decision, isOfEpochs } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
+import type { Tasks } from './proposer/tasks.ts';
 
-type OnDecided = (name: string, decision: Decision) => void;
+/** The parts of a member that wait for decisions. */
+export interface Awaiting {
+  /** Answers the writers and readers of a register. */
+  readonly tasks: Pick<Tasks, 'onDecided'>;
+  /** Gets only the registers of epochs: see `members/change/reconfiguration.ts`. */
+  readonly reconfiguration: { onDecided(name: string, decision: Decision): void };
+}
 
 /**
  * The learner of a member (Paxos Made Simple §2.3). It passes decisions to the tasks that wait for them,
@@ -16,14 +23,17 @@ export class Learner {
   readonly #context: MemberContext;
   readonly #decisions: DecisionCache;
   readonly #openings: OpeningLearner;
-  readonly #onDecided: OnDecided;
+  #awaiting: Awaiting | undefined;
 
-  /** @param onDecided called for each decision that this member learns. */
-  constructor(context: MemberContext, decisions: DecisionCache, onDecided: OnDecided) {
-    this.#onDecided = onDecided;
+  constructor(context: MemberContext, decisions: DecisionCache) {
     this.#context = context;
     this.#openings = context.rules.newLearner();
     this.#decisions = decisions;
+  }
+
+  /** Adds the parts that wait for decisions, which need this object to be built. Called once, before the member starts. */
+  deliverTo(awaiting: Awaiting): void {
+    this.#awaiting = awaiting;
   }
 
   /**
@@ -33,7 +43,8 @@ export class Learner {
   learn(decides: readonly Decide[]): void {
     for (const { name, decision } of decides) {
       this.#decisions.assertConsistent(name, decision);
-      this.#onDecided(name, decision);
+      this.#awaiting?.tasks.onDecided(name, decision);
+      if (isOfEpochs(name)) this.#awaiting?.reconfiguration.onDecided(name, decision);
     }
   }
 

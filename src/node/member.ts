@@ -28,7 +28,6 @@ import { formatBallot } from '../protocol/ballot.ts';
 import { type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
 import { isFloor } from '../protocol/floor.ts';
 import { InvariantError } from '../protocol/invariant.ts';
-import { isOfEpochs } from '../protocol/register.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { MarkMover } from '../retire/mark-mover.ts';
 import { Retirer } from '../retire/retirer.ts';
@@ -91,10 +90,7 @@ export class Member {
     const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers);
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
-    const learner = new Learner(context, decisions, (name, decision) => {
-      this.#tasks.onDecided(name, decision);
-      if (isOfEpochs(name)) this.#reconfiguration.onDecided(name, decision);
-    });
+    const learner = new Learner(context, decisions);
     const acceptor = new Acceptor(context, learner, () => {
       context.reach?.('erasing: rule applied');
       decisions.clear();
@@ -113,6 +109,7 @@ export class Member {
       { peers, presence, inCharge, acceptor, proposer, tasks, reader, catchUp, sourceOf, linkTo },
       before === undefined ? undefined : before.#reconfiguration,
     );
+    learner.deliverTo({ tasks, reconfiguration });
     const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
     this.#router = new Router(context, parts, inOrder[0]);
 

@@ -3,6 +3,7 @@ import { DecisionCache } from '../../src/core/decision-cache.ts';
 import { Learner } from '../../src/core/learner.ts';
 import { seriesOf } from '../../src/protocol/learner.ts';
 import type { Opening, Reply } from '../../src/protocol/messages.ts';
+import { registerOfEpoch } from '../../src/protocol/register.ts';
 import { contextOf } from '../support/member/context.ts';
 import { VOTED } from '../support/member/test-store.ts';
 import { ballotOf, decide, NAME, proposal } from '../support/paxos.ts';
@@ -17,9 +18,14 @@ function world() {
   for (const { name } of writes) store.registersHeld.set(name, VOTED);
   const decisions = new DecisionCache(10_000);
   const learned: string[] = [];
-  const learner = new Learner(context, decisions, (name) => learned.push(name));
+  const ofEpochs: string[] = [];
+  const learner = new Learner(context, decisions);
+  learner.deliverTo({
+    tasks: { onDecided: (name) => learned.push(name) },
+    reconfiguration: { onDecided: (name) => ofEpochs.push(name) },
+  });
   learner.onOpening(OPENING);
-  return { store, decisions, learner, learned };
+  return { store, decisions, learner, learned, ofEpochs };
 }
 
 describe.each<[string, (learner: Learner, replies: readonly Reply[]) => unknown]>([
@@ -52,4 +58,11 @@ test('a decision that contradicts a known one stops the member before anybody is
   learner.learn([decide('2/n2/1', 'v')]);
   expect(() => learner.learn([decide('2/n2/1', 'w')])).toThrow('decided twice');
   expect(learned).toEqual([NAME]);
+});
+
+test('tasks get every decision, and a change of members only those of epochs', () => {
+  const { learner, learned, ofEpochs } = world();
+  const epoch = registerOfEpoch(1);
+  learner.learn([decide('1/n1/1', 'v'), { ...decide('1/n1/1', 'v'), name: epoch }]);
+  expect([learned, ofEpochs]).toEqual([[NAME, epoch], [epoch]]);
 });

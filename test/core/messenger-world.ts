@@ -39,7 +39,11 @@ export function world({ self = 'n2', isAdmitted = true, enrolled = true, payload
   const peers = new Peers(context, () => undefined);
   const presence = new PrefixWatch(context, peers);
   const learned: string[] = [];
-  const learner = new Learner(context, new DecisionCache(1_000_000), (name) => learned.push(name));
+  const learner = new Learner(context, new DecisionCache(1_000_000));
+  learner.deliverTo({
+    tasks: { onDecided: (name) => learned.push(name) },
+    reconfiguration: { onDecided: () => undefined },
+  });
   const jobs: Job[] = [];
   class Asked extends Acceptor {
     override ask(job: Job): boolean {

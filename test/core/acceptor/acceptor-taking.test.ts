@@ -26,7 +26,7 @@ test('decisions that find the inbox full are taken later, and once', async () =>
 test('the member hears of each save that applies a rule of retirement, and of no other', async () => {
   const { context } = contextOf();
   const onRetired = vi.fn();
-  const acceptor = new Acceptor(context, new Learner(context, new DecisionCache(1_000), () => undefined), onRetired);
+  const acceptor = new Acceptor(context, new Learner(context, new DecisionCache(1_000)), onRetired);
   live(context, acceptor.child);
   const decision = { ...DECISION, proposal: { opId: 'op', value: encodeEntry([{ kind: 'name', name: 'gone' }]) } };
   await acceptor.take([{ type: 'decide', name: 'a', decision }]);

@@ -35,7 +35,7 @@ export function world({ queueMax = 100, bytesMax = 1_000, batchRequestsMax = 100
     },
   });
   const { context, store, clock, events, failures } = around;
-  const learner = new Learner(context, new DecisionCache(1_000), () => undefined);
+  const learner = new Learner(context, new DecisionCache(1_000));
   const acceptor = new Acceptor(context, learner);
   const states = live(context, acceptor.child);
   const replies: Reply[][] = [];

@@ -117,7 +117,7 @@ async function partsOf(history: readonly Event[], rules: Partial<Rules>): Promis
 
 async function run(history: readonly Event[], rules: Partial<Rules>) {
   const { context, store } = contextOf({ rules });
-  const learner = new Learner(context, new DecisionCache(1_000), () => undefined);
+  const learner = new Learner(context, new DecisionCache(1_000));
   const acceptor = new Acceptor(context, learner);
   live(context, acceptor.child);
   const ends = [acceptor.journalEnd];
