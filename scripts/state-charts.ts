@@ -6,8 +6,8 @@ import { memberMachine } from '../src/core/member-machine.ts';
 import { proposerMachine } from '../src/core/proposer/proposer-machine.ts';
 import { readerMachine } from '../src/core/reader/reader-machine.ts';
 import { reconfigurationMachine } from '../src/members/change/reconfiguration-machine.ts';
+import { floorRaiserMachine } from '../src/members/charge/floor-raiser-machine.ts';
 import { inChargeMachine } from '../src/members/charge/in-charge-machine.ts';
-import { takeoverMachine } from '../src/members/charge/takeover-machine.ts';
 import { processMachine } from '../src/node/process-machine.ts';
 import { wrapped } from './api/docstring.ts';
 import { acceptorChart, merged, roundChart } from './paper-charts.ts';
@@ -21,7 +21,7 @@ const CHARTS: readonly (readonly [title: string, text: string, machine: AnyState
     'The member in charge subscribes to the subjects of writes, so NATS routes them to it.',
     inChargeMachine,
   ],
-  ['Takeover', 'It regains one round trip while the home is away, and after its return.', takeoverMachine],
+  ['Raising the floor', 'It regains one round trip while the home is away, and after its return.', floorRaiserMachine],
   [
     'Reconfiguration',
     'It takes the member from one epoch to the next, when the members change.',

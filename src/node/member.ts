@@ -16,9 +16,9 @@ import { Requests } from '../core/requests.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
 import type { Source } from '../follow/source.ts';
 import { Reconfiguration } from '../members/change/reconfiguration.ts';
+import { FloorRaiser } from '../members/charge/floor-raiser.ts';
 import { Homecoming } from '../members/charge/homecoming.ts';
 import { InCharge } from '../members/charge/in-charge.ts';
-import { Takeover } from '../members/charge/takeover.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { type Load, statusOf } from '../observe/health.ts';
@@ -60,7 +60,7 @@ export class Member {
   readonly #inCharge: InCharge;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
-  readonly #takeover: Takeover;
+  readonly #floorRaiser: FloorRaiser;
   readonly #homecoming: Homecoming;
   readonly #retirer: Retirer;
   readonly #markMover: MarkMover;
@@ -113,7 +113,7 @@ export class Member {
     const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
     this.#router = new Router(context, parts, inOrder[0]);
 
-    this.#takeover = new Takeover(context, { peers, acceptor, proposer, journals: journals.forFloor });
+    this.#floorRaiser = new FloorRaiser(context, { peers, acceptor, proposer, journals: journals.forFloor });
     this.#homecoming = new Homecoming(
       context,
       { peers, inCharge, catchUp, sourceOf: journals.admittedSourceOf },
@@ -123,7 +123,7 @@ export class Member {
     this.#retirer = new Retirer(context, ruleLog);
     this.#markMover = new MarkMover(context, ruleLog, inCharge);
 
-    this.#life.add(acceptor.child, this.#takeover.child, inCharge.child, reconfiguration.child);
+    this.#life.add(acceptor.child, this.#floorRaiser.child, inCharge.child, reconfiguration.child);
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;
@@ -289,7 +289,7 @@ export class Member {
     if (isServing) this.#presence.serve();
     if (event.type === 'charge') {
       this.#isKnownInCharge = event.takesWrites;
-      this.#takeover.onCharge(event.takesWrites);
+      this.#floorRaiser.onCharge(event.takesWrites);
     }
     this.#listeners.emit(event);
     if (!isServing || this.#context.isObserver) return;

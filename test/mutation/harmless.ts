@@ -301,8 +301,8 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'names.length === 0 ⟶ false'],
     ],
   },
-  'members/charge/takeover.ts': {
-    'Takeover.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
+  'members/charge/floor-raiser.ts': {
+    'FloorRaiser.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
   },
   'retire/entry-draft.ts': {
     'EntryDraft.#rulesOf': [

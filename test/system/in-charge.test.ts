@@ -9,7 +9,7 @@ let cluster: Cluster;
 let client: NatsConnection;
 
 beforeAll(async () => {
-  // Without floors, the ballot of a write shows who decided it. takeover.test.ts has floors.
+  // Without floors, the ballot of a write shows who decided it. floors.test.ts has floors.
   vi.stubEnv('STELE_SETTING', 'homeAwayMs=0');
   cluster = await startCluster();
   client = await connect({ servers: cluster.url, maxReconnectAttempts: -1 });

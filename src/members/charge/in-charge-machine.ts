@@ -35,7 +35,7 @@ export type InChargeEvent =
   /** This member is about to stop, and waits for another one to take the writes. */
   | { type: 'HAND_OVER' }
   /** Another member has said that it takes the writes. */
-  | { type: 'TAKEN_OVER' }
+  | { type: 'WRITES_TAKEN' }
   /** This member leaves the writes to others for good. */
   | { type: 'LEAVING' };
 
@@ -97,7 +97,7 @@ export const inChargeMachine = setup({
     handingOver: {
       description: 'The member is about to stop. It takes the writes until another member does.',
       entry: enter('handingOver'),
-      on: { TAKEN_OVER: 'left' },
+      on: { WRITES_TAKEN: 'left' },
       after: { handOverTimeout: 'left' },
     },
     left: { description: 'The member has left the writes to others.', entry: enter('left') },

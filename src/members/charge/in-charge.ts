@@ -128,7 +128,7 @@ export class InCharge {
       return;
     }
     this.#onCharge(message.sender.member, message.hasWriter);
-    if (message.hasWriter && this.#state === 'handingOver') this.child.send({ type: 'TAKEN_OVER' });
+    if (message.hasWriter && this.#state === 'handingOver') this.child.send({ type: 'WRITES_TAKEN' });
     if (!message.hasWriter && this.takesWrites) respond(this.#chargeMessage());
   }
 
@@ -216,7 +216,7 @@ export class InCharge {
     const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
       if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
-      this.child.send({ type: 'TAKEN_OVER' });
+      this.child.send({ type: 'WRITES_TAKEN' });
     });
     this.#questions.add(stop);
   }

@@ -39,8 +39,8 @@ test('another member takes them while nobody ahead of it does, and hears it once
 });
 
 test('a member that hands the writes over keeps them until another one takes them', () => {
-  expect(takes(true, ['SERVING', 'TAKEN_OVER', 'HAND_OVER', 'CUT_OFF'])).toEqual([true]);
-  expect(takes(false, ['SERVING', 'AHEAD_GONE', 'HAND_OVER', 'TAKEN_OVER', 'AHEAD_GONE'])).toEqual([true, false]);
+  expect(takes(true, ['SERVING', 'WRITES_TAKEN', 'HAND_OVER', 'CUT_OFF'])).toEqual([true]);
+  expect(takes(false, ['SERVING', 'AHEAD_GONE', 'HAND_OVER', 'WRITES_TAKEN', 'AHEAD_GONE'])).toEqual([true, false]);
 });
 
 test('a member that does not serve yet, or has left, never takes them', () => {

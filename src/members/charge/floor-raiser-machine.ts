@@ -1,7 +1,7 @@
 import { setup } from 'xstate';
 
-/** The work behind a takeover. The machine decides the order. */
-export interface TakeoverWork {
+/** The work of raising the floor. The machine decides the order. */
+export interface FloorRaiserWork {
   /** The random time that an outbid member waits, so that two members in charge do not keep outbidding each other. */
   readonly pauseMs: number;
   /** Starts to ask the members for their floors. `DUE` follows once this member should raise them. */
@@ -14,7 +14,7 @@ export interface TakeoverWork {
   abandon(): void;
 }
 
-export type TakeoverEvent =
+export type FloorRaiserEvent =
   /** This member takes the clients' writes. */
   | { type: 'IN_CHARGE' }
   /** This member takes them no more. */
@@ -30,11 +30,11 @@ export type TakeoverEvent =
  * Regains one round trip for the member in charge, by running phase 1 once for all registers: see `protocol/floor.ts`.
  * Writes go on with both phases in every state but `opening`, and no member loses its vote.
  */
-export const takeoverMachine = setup({
+export const floorRaiserMachine = setup({
   types: {
-    context: {} as { readonly work: TakeoverWork },
-    events: {} as TakeoverEvent,
-    input: {} as { readonly work: TakeoverWork },
+    context: {} as { readonly work: FloorRaiserWork },
+    events: {} as FloorRaiserEvent,
+    input: {} as { readonly work: FloorRaiserWork },
   },
   actions: {
     watch: ({ context }) => context.work.watch(),
@@ -44,7 +44,7 @@ export const takeoverMachine = setup({
   },
   delays: { pause: ({ context }) => context.work.pauseMs },
 }).createMachine({
-  id: 'takeover',
+  id: 'floorRaiser',
   context: ({ input }) => input,
   initial: 'idle',
   on: { RELIEVED: { target: '.idle', actions: 'abandon' } },

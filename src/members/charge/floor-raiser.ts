@@ -11,9 +11,9 @@ import { type FloorReport, isFloor, speaksVersion6 } from '../../protocol/floor.
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
-import { type TakeoverEvent, type TakeoverWork, takeoverMachine } from './takeover-machine.ts';
+import { type FloorRaiserEvent, type FloorRaiserWork, floorRaiserMachine } from './floor-raiser-machine.ts';
 
-export interface TakeoverParts {
+export interface FloorRaiserParts {
   readonly peers: Pick<Hearing, 'trusts'>;
   readonly acceptor: Pick<Acceptor, 'raiseFloor'>;
   readonly proposer: Pick<Proposer, 'floor' | 'noteFloor' | 'newFloor' | 'openAt' | 'stopOpening'>;
@@ -32,20 +32,20 @@ interface Attempt {
  * every heartbeat it sends all members its ballot, or asks for their floors if it has none. That repeats a lost
  * request, raises the floor of a member that was down, and finds a rival.
  */
-export class Takeover implements TakeoverWork {
-  readonly child: Child<TakeoverEvent>;
+export class FloorRaiser implements FloorRaiserWork {
+  readonly child: Child<FloorRaiserEvent>;
   readonly #context: MemberContext;
-  readonly #parts: TakeoverParts;
+  readonly #parts: FloorRaiserParts;
   #attempt: Attempt | undefined;
   #inChargeSinceMs = 0;
   #hasReportedEarlier = false;
   /** The time in which answers to the latest request count. The next request ends it. */
   #request: Lifetime | undefined;
 
-  constructor(context: MemberContext, parts: TakeoverParts) {
+  constructor(context: MemberContext, parts: FloorRaiserParts) {
     this.#context = context;
     this.#parts = parts;
-    this.child = new Child('takeover', takeoverMachine, { work: this });
+    this.child = new Child('floorRaiser', floorRaiserMachine, { work: this });
     context.lifetime.onEnd(() => this.abandon());
   }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Takeover } from '../../../src/members/charge/takeover.ts';
+import { FloorRaiser } from '../../../src/members/charge/floor-raiser.ts';
 import { type Ballot, higherBallot, NO_BALLOT } from '../../../src/protocol/ballot.ts';
 import type { FloorReport } from '../../../src/protocol/floor.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
@@ -38,7 +38,7 @@ async function world() {
       proposer.opensAt = undefined;
     },
   };
-  const takeover = new Takeover(context, {
+  const floorRaiser = new FloorRaiser(context, {
     peers: { trusts: ({ member }) => member !== 'stranger' },
     acceptor: { raiseFloor: (_, __, respond) => ownReports.push(respond) },
     proposer,
@@ -47,7 +47,7 @@ async function world() {
         new Promise((end, fail) => readings.push({ member, commit, isNeeded, end, fail })),
     },
   });
-  const states = live(context, takeover.child);
+  const states = live(context, floorRaiser.child);
   /** Some members answer the latest request. */
   const report = (floor: Ballot, ...members: string[]) => {
     for (const member of members) {
@@ -59,10 +59,10 @@ async function world() {
     for (const { end } of readings.splice(0)) end(isRead);
     await settled();
   };
-  takeover.onCharge(true);
+  floorRaiser.onCharge(true);
   await clock.pass(1);
-  const state = () => states().takeover;
-  return { takeover, clock, store, asked, failures, ownReports, readings, proposer, state, report, finishReading };
+  const state = () => states().floorRaiser;
+  return { floorRaiser, clock, store, asked, failures, ownReports, readings, proposer, state, report, finishReading };
 }
 
 /** The same stand-in, once it has asked the members to raise their floors to `FLOOR`. */
@@ -144,9 +144,9 @@ test('the report of the own acceptor on an earlier request is ignored', async ()
 });
 
 test('a member that gives up the writes without an attempt leaves its openings alone', async () => {
-  const { takeover, proposer } = await world();
+  const { floorRaiser, proposer } = await world();
   proposer.opensAt = ballotOf(0, 'n2');
-  takeover.onCharge(false);
+  floorRaiser.onCharge(false);
   expect(proposer.opensAt).toEqual(ballotOf(0, 'n2'));
 });
 
