@@ -109,7 +109,7 @@ export function isAtOwnFloor(
  * @param standsInMs how long it has taken the writes without a break.
  * @param homeAwayMs the time that the home has to come back; 0 if a stand-in never raises the floor.
  */
-export function mustTakeOver(standsInMs: number, homeAwayMs: number): boolean {
+export function mustRaiseFloor(standsInMs: number, homeAwayMs: number): boolean {
   return homeAwayMs > 0 && standsInMs >= homeAwayMs;
 }
 

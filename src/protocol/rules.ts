@@ -21,7 +21,7 @@ import {
   isOutbid,
   journalEndFor,
   journalsToOpen,
-  mustTakeOver,
+  mustRaiseFloor,
   onRaise,
   onReserve,
   rejectionByFloor,
@@ -143,7 +143,7 @@ export const RULES = Object.freeze({
   /** In charge. */
   mayTakeWrites,
   mustStandIn,
-  mustTakeOver,
+  mustRaiseFloor,
   isFar,
   /** Outcomes for clients. */
   outcomeOf,

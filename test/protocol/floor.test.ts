@@ -4,7 +4,7 @@ import {
   isAtOwnFloor,
   isOutbid,
   journalEndFor,
-  mustTakeOver,
+  mustRaiseFloor,
   onRaise,
   onReserve,
   rejectionByFloor,
@@ -87,7 +87,7 @@ describe('a member that raises the floor', () => {
     [3_000, 3_000, true],
     [Number.MAX_SAFE_INTEGER, 0, false],
   ])('does so after %d ms, where the home has %d ms to come back: %s', (standsInMs, homeAwayMs, expected) => {
-    expect(mustTakeOver(standsInMs, homeAwayMs)).toBe(expected);
+    expect(mustRaiseFloor(standsInMs, homeAwayMs)).toBe(expected);
   });
 });
 

@@ -85,13 +85,13 @@ export class Charges {
     const deputy = this.#deputy;
     home.vanish();
     // The members may have much to compare first.
-    const takeOverMs = options.settings.homeAwayMs + COMPARE_MAX_MS;
-    if (!(await timeline.pass(timeline.nowMs + takeOverMs, () => deputy.writesInOneRoundTrip))) {
+    const raiseMs = options.settings.homeAwayMs + COMPARE_MAX_MS;
+    if (!(await timeline.pass(timeline.nowMs + raiseMs, () => deputy.writesInOneRoundTrip))) {
       this.#violated(`${deputy.member} does not, although ${home.member} stays away`);
     }
     home.comeBack();
     await this.#expectInCharge(() => home, 'a home that has returned');
-    if (!(await timeline.pass(timeline.nowMs + takeOverMs, () => home.writesInOneRoundTrip))) {
+    if (!(await timeline.pass(timeline.nowMs + raiseMs, () => home.writesInOneRoundTrip))) {
       this.#violated(`${home.member} does not after its return`);
     }
     if (roster.epoch !== epoch) this.#violated(`the members changed ${roster.epoch - epoch} times for it`);

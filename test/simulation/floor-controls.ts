@@ -45,5 +45,5 @@ export const FLOOR_CONTROLS: readonly Control[] = [
     scenario: homeBelowItsOwnFloor,
     world,
   },
-  { name: 'a stand-in that never raises the floor', rules: { mustTakeOver: () => false }, world },
+  { name: 'a stand-in that never raises the floor', rules: { mustRaiseFloor: () => false }, world },
 ];

@@ -123,7 +123,7 @@ export class FloorRaiser implements FloorRaiserWork {
   get #isDue(): boolean {
     const { self, store, rules, clock, settings } = this.#context;
     if (rules.isHome(self, store.identity.members)) return isFloor(this.#parts.proposer.floor);
-    return rules.mustTakeOver(clock.now() - this.#inChargeSinceMs, settings.homeAwayMs);
+    return rules.mustRaiseFloor(clock.now() - this.#inChargeSinceMs, settings.homeAwayMs);
   }
 
   /** Reads the journal of a member that has promised the ballot. If that fails, its next answer starts it again. */

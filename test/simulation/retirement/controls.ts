@@ -6,8 +6,8 @@ import {
   allClocksJump,
   changeAfterAnErasure,
   crashWhileSavingARule,
+  erasureBeforeAFloor,
   erasureBeforeAnOpening,
-  erasureBeforeATakeover,
   erasureDuringATransfer,
   oneClockAhead,
   PADDED,
@@ -47,7 +47,7 @@ export const RETIREMENT_CONTROLS: readonly Control[] = [
   {
     name: 'a floor after a journal that leaves retired registers out, without its rules',
     rules: { mustTakeRules: () => false },
-    scenario: erasureBeforeATakeover,
+    scenario: erasureBeforeAFloor,
     world: { settings: { ...DEFAULT_SETTINGS, homeAwayMs: 500 } },
   },
   {

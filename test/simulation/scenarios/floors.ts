@@ -4,7 +4,7 @@ import type { Scenario, Scene } from '../scene.ts';
  * Scenarios about floors. n1 is the home, and n2 stands in for it.
  */
 
-function untilTakeover(scene: Scene): Promise<void> {
+function untilFloorRaised(scene: Scene): Promise<void> {
   return scene.until(() => scene.host('n2').writesInOneRoundTrip, 5_000);
 }
 
@@ -15,13 +15,13 @@ export const lateOpeningBelowTheFloor: Scenario = async (scene) => {
   const late = scene.hold({ from: 'n1', to: 'n3', kind: 'open' });
   await scene.write('n1', 'a', 'x');
   scene.host('n1').vanish();
-  await untilTakeover(scene);
+  await untilFloorRaised(scene);
   late.end();
   await scene.pass(50);
   await scene.write('n2', 'a', 'y');
 };
 
-/** The home and n3 choose a value, and the home dies before anybody knows. n2 takes over, and gets another value. */
+/** The home and n3 choose a value, and the home dies before anybody knows. n2 raises the floor, and gets another value. */
 function chosenWithoutTheStandIn(lost: 'pull' | 'query'): Scenario {
   return async (scene) => {
     await scene.start();
@@ -31,7 +31,7 @@ function chosenWithoutTheStandIn(lost: 'pull' | 'query'): Scenario {
     scene.lose({ kind: lost });
     await scene.write('n1', 'a', 'x');
     scene.host('n1').vanish();
-    await untilTakeover(scene);
+    await untilFloorRaised(scene);
     await scene.write('n2', 'a', 'y');
   };
 }
@@ -41,7 +41,7 @@ export const unreadJournal = chosenWithoutTheStandIn('pull');
 /** n2 reads the vote in the journal, and cannot settle it by a read. */
 export const undecidedVoteInAJournal = chosenWithoutTheStandIn('query');
 
-/** n3 alone has accepted a value, and n2 has read the register as empty, before n2 takes over with n3. */
+/** n3 alone has accepted a value, and n2 has read the register as empty, before n2 raises the floor with n3. */
 export const voteThatAReadFoundEmpty: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ to: 'n2', kind: 'open' });
@@ -55,7 +55,7 @@ export const voteThatAReadFoundEmpty: Scenario = async (scene) => {
   await scene.finish(write);
   await scene.pass(4_000);
   scene.host('n1').vanish();
-  await untilTakeover(scene);
+  await untilFloorRaised(scene);
   await scene.write('n2', 'a', 'y');
 };
 
@@ -64,7 +64,7 @@ export const homeBelowItsOwnFloor: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ kind: ['probe', 'charge', 'prepare'] });
   scene.lose({ from: 'n1', kind: 'raise' });
-  await untilTakeover(scene);
+  await untilFloorRaised(scene);
   // The first round would give the register a state at the home, so its disk is slow.
   scene.host('n1').disk.commitDelayMs = 5_000;
   await scene.write('n1', 'a', 'x');

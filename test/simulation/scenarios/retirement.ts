@@ -47,9 +47,9 @@ export const writeAtAMemberWithoutTheRule: Scenario = async (scene) => {
 };
 
 /** n3 erases a chosen value after it has promised the floor of n2, and before n2 reads its journal. */
-export const erasureBeforeATakeover: Scenario = async (scene) => {
+export const erasureBeforeAFloor: Scenario = async (scene) => {
   await scene.start();
-  const isTakenOver = () => scene.host('n2').writesInOneRoundTrip;
+  const hasRaisedFloor = () => scene.host('n2').writesInOneRoundTrip;
   scene.lose({ to: 'n2', kind: 'decide' });
   scene.lose({ from: 'n1', to: 'n2', kind: 'open' });
   const unheard = scene.lose({ from: 'n2', kind: 'pull' });
@@ -61,9 +61,9 @@ export const erasureBeforeATakeover: Scenario = async (scene) => {
   await fillAPage(scene, 'n3');
   void scene.beginRetire('n3', 'a');
   await scene.until(() => scene.host('n3').disk.erased.has('a'));
-  scene.lose({ to: 'n2', kind: 'pulled', when: isTakenOver });
+  scene.lose({ to: 'n2', kind: 'pulled', when: hasRaisedFloor });
   for (const interception of [unheard, pulls]) interception.end();
-  await scene.until(isTakenOver);
+  await scene.until(hasRaisedFloor);
   await scene.write('n2', 'a', 'y');
 };
 
