@@ -31,9 +31,9 @@ export function mutatedFiles(): readonly string[] {
  * @throws if `PARTS` names one that the file lacks.
  */
 export function selectedIn(path: string): readonly Declaration[] {
-  const [part = '', file = ''] = path.split('/');
+  const [part = '', ...below] = path.split('/');
   const all = declarationsIn(readFileSync(new URL(path, SRC), 'utf8'));
-  const names = PARTS[part]?.files?.[file];
+  const names = PARTS[part]?.files?.[below.join('/')];
   const missing = names?.filter((name) => !all.some((one) => one.name === name)) ?? [];
   if (missing.length > 0) throw new Error(`src/${path} has no ${missing.join(', ')}. Update test/mutation/parts.ts.`);
   return all.filter(({ name }) => names?.includes(name) ?? true);
