@@ -62,7 +62,20 @@ async function world() {
   floorRaiser.onCharge(true);
   await clock.pass(1);
   const state = () => states().floorRaiser;
-  return { floorRaiser, clock, store, asked, failures, ownReports, readings, proposer, state, report, finishReading };
+  return {
+    context,
+    floorRaiser,
+    clock,
+    store,
+    asked,
+    failures,
+    ownReports,
+    readings,
+    proposer,
+    state,
+    report,
+    finishReading,
+  };
 }
 
 /** The same stand-in, once it has asked the members to raise their floors to `FLOOR`. */
@@ -156,4 +169,16 @@ test('a failure of the store while a journal is read stops the member', async ()
   readings[0]?.fail(new Error('The disk failed.'));
   await settled();
   expect(failures).toEqual([new Error('The disk failed.')]);
+});
+
+test.each<[string, (made: Awaited<ReturnType<typeof world>>) => void]>([
+  ['gives up the writes', ({ floorRaiser }) => floorRaiser.onCharge(false)],
+  ['ends', ({ context }) => context.lifetime.end()],
+])('a member that %s gives up its floor, and asks no more', async (_, stop) => {
+  const made = await raising();
+  made.report(FLOOR, 'n2', 'n3');
+  await made.finishReading();
+  stop(made);
+  await made.clock.pass(2 * heartbeatMs);
+  expect([made.proposer.opensAt, made.asked.map(({ isStopped }) => isStopped)]).toEqual([undefined, [true, true]]);
 });
