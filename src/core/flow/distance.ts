@@ -31,9 +31,11 @@ const PHASE_TRIPS = 8;
 /** A phase may also take this many recent round trips to the farthest member, since nearer ones may be down. */
 const LATE_TRIPS = 3;
 
+type Timeouts = Pick<Settings, 'phaseTimeoutMs' | 'readGraceMs' | 'backoffMinMs' | 'backoffMaxMs'>;
+
 /** The distance to the other members, and the timeouts that follow from it. */
 export class Distance {
-  /** The settings for this distance. If members are far apart, timeouts and backoffs are longer. */
+  /** The settings for this distance. Timeouts and backoffs change with it, so read them at each use. */
   readonly settings: Settings;
   readonly #members: number;
   readonly #isFar: (roundTripMs: number) => boolean;
@@ -41,11 +43,28 @@ export class Distance {
   /** The minimum round-trip time of the nearest majority. */
   #toMajorityMs = 0;
   #recent: { readonly member: MemberId; readonly tookMs: number }[] = [];
-  readonly #given: Settings;
+  #timeouts: Timeouts;
+  readonly #given: Timeouts;
 
   /** @param members the size of the cluster. */
   constructor(members: number, isFar: (roundTripMs: number) => boolean, settings: Settings) {
-    this.settings = { ...settings };
+    const timeouts = () => this.#timeouts;
+    this.settings = {
+      ...settings,
+      get phaseTimeoutMs() {
+        return timeouts().phaseTimeoutMs;
+      },
+      get readGraceMs() {
+        return timeouts().readGraceMs;
+      },
+      get backoffMinMs() {
+        return timeouts().backoffMinMs;
+      },
+      get backoffMaxMs() {
+        return timeouts().backoffMaxMs;
+      },
+    };
+    this.#timeouts = settings;
     this.#given = settings;
     this.#members = members;
     this.#isFar = isFar;
@@ -82,7 +101,7 @@ export class Distance {
       backoffMinMs: Math.max(backoffMinMs, recentToMajorityMs),
       backoffMaxMs: Math.max(backoffMaxMs, tripsMs),
     };
-    Object.assign(this.settings, this.#isFar(recentToFarthestMs) ? far : this.#given);
+    this.#timeouts = this.#isFar(recentToFarthestMs) ? far : this.#given;
   }
 
   /** Returns the time of the slowest member in the nearest majority, of which this member is a part. */
