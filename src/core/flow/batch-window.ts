@@ -1,8 +1,10 @@
 import type { Clock } from '../../ports.ts';
+import type { Settings } from '../../settings.ts';
+import { Window } from '../../timing/window.ts';
 
 /*
- * Sizes batches as TCP sizes its congestion window. It measures how long each batch takes, and limits the registers in
- * the next one: the limit doubles after a full batch that was quick, and halves after a slow one.
+ * Limits the registers in a batch by how long the last ones took. A batch is quick if it takes less than a quarter of
+ * the phase timeout, and slow from half of it.
  *
  * A member that has just started is many times slower than it is a minute later. Batches of full size would outlast
  * their phase, and be proposed again while the first proposal is still in flight. A limit that is too low only costs
@@ -12,37 +14,33 @@ import type { Clock } from '../../ports.ts';
 /** The initial limit, and the lowest. */
 const REGISTERS_MIN = 128;
 
+interface BatchWindowContext {
+  readonly clock: Pick<Clock, 'now'>;
+  readonly settings: Pick<Settings, 'batchRegistersMax' | 'phaseTimeoutMs'>;
+}
+
 /** Adapts the size of batches to the speed of the members. */
 export class BatchWindow {
-  readonly #clock: Clock;
-  readonly #registersMax: number;
-  readonly #slowMs: number;
-  #limit: number;
+  readonly #context: BatchWindowContext;
+  readonly #window: Window;
 
-  /**
-   * @param registersMax the largest batch.
-   * @param slowMs the duration from which a batch counts as slow. A batch that takes less than half of it is quick.
-   */
-  constructor(clock: Clock, registersMax: number, slowMs: number) {
-    this.#clock = clock;
-    this.#registersMax = registersMax;
-    this.#slowMs = slowMs;
-    this.#limit = Math.min(REGISTERS_MIN, registersMax);
+  constructor(context: BatchWindowContext) {
+    this.#context = context;
+    this.#window = new Window({ min: REGISTERS_MIN, max: context.settings.batchRegistersMax });
   }
 
   /** The number of registers that the next batch may hold. */
   get batchRegistersMax(): number {
-    return this.#limit;
+    return this.#window.size;
   }
 
   /** Runs a batch, and learns from its duration. */
   async run(registers: number, batch: () => Promise<void>): Promise<void> {
-    const startedMs = this.#clock.now();
+    const { clock, settings } = this.#context;
+    const startedMs = clock.now();
     await batch();
-    const tookMs = this.#clock.now() - startedMs;
-    // Concurrent batches are slow for the same reason. Halving the limit for each of them would overreact.
-    if (tookMs >= this.#slowMs) this.#limit = Math.min(this.#limit, Math.max(REGISTERS_MIN, registers / 2));
-    else if (registers >= this.#limit && tookMs < this.#slowMs / 2)
-      this.#limit = Math.min(this.#registersMax, 2 * this.#limit);
+    const tookMs = clock.now() - startedMs;
+    if (tookMs >= settings.phaseTimeoutMs / 2) this.#window.onSlow(registers);
+    else if (tookMs < settings.phaseTimeoutMs / 4) this.#window.onQuick(registers);
   }
 }

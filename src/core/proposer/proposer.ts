@@ -38,7 +38,7 @@ export class Proposer {
   #isStopped = false;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, acceptor: { readonly floor: Ballot }) {
-    const { self, settings, transport, clock, store, rules } = context;
+    const { self, settings, transport, store, rules } = context;
     this.#context = context;
     this.#messenger = messenger;
     this.#learner = learner;
@@ -46,7 +46,7 @@ export class Proposer {
     if (rules.isHome(self, store.identity.members)) this.openAt(rules.openingBallot(self, store.identity.incarnation));
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
     this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
-    const batchWindow = new BatchWindow(clock, settings.batchRegistersMax, settings.phaseTimeoutMs / 2);
+    const batchWindow = new BatchWindow(context);
     this.#openings = new BatchQueue(
       openingLimits(settings, transport, batchWindow),
       (task) => task.bytes,

@@ -6,7 +6,10 @@ const SLOW_MS = 200;
 
 function world(registersMax = 2_048) {
   const clock = new ManualClock();
-  const batchWindow = new BatchWindow(clock, registersMax, SLOW_MS);
+  const batchWindow = new BatchWindow({
+    clock,
+    settings: { batchRegistersMax: registersMax, phaseTimeoutMs: 2 * SLOW_MS },
+  });
   /** Runs batches side by side, each with as many registers as it may have unless told otherwise. */
   const run = async (tookMs: number, batches = 1, registers = batchWindow.batchRegistersMax) => {
     const take = () => new Promise<void>((resolve) => clock.setTimeout(resolve, tookMs));
