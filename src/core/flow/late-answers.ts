@@ -1,5 +1,7 @@
 import type { Clock } from '../../ports.ts';
 import type { Reply, Request } from '../../protocol/messages.ts';
+import { OpenRequests } from '../../timing/open-requests.ts';
+import { RecentPeak } from '../../timing/recent-peak.ts';
 
 /*
  * Lengthens the phases of reads and rounds where large values cross a slow link.
@@ -12,37 +14,34 @@ import type { Reply, Request } from '../../protocol/messages.ts';
 
 /** Fewer bytes than this do not fill a link. Their answer was late for another reason. */
 const BYTES_MIN = 4_096;
-const PHASE_MS_MAX = 5_000;
-/** The estimate halves in this time. */
+/** A slower answer counts as this slow, so that no phase takes more than twice as long. */
+const ANSWER_MS_MAX = 2_500;
 const HALF_LIFE_MS = 10_000;
 /** The most ended phases whose answers are still measured. All phases behind a large answer time out with it. */
 const OVERDUE_MAX = 128;
 
 /** The answers that arrived after their phase had timed out. */
 export class LateAnswers {
-  readonly #clock: Clock;
-  readonly #overdue: (() => void)[] = [];
-  #latest = { phaseMs: 0, atMs: 0 };
+  readonly #overdue = new OpenRequests(OVERDUE_MAX);
+  readonly #slowest: RecentPeak;
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    this.#slowest = new RecentPeak(clock, HALF_LIFE_MS);
   }
 
   /** The time that a phase needs at least. Close to 0 unless an answer was late recently. */
   get phaseMs(): number {
-    const { phaseMs, atMs } = this.#latest;
-    return phaseMs / 2 ** (Math.max(0, this.#clock.now() - atMs) / HALF_LIFE_MS);
+    return this.#slowest.timeoutMs;
   }
 
   /** Goes on listening for the answers of a phase that has timed out. `stop` ends that. */
   listenOn(stop: () => void): void {
-    if (this.#overdue.push(stop) > OVERDUE_MAX) this.#overdue.shift()?.();
+    this.#overdue.add(stop);
   }
 
   /** Records a late answer, with the bytes of the values that crossed the link for it, in both directions. */
   note(bytes: number, tookMs: number): void {
-    if (!isLarge(bytes)) return;
-    this.#latest = { phaseMs: Math.max(this.phaseMs, Math.min(PHASE_MS_MAX, 2 * tookMs)), atMs: this.#clock.now() };
+    if (isLarge(bytes)) this.#slowest.note(Math.min(ANSWER_MS_MAX, tookMs));
   }
 }
 
