@@ -112,7 +112,7 @@ export function peerSource(
   { transport, clock, settings }: SourceContext,
   { member }: Pick<Replica, 'member'>,
   isWanted: (sender: Credentials) => boolean,
-  link = new Link(settings),
+  link = new Link({ clock, settings }),
 ): Source {
   return (pull) =>
     new Promise((resolve, reject) => {
@@ -128,14 +128,14 @@ export function peerSource(
       const ask = (attempt: number) => {
         clock.clearTimeout(timer);
         if (attempt === ATTEMPTS) {
-          end((stop) => link.listenOn(stop));
+          end((stop) => link.overdue.add(stop));
           return reject(new GoneError(member));
         }
         const askedMs = clock.now();
         const onAnswer = (answer: PeerMessage) => {
           if (answer.type !== 'pulled' || !isWanted(answer.sender)) return;
           link.note(bytesOf(answer), clock.now() - askedMs);
-          link.stopListening();
+          link.overdue.clear();
           end((stop) => stop());
           resolve(answer);
         };

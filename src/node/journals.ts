@@ -92,7 +92,7 @@ export class Journals {
       : this.#peerSource(replica, false);
 
   readonly linkTo = (member: MemberId): Link => {
-    const link = this.#links.get(member) ?? new Link(this.#context.settings);
+    const link = this.#links.get(member) ?? new Link(this.#context);
     this.#links.set(member, link);
     return link;
   };
