@@ -80,7 +80,8 @@ export class FloorJournals {
       after = page.next;
       this.#positions.set(storeId, after.commit);
       this.#context.reach?.('floor: page read');
-      if (page.end !== undefined) return after.commit >= end;
+      // The journal ends before the commit that its member reported.
+      if (page.end !== undefined) return false;
       // A member that is far behind leaves half of its time to the writes.
       if (2 * lacking > names.length) await new Promise((done) => clock.setTimeout(done, clock.now() - startedMs));
     }

@@ -119,9 +119,7 @@ export function peerSource(
       // A late answer to an earlier attempt is as good as one to the latest.
       const stops: (() => void)[] = [];
       let timer: unknown;
-      let isOver = false;
       const end = (onStop: (stop: () => void) => void) => {
-        isOver = true;
         clock.clearTimeout(timer);
         for (const stop of stops.splice(0)) onStop(stop);
       };
@@ -140,7 +138,6 @@ export function peerSource(
           resolve(answer);
         };
         const onNobody = () => {
-          if (isOver) return;
           end((stop) => stop());
           reject(new GoneError(member));
         };

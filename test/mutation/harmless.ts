@@ -98,9 +98,6 @@ export const HARMLESS: Reasons = {
     'Acceptor.load': [
       ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
     ],
-    'Acceptor.save': [
-      ['The machine asks `maySend` before the save only. After it, it always replies.', 'true ⟶ false'],
-    ],
     'Acceptor.reply': [['Every job has a list of replies.', '[] ⟶ ["Stryker was here"]']],
     namesIn: [
       [SHORTCUT, 'only !== undefined && jobs.length === 1 ⟶ false', 'only !== undefined ⟶ only === undefined'],
@@ -146,11 +143,6 @@ export const HARMLESS: Reasons = {
     'FloorJournals.#read': [
       [TYPE_ERROR, `'pull' ⟶ ""`],
       [WITH_VALUES, 'false ⟶ true'],
-      [
-        'The page after the end does not advance, so this second comparison is always false.',
-        'after.commit >= end ⟶ false',
-        'after.commit >= end ⟶ after.commit > end',
-      ],
       [
         'It only decides whether to pause between two pages.',
         '2 * lacking > names.length ⟶ true',

@@ -5,7 +5,7 @@ export interface AcceptorWork {
   readonly lingerMs: number;
   /** Takes the next batch from the inbox, loads its states and applies the rules. `DECIDED` follows. */
   load(): void;
-  /** Whether the replies may be sent now: the changes of the batch are on disk, or there are none. */
+  /** Whether the replies may be sent without a save, because the batch changes nothing. */
   readonly maySend: boolean;
   /** Saves the changes of the batch in one commit. `SAVED` follows. */
   save(): void;

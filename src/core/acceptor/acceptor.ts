@@ -15,10 +15,9 @@ import { type AcceptorEvent, type AcceptorWork, acceptorMachine } from './accept
 interface Batch {
   readonly jobs: readonly Job[];
   readonly ready: Ready;
-  isSaved: boolean;
 }
 
-const NO_BATCH: Batch = { jobs: [], ready: { save: [], answer: [] }, isSaved: false };
+const NO_BATCH: Batch = { jobs: [], ready: { save: [], answer: [] } };
 
 /** The acceptor of a member. Messages wait in its inbox, and its machine answers them in batches. */
 export class Acceptor implements AcceptorWork {
@@ -152,7 +151,7 @@ export class Acceptor implements AcceptorWork {
   }
 
   get maySend(): boolean {
-    return this.#context.rules.maySend(this.#batch.ready, this.#batch.isSaved);
+    return this.#context.rules.maySend(this.#batch.ready, false);
   }
 
   get hasUrgentJobs(): boolean {
@@ -186,7 +185,6 @@ export class Acceptor implements AcceptorWork {
     const { entries } = store.retired;
     this.#savingSinceMs = startedMs;
     store.save(batch.ready.save).then(() => {
-      batch.isSaved = true;
       this.#context.tracing?.onSaved(batch.ready.save);
       this.#savingSinceMs = undefined;
       // What a sealed store adopts can look like a vote on an opening in the same batch.
@@ -232,7 +230,7 @@ export class Acceptor implements AcceptorWork {
         jobs.map(({ requests }) => requests),
         this.#apply,
       );
-      this.#batch = { jobs, ready, isSaved: false };
+      this.#batch = { jobs, ready };
       this.child.send({ type: 'DECIDED' });
     } catch (cause) {
       this.#fail(cause);
