@@ -1,5 +1,6 @@
 import type { Ballot, MemberId } from '../../protocol/ballot.ts';
 import type { Opening, Write } from '../../protocol/messages.ts';
+import type { Cancel, Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import type { Messenger } from '../messenger.ts';
 
@@ -15,20 +16,21 @@ export class OpeningSeries {
    * silent, the others answer after `lingerMs` and replace it.
    */
   lastQuorum: readonly MemberId[] = [];
-  readonly #context: Pick<MemberContext, 'clock' | 'settings'>;
+  readonly #newsDelayMs: number;
+  readonly #lifetime: Lifetime;
   readonly #messenger: Pick<Messenger, 'sendChosenNotice'>;
   /** Openings whose writes were all chosen. The next opening reports them to the other members. */
   readonly #chosen: number[] = [];
-  #noticeTimer: unknown;
+  #cancelNotice: Cancel | undefined;
   #lastNumber = 0;
-  #isStopped = false;
 
   constructor(
-    context: Pick<MemberContext, 'clock' | 'settings'>,
+    { lifetime, settings }: Pick<MemberContext, 'lifetime' | 'settings'>,
     messenger: Pick<Messenger, 'sendChosenNotice'>,
     ballot: Ballot,
   ) {
-    this.#context = context;
+    this.#newsDelayMs = settings.newsDelayMs;
+    this.#lifetime = lifetime.child();
     this.#messenger = messenger;
     this.ballot = ballot;
   }
@@ -42,19 +44,16 @@ export class OpeningSeries {
 
   /** Records that all writes of an opening were chosen. */
   onChosen(number: number): void {
-    const { clock, settings } = this.#context;
-    if (this.#isStopped) return;
     if (this.#chosen.length === 0) {
-      clock.clearTimeout(this.#noticeTimer);
-      this.#noticeTimer = clock.setTimeout(() => this.#sendChosenNotice(), settings.newsDelayMs);
+      this.#cancelNotice?.();
+      this.#cancelNotice = this.#lifetime.after(this.#newsDelayMs, () => this.#sendChosenNotice());
     }
     this.#chosen.push(number);
   }
 
   /** Sends no more notices. The other members find those decisions when they compare journals. */
   stop(): void {
-    this.#isStopped = true;
-    this.#context.clock.clearTimeout(this.#noticeTimer);
+    this.#lifetime.end();
   }
 
   /** Reports openings as chosen in a message of its own, because no later opening carried them. */

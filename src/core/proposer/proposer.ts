@@ -3,6 +3,7 @@ import type { Decide, Write } from '../../protocol/messages.ts';
 import type { Round } from '../../protocol/proposer.ts';
 import { isOfEpochs, isOfSystem, type RegisterState } from '../../protocol/register.ts';
 import { OpenedNames } from '../../protocol/round-zero.ts';
+import type { Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { BatchWindow } from '../flow/batch-window.ts';
@@ -23,6 +24,7 @@ import type { Task } from './task.ts';
  */
 export class Proposer {
   readonly #context: MemberContext;
+  readonly #lifetime: Lifetime;
   readonly #messenger: Messenger;
   readonly #learner: Learner;
   readonly #ballots: BallotSource;
@@ -35,11 +37,12 @@ export class Proposer {
   #series: OpeningSeries | undefined;
   /** The highest floor that other members have reported, or that this one has asked for. */
   #reportedFloor = NO_BALLOT;
-  #isStopped = false;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, acceptor: { readonly floor: Ballot }) {
     const { self, settings, transport, store, rules } = context;
     this.#context = context;
+    this.#lifetime = context.lifetime.child();
+    this.#lifetime.onEnd(() => this.stopOpening());
     this.#messenger = messenger;
     this.#learner = learner;
     this.#acceptor = acceptor;
@@ -117,9 +120,9 @@ export class Proposer {
     return !this.#context.store.isSealed || isOfEpochs(name);
   }
 
+  /** Proposes nothing more, although the member still runs: its store is about to enter another epoch. */
   stop(): void {
-    this.#isStopped = true;
-    this.stopOpening();
+    this.#lifetime.end();
   }
 
   async #openBatch(tasks: readonly Task[]): Promise<void> {
@@ -186,7 +189,7 @@ export class Proposer {
   }
 
   #runOpening(series: OpeningSeries, tasks: ReadonlyMap<string, Task>, writes: readonly Write[]): Promise<void> {
-    if (this.#isStopped || this.#context.store.isSealed) return Promise.resolve();
+    if (this.#lifetime.hasEnded || this.#context.store.isSealed) return Promise.resolve();
     const worker = this.#freeWorker();
     const opening = series.next(writes);
     this.#unsavedOpenings.add(opening);
@@ -207,7 +210,7 @@ export class Proposer {
 
   #proposeBatch(all: readonly Task[]): Promise<void> {
     const tasks = new Map(all.filter(({ isDone }) => !isDone).map((task) => [task.name, task]));
-    if (tasks.size === 0 || this.#isStopped) return Promise.resolve();
+    if (tasks.size === 0 || this.#lifetime.hasEnded) return Promise.resolve();
     const { rules } = this.#context;
     const { floor } = this;
     const starts = Array.from(tasks.values(), (task) => {
