@@ -3,11 +3,13 @@ import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
+import type { Cancel, Lifetime } from '../timing/lifetime.ts';
+import { pauseAfter } from '../timing/share.ts';
 import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
 import { followsOf, GoneError, type Source } from './source.ts';
 
-/** The share of its time that a member spends on journals while it most likely lacks nothing. */
+/** The share of its time that a member spends on journals while it is unlikely to be behind. */
 const UNLIKELY_PERCENT = 2;
 /** The most consecutive requests in a step: for the page, for its states, and for the two phases of a read. */
 const QUESTIONS = 4;
@@ -25,8 +27,7 @@ interface CatchUpContext extends FollowerContext {
     readonly catchUpPercent: number;
   };
   readonly distance: { workMs(tookMs: number, member: MemberId, questions: number): number };
-  /** Stops the member, because its store failed or an invariant of the protocol broke. */
-  readonly fail: (cause: unknown) => void;
+  readonly lifetime: Lifetime;
 }
 
 export interface CatchUpParts {
@@ -39,7 +40,7 @@ export interface CatchUpParts {
   readonly mayFollow: () => boolean;
 }
 
-/** The distance of a member behind a peer. */
+/** How far a member is behind a peer. */
 export interface Behind {
   readonly member: MemberId;
   readonly commits: number;
@@ -60,24 +61,24 @@ export interface Behind {
 export class CatchUp {
   readonly #context: CatchUpContext;
   readonly #parts: CatchUpParts;
+  readonly #lifetime: Lifetime;
   readonly #journals = new Map<MemberId, PeerJournal>();
   /** The peers in whose journals a step is running. */
   readonly #busy = new Set<MemberId>();
   /** Starts the deadline of the step that this member waits for. */
   #limitWait: (() => void) | undefined;
-  #timer: unknown;
-  #isStopped = false;
   #isPaused = false;
-  /** Whether the timer for the next step is running. */
-  #isIdle = false;
+  /** Set between two steps. */
+  #cancelPause: Cancel | undefined;
   #hurriesUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: CatchUpContext, parts: CatchUpParts) {
     this.#context = context;
     this.#parts = parts;
+    this.#lifetime = context.lifetime.child();
   }
 
-  /** The distance of this member behind each peer that it hears. A peer is left out while that is not known. */
+  /** How far this member is behind each peer that it hears. A peer is left out while that is not known. */
   get behind(): readonly Behind[] {
     const up = this.#parts.up();
     return [...this.#journals].flatMap(([member, { behind }]) =>
@@ -85,7 +86,7 @@ export class CatchUp {
     );
   }
 
-  /** See `MemberStatus`. A decision is in some journal of every majority, so fewer journals show nothing. */
+  /** See `MemberStatus`. Null until the journals of a majority were read, because fewer may all lack a decision. */
   get behindMs(): number | null {
     const { clock, store } = this.#context;
     const agesMs = Array.from(this.#parts.up(), ([member, { storeId }]) => {
@@ -130,9 +131,9 @@ export class CatchUp {
     this.#isPaused = isPaused;
   }
 
+  /** Takes no more steps, although the member still runs: its store is about to enter another epoch. */
   stop(): void {
-    this.#isStopped = true;
-    this.#context.clock.clearTimeout(this.#timer);
+    this.#lifetime.end();
   }
 
   get #hurries(): boolean {
@@ -144,19 +145,16 @@ export class CatchUp {
   }
 
   #endPause(): void {
-    if (!this.#isIdle) return;
-    this.#context.clock.clearTimeout(this.#timer);
+    if (this.#cancelPause === undefined) return;
+    this.#cancelPause();
     this.#continueAfter(0);
   }
 
   #continueAfter(delayMs: number): void {
-    const { clock, fail } = this.#context;
-    if (this.#isStopped) return;
-    this.#isIdle = true;
-    this.#timer = clock.setTimeout(() => {
-      this.#isIdle = false;
-      this.#step().catch((cause: unknown) => this.#isStopped || fail(cause));
-    }, delayMs);
+    this.#cancelPause = this.#lifetime.after(delayMs, () => {
+      this.#cancelPause = undefined;
+      this.#lifetime.run(this.#step());
+    });
   }
 
   /** Takes one step in the journal of each peer, and then pauses in proportion. */
@@ -165,10 +163,11 @@ export class CatchUp {
     let workMs = 0;
     let percent = 0;
     for (const [member, { storeId, commits }] of this.#peersToFollow()) {
-      if (this.#isStopped) return;
+      if (this.#lifetime.hasEnded) return;
       if (this.#busy.has(member)) continue;
       const startedMs = clock.now();
-      // Values take longer than names. If this member's own link is the slow one, a second copy would only halve its rate.
+      // Wait longer for the only journal that values are copied from. If this member's own link is the slow one, copying
+      // from a second peer would only halve the rate of both.
       const isOnlyCopy = percent === 0 && this.#journalOf(member, storeId).isCopying;
       const patienceMs = isOnlyCopy ? this.#parts.linkTo(member).timeoutMs : HURRY_PATIENCE_MS;
       const further = await this.#waitFor(member, this.#follow(member, storeId, commits), patienceMs);
@@ -178,26 +177,25 @@ export class CatchUp {
       if (further > 0 && this.#journalOf(member, storeId).isCopying) break;
     }
     const idleMs = this.#hurries ? HURRY_PAUSE_MS : settings.heartbeatMs;
-    const pauseMs = percent === 0 ? idleMs : (workMs * (100 - percent)) / percent;
+    const pauseMs = percent === 0 ? idleMs : pauseAfter(workMs, percent);
     // Cap the pause: a suspension of the process counts as work, and would be multiplied.
     this.#continueAfter(Math.min(Math.max(1, pauseMs), settings.heartbeatMs));
   }
 
   /** Returns the result of a step in a journal. A hurrying member gets 0 after `patienceMs`, and the step goes on. */
   #waitFor(member: MemberId, step: Promise<number>, patienceMs: number): Promise<number> {
-    const { clock, fail } = this.#context;
     this.#busy.add(member);
     return new Promise((resolve) => {
-      let timer: unknown;
+      let cancel: Cancel | undefined;
       let isLate = false;
       const goOn = (further: number) => {
-        clock.clearTimeout(timer);
+        cancel?.();
         this.#limitWait = undefined;
         isLate = true;
         resolve(further);
       };
       this.#limitWait = () => {
-        timer ??= clock.setTimeout(() => goOn(0), patienceMs);
+        cancel ??= this.#lifetime.after(patienceMs, () => goOn(0));
       };
       if (this.#hurries) this.#limitWait();
       const onDone = (further: number) => {
@@ -205,7 +203,7 @@ export class CatchUp {
         if (!isLate) goOn(further);
         else if (further > 0) this.#endPause();
       };
-      step.then(onDone, (cause: unknown) => this.#isStopped || fail(cause));
+      this.#lifetime.run(step.then(onDone));
     });
   }
 

@@ -4,9 +4,13 @@ import type { Replica } from '../protocol/epochs.ts';
 import type { Reserve } from '../protocol/floor.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
+import { pauseAfter } from '../timing/share.ts';
 import { copyMarked, type Target } from './copy.ts';
 import { unretired } from './retired-source.ts';
 import { followedBy, GoneError, offerAt, type Source } from './source.ts';
+
+/** The share of its time that a member spends on a journal that is mostly new to it. The rest is left to the writes. */
+const BEHIND_PERCENT = 50;
 
 interface FloorJournalsContext {
   readonly store: Store;
@@ -82,8 +86,8 @@ export class FloorJournals {
       this.#context.reach?.('floor: page read');
       // The journal ends before the commit that its member reported.
       if (page.end !== undefined) return false;
-      // A member that is far behind leaves half of its time to the writes.
-      if (2 * lacking > names.length) await new Promise((done) => clock.setTimeout(done, clock.now() - startedMs));
+      const pauseMs = pauseAfter(clock.now() - startedMs, BEHIND_PERCENT);
+      if (2 * lacking > names.length) await new Promise((done) => clock.setTimeout(done, pauseMs));
     }
     return false;
   }

@@ -75,7 +75,6 @@ export class Journals {
 
   stop(): void {
     this.own.stop();
-    this.catchUp.stop();
     this.#barrier.stop();
   }
 
