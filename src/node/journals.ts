@@ -34,7 +34,6 @@ export class Journals {
   readonly catchUp: CatchUp;
   readonly forFloor: FloorJournals;
   readonly lister: Lister;
-  readonly #barrier: ListBarrier;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #take: (decides: readonly Decide[]) => Promise<void>;
@@ -69,13 +68,12 @@ export class Journals {
     this.forFloor = new FloorJournals(context, { sourceOf, follows: () => this.catchUp.follows, take, reserve });
     const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
     const follows = () => this.catchUp.follows;
-    this.#barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, follows });
-    this.lister = new Lister({ store, clock: context.clock, settings: context.settings, barrier: this.#barrier, read });
+    const barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, follows });
+    this.lister = new Lister({ store, clock: context.clock, settings: context.settings, barrier, read });
   }
 
   stop(): void {
     this.own.stop();
-    this.#barrier.stop();
   }
 
   /** Returns the journal of a store, whichever process runs it. */

@@ -2,25 +2,27 @@ import type { Follows } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { registerOfEpoch } from '../../protocol/register.ts';
+import type { Lifetime } from '../../timing/lifetime.ts';
+import { RecentPeak } from '../../timing/recent-peak.ts';
 import type { CatchUpParts } from '../catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import type { FollowerContext } from '../peer-journal.ts';
 import { PeerNames } from './peer-names.ts';
 
 /*
- * A request waits for the barrier for one operation timeout, or longer if the last barrier that passed took long: the
- * peers may be far away. If it times out, the work goes on while lists are asked for, and further requests wait only
+ * A request waits for the barrier for one operation timeout, or longer if a recent one took long to pass: the peers
+ * may be far away. If it times out, the work goes on while lists are asked for, and further requests wait only
  * briefly until that work ends, because another member may answer them sooner. None of this changes what is listed.
  */
 
 /** The longest wait, and the time for which journals are read after the last request, in operation timeouts. */
 const TIMEOUTS_MAX = 3;
 const BEHIND_WAIT_MS = 100;
+const HALF_LIFE_MS = 30_000;
 
 interface BarrierContext extends FollowerContext {
   readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
-  /** Stops the member, because its store failed or an invariant of the protocol broke. */
-  readonly fail: (cause: unknown) => void;
+  readonly lifetime: Lifetime;
 }
 
 interface BarrierParts extends Pick<CatchUpParts, 'up' | 'sourceOf'>, Pick<Target, 'take'> {
@@ -46,22 +48,22 @@ export class ListBarrier {
   #askedMs = Number.NEGATIVE_INFINITY;
   /** The number of calls that have timed out, and whose journals are still being read. */
   #overdue = 0;
-  #lastPassageMs = 0;
-  #isStopped = false;
+  readonly #slowestPassage: RecentPeak;
 
   constructor(context: BarrierContext, parts: BarrierParts) {
     this.#context = context;
     this.#parts = parts;
+    this.#slowestPassage = new RecentPeak(context.clock, HALF_LIFE_MS);
   }
 
   /** Waits for the barrier, for a limited time. The work that it has begun is not lost then. */
   wait(): Promise<BarrierResult> {
-    const { clock, settings, fail } = this.#context;
+    const { clock, settings, lifetime } = this.#context;
     const askedMs = clock.now();
     this.#askedMs = askedMs;
     const isBehind = this.#overdue > 0;
-    const { operationTimeoutMs } = settings;
-    const waitMs = Math.min(Math.max(operationTimeoutMs, 2 * this.#lastPassageMs), TIMEOUTS_MAX * operationTimeoutMs);
+    const waitMs = Math.max(settings.operationTimeoutMs, this.#slowestPassage.timeoutMs);
+    const passageMsMax = (TIMEOUTS_MAX * settings.operationTimeoutMs) / 2;
     return new Promise((resolve) => {
       let isOverdue = false;
       const onTimeout = () => {
@@ -70,22 +72,18 @@ export class ListBarrier {
         if (isOverdue) this.#overdue += 1;
         resolve({ type: this.#isAdvancing ? 'copying' : 'no-majority' });
       };
+      // This timer outlasts the member, so that the caller always gets an answer.
       const timer = clock.setTimeout(onTimeout, isBehind ? BEHIND_WAIT_MS : waitMs);
       const end = (result: BarrierResult) => {
         clock.clearTimeout(timer);
         if (isOverdue) this.#overdue -= 1;
-        if (result.type === 'passed') this.#lastPassageMs = clock.now() - askedMs;
+        if (result.type === 'passed') this.#slowestPassage.note(Math.min(passageMsMax, clock.now() - askedMs));
         resolve(result);
       };
-      this.#readMajority().then(end, (cause: unknown) => {
-        end({ type: 'no-majority' });
-        if (!this.#isStopped) fail(cause);
-      });
+      const passage = this.#readMajority();
+      passage.then(end, () => end({ type: 'no-majority' }));
+      lifetime.run(passage);
     });
-  }
-
-  stop(): void {
-    this.#isStopped = true;
   }
 
   get #isAdvancing(): boolean {
@@ -120,14 +118,14 @@ export class ListBarrier {
     const key = `${epoch} ${replica.storeId}`;
     const known = this.#peers.get(replica.member);
     if (known?.key === key) return known.names;
-    const { clock, settings } = this.#context;
+    const { clock, settings, lifetime } = this.#context;
     const { sourceOf, take, read, follows } = this.#parts;
     const names = new PeerNames(this.#context, {
       source: sourceOf(replica),
       take,
       read,
       follows: () => follows().find(({ storeId }) => storeId === replica.storeId),
-      isWanted: () => !this.#isStopped && clock.now() - this.#askedMs < TIMEOUTS_MAX * settings.operationTimeoutMs,
+      isWanted: () => !lifetime.hasEnded && clock.now() - this.#askedMs < TIMEOUTS_MAX * settings.operationTimeoutMs,
     });
     this.#peers.set(replica.member, { key, names });
     return names;

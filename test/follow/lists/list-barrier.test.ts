@@ -30,7 +30,7 @@ async function world(count: number, ...up: string[]) {
       follows: () => around.follows,
     },
   );
-  return { store, peers, clock, around, barrier };
+  return { store, peers, clock, around, barrier, lifetime: context.lifetime };
 }
 
 test('a list waits for the journals of a majority, and gets the undecided names of all of them', async () => {
@@ -79,7 +79,7 @@ test('the position in another journal skips nothing of this one', async () => {
 
 test('journals are read no further after a stop, or three timeouts after the last request', async () => {
   const stopped = await world(3, 'n2');
-  stopped.barrier.stop();
+  stopped.lifetime.end();
   expect(await stopped.barrier.wait()).toEqual(NO_MAJORITY);
   const { peers, clock, barrier } = await world(3, 'n2');
   clock.step(60_000);

@@ -11,6 +11,7 @@ import { type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts
 import { RULES } from '../../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
+import { Lifetime } from '../../../src/timing/lifetime.ts';
 import { ManualClock } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';
 
@@ -61,8 +62,9 @@ function startWorld(rules = RULES) {
       for (const answer of batch.splice(0)) answer(isLost);
     });
   };
+  const lifetime = new Lifetime(clock, (cause) => expect.unreachable(String(cause)));
   const barrier = new ListBarrier(
-    { store: own, clock, rules, settings: DEFAULT_SETTINGS, fail: (cause) => expect.unreachable(String(cause)) },
+    { store: own, clock, rules, settings: DEFAULT_SETTINGS, lifetime },
     {
       epoch: () => 0,
       up: () => new Map([['n2', { ...credentials(), enrolled: true }]]),
