@@ -13,6 +13,7 @@ import {
 import type { Respond, Store, Transport } from '../ports.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 import { PAGE_BYTES_MAX } from './link.ts';
 import type { PageFilter } from './source.ts';
 import { tablePageOf } from './table-page.ts';
@@ -36,6 +37,7 @@ interface PagesContext {
   /** Only a running member has these. */
   readonly wallClock?: () => number;
   readonly emit?: Emit;
+  readonly lifetime?: Pick<Lifetime, 'hasEnded'>;
   readonly fail: (cause: unknown) => void;
 }
 
@@ -45,7 +47,6 @@ export class JournalPages {
   readonly #acceptor: { readonly journalEnd: JournalEnd };
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
-  #isStopped = false;
   #hasReportedEarlier = false;
 
   constructor(context: PagesContext, acceptor: { readonly journalEnd: JournalEnd }) {
@@ -53,20 +54,16 @@ export class JournalPages {
     this.#acceptor = acceptor;
   }
 
-  /** Stops answering, because the store is about to close. */
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  /** Answers a peer or a tool. */
+  /** Answers a peer or a tool, unless the member has ended: its store is about to close. */
   pull(pull: Pull, respond: Respond): void {
-    if (this.#isStopped || this.#waiting >= WAITING_MAX) return;
+    const { lifetime, fail } = this.#context;
+    if (this.#waiting >= WAITING_MAX) return;
     this.#waiting += 1;
     this.#last = this.#last.then(async () => {
       try {
-        if (!this.#isStopped) this.#answer(pull, await this.read(pull), respond);
+        if (!lifetime?.hasEnded) this.#answer(pull, await this.read(pull), respond);
       } catch (cause) {
-        if (!this.#isStopped) this.#context.fail(cause);
+        if (!lifetime?.hasEnded) fail(cause);
       } finally {
         this.#waiting -= 1;
       }

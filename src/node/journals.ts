@@ -72,10 +72,6 @@ export class Journals {
     this.lister = new Lister({ store, clock: context.clock, settings: context.settings, barrier, read });
   }
 
-  stop(): void {
-    this.own.stop();
-  }
-
   /** Returns the journal of a store, whichever process runs it. */
   readonly sourceOf = (replica: Replica): Source => {
     if (replica.storeId === this.#context.store.identity.storeId) return (pull, filter) => this.own.read(pull, filter);

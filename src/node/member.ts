@@ -272,7 +272,7 @@ export class Member {
 
   async #shutDown(): Promise<boolean> {
     this.#context.lifetime.end();
-    for (const part of [this.#proposer, this.#journals, this.#reconfiguration]) part.stop();
+    this.#reconfiguration.stop();
     this.#presence.stop(this.#life.hasMoved);
     if (this.#life.hasMoved) return true;
     // Read the failure first. Work that is still running fails on the closed store, which must not count as one.

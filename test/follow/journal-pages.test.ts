@@ -19,7 +19,7 @@ async function pagesOf(commits: readonly (readonly string[])[], valueBytes: numb
     new Promise<Pulled>((resolve) =>
       pages.pull({ type: 'pull', after, withProposals }, (answer) => resolve(answer as Pulled)),
     );
-  return { pages, pull, store };
+  return { pages, pull, store, lifetime: context.lifetime };
 }
 
 test('pages go on where the last one ended, also within a commit, and fit into what NATS carries', async () => {
@@ -65,14 +65,14 @@ test("a member's page of names covers many large values, and several commits", a
 });
 
 test('more pulls than may wait are dropped, and none is answered once the member has left', async () => {
-  const { pages, pull } = await pagesOf([['a']], 1);
+  const { pages, pull, lifetime } = await pagesOf([['a']], 1);
   const anyPull = { type: 'pull', after: JOURNAL_START, withProposals: true } as const;
   let answers = 0;
   for (let sent = 0; sent < 100; sent += 1) pages.pull(anyPull, () => (answers += 1));
   await expect.poll(() => answers).toBe(16);
   await pull();
   pages.pull(anyPull, () => (answers += 1));
-  pages.stop();
+  lifetime.end();
   pages.pull(anyPull, () => (answers += 1));
   await new Promise(setImmediate);
   expect(answers).toBe(16);
