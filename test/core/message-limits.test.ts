@@ -6,7 +6,10 @@ import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 
-const BATCH_WINDOW = new BatchWindow(new ManualClock(), 100, 200);
+const BATCH_WINDOW = new BatchWindow({
+  clock: new ManualClock(),
+  settings: { ...DEFAULT_SETTINGS, batchRegistersMax: 100 },
+});
 
 test('a batch has no more bytes than is set, nor than one message carries now, with room for what is around it', () => {
   const transport = { payloadBytesMax: 1_048_576 };
