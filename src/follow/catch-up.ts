@@ -22,7 +22,6 @@ const HURRY_PATIENCE_MS = 100;
 
 interface CatchUpContext extends FollowerContext {
   readonly settings: {
-    readonly phaseTimeoutMs: number;
     readonly heartbeatMs: number;
     readonly catchUpPercent: number;
   };

@@ -2,7 +2,7 @@ import { JOURNAL_START, type JournalPosition, type Pulled } from '../formats/jou
 import type { Held } from '../protocol/epochs.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
-import { ReadWindow } from './read-window.ts';
+import type { ReadWindow } from './read-window.ts';
 import { GoneError, heldAt, offerOfMarks, type PageFilter, type Source } from './source.ts';
 
 export interface FollowerOptions {
@@ -16,10 +16,10 @@ export interface FollowerOptions {
   readonly target?: Target;
   /** Settles the registers that the journal does not mark as decided. Without it, they stay undecided. */
   readonly read?: QuorumRead | undefined;
+  /** Limits these reads. */
+  readonly window?: ReadWindow | undefined;
   /** Whether all pages include the proposals. Otherwise they do while the target lacks most of them. */
   readonly withProposals?: boolean;
-  /** Limits the reads in a step. The default does not grow. */
-  readonly window?: ReadWindow;
   readonly rules?: Pick<Rules, 'decisionIn'>;
 }
 
@@ -53,7 +53,6 @@ export class Follower {
   #next: JournalPosition | undefined;
   #unread: readonly string[] = [];
   readonly #undecided: Map<string, Undecided>;
-  readonly #window: ReadWindow;
   #lackedShare = 0;
 
   constructor(source: Source, options: FollowerOptions = {}) {
@@ -64,7 +63,6 @@ export class Follower {
     this.#undecided = new Map(
       options.undecided?.map((name) => [name, { after: options.settledCommit ?? 0, checks: 0 }]),
     );
-    this.#window = options.window ?? new ReadWindow();
   }
 
   /** The commit up to which the target has every register, except the undecided ones. */
@@ -146,8 +144,8 @@ export class Follower {
    */
   async recheckUndecided(): Promise<void> {
     if (this.#undecided.size === 0) return;
-    const { read, rules } = this.#options;
-    const checked = [...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#window.size);
+    const { window, rules } = this.#options;
+    const checked = [...this.#undecided].slice(0, window?.room ?? UNDECIDED_MAX);
     const offer = { names: checked.map(([name]) => name), statesOf: (names: readonly string[]) => this.#marked(names) };
     const unmarked = new Set((await copyMarked(offer, this.#target, rules)).unmarked);
     const due: string[] = [];
@@ -182,7 +180,7 @@ export class Follower {
   }
 
   async #readSome(): Promise<boolean> {
-    const some = this.#options.read === undefined ? this.#unread : this.#unread.slice(0, this.#window.size);
+    const some = this.#unread.slice(0, this.#options.window?.room);
     if (!(await this.#settle(some))) return false;
     this.#unread = this.#unread.slice(some.length);
     return true;
@@ -194,16 +192,15 @@ export class Follower {
    */
   async #settle(names: readonly string[]): Promise<boolean> {
     if (names.length === 0) return true;
-    const { read = (_, done) => done({ outcome: 'empty' }) } = this.#options;
-    const report = this.#window.begin(names.length);
-    const { undecided, failed } = await copyByReads(names, this.#target, read);
+    const { read = (_, done) => done({ outcome: 'empty' }), window } = this.#options;
+    const copy = () => copyByReads(names, this.#target, read);
+    const { undecided, failed } = await (window?.run(names.length, copy, (some) => some.failed.size === 0) ?? copy());
     const stillUndecided = new Set(undecided);
     for (const name of names) {
       if (stillUndecided.has(name))
         this.#undecided.set(name, this.#undecided.get(name) ?? { after: this.commit, checks: 0 });
       else if (!failed.has(name)) this.#undecided.delete(name);
     }
-    report(failed.size === 0);
     return failed.size === 0;
   }
 }

@@ -5,7 +5,7 @@ import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { QuorumRead } from './copy.ts';
 import { Follower } from './follower.ts';
-import { ReadWindow } from './read-window.ts';
+import type { ReadWindow } from './read-window.ts';
 import { unretired } from './retired-source.ts';
 import { SavedPosition } from './saved-position.ts';
 import type { Source } from './source.ts';
@@ -16,7 +16,6 @@ export interface FollowerContext {
   readonly clock: Clock;
   readonly rules: Rules;
   readonly reach?: Ports['reach'];
-  readonly settings: { readonly phaseTimeoutMs: number };
 }
 
 /** The store that follows a journal. */
@@ -28,6 +27,8 @@ export interface FollowingStore {
    * more.
    */
   readonly read?: QuorumRead | undefined;
+  /** Limits these reads. */
+  readonly window?: ReadWindow;
   /** Returns whether this member has all writes of some openings of the home as decided. */
   holds(incarnation: number, first: number, last: number): boolean;
 }
@@ -67,7 +68,7 @@ export class PeerJournal {
       const own = await store.load(names);
       return unretired(store, names).filter((name) => rules.mustTake(own.get(name)));
     };
-    const { take, read } = target;
+    const { take, read, window } = target;
     this.#context = context;
     this.replica = replica;
     this.#source = source;
@@ -76,7 +77,7 @@ export class PeerJournal {
       ...this.#saved.start,
       target: { lacking, take },
       read,
-      window: new ReadWindow(context),
+      window,
       rules,
     });
   }

@@ -1,17 +1,17 @@
 import type { Clock } from '../ports.ts';
+import { Window } from '../timing/window.ts';
 
 /*
- * Limits how many registers a copy or a list reads from all members at once.
+ * Limits how many registers a member reads from all members at once in the background: for its copies, its lists and the
+ * stream of decisions together.
  *
  * Each answer carries the value that its member holds, and the reader cannot know that size. If the answers do not
  * cross a link within a phase, none of the reads succeeds, and their repetitions keep the link full for everybody. So
- * the window starts small, like that of TCP. It doubles up to its usual size, halves after a failure, and grows by an
- * eighth after quick reads. It must outlive a failed attempt, or the next one repeats the mistake. If it is too small,
- * the work takes more round trips.
+ * the window starts small, doubles after reads that succeed within a phase timeout, and halves after others. If it is
+ * too small, the work takes more round trips.
  */
 
 const SIZE_INITIAL = 4;
-const SIZE_USUAL = 64;
 const SIZE_MAX = 2_048;
 
 interface WindowContext {
@@ -19,33 +19,39 @@ interface WindowContext {
   readonly settings: { readonly phaseTimeoutMs: number };
 }
 
-/** The number of reads in one step. */
+/** The budget of a member for background reads. */
 export class ReadWindow {
-  readonly #context: WindowContext | undefined;
-  #size: number;
-  #hasFailed = false;
+  readonly #context: WindowContext;
+  readonly #window = new Window({ initial: SIZE_INITIAL, max: SIZE_MAX });
+  #inFlight = 0;
 
-  /** @param context without it, the window starts at its usual size, and never grows. */
-  constructor(context?: WindowContext) {
+  constructor(context: WindowContext) {
     this.#context = context;
-    this.#size = context === undefined ? SIZE_USUAL : SIZE_INITIAL;
   }
 
-  get size(): number {
-    return this.#size;
+  /** The number of reads that a step may begin now. It is at least 1, so that no reader waits for another. */
+  get room(): number {
+    return Math.max(1, this.#window.size - this.#inFlight);
   }
 
-  /** Notes that some reads begin. The caller reports to the returned function whether all of them succeeded. */
-  begin(reads: number): (hasSucceeded: boolean) => void {
-    const context = this.#context;
-    const startedMs = context?.clock.now() ?? 0;
-    return (hasSucceeded) => {
-      this.#hasFailed ||= !hasSucceeded;
-      if (!hasSucceeded) this.#size = Math.max(1, Math.min(this.#size, reads) >> 1);
-      else if (!this.#hasFailed && this.#size < SIZE_USUAL) this.#size *= 2;
-      else if (context !== undefined && context.clock.now() - startedMs < context.settings.phaseTimeoutMs / 4) {
-        this.#size = Math.min(SIZE_MAX, this.#size + (this.#size >> 3) + 1);
-      }
-    };
+  /** Runs a step that makes some reads, and learns from its result and its duration. */
+  async run<Result>(
+    reads: number,
+    step: () => Promise<Result>,
+    hasSucceeded: (result: Result) => boolean,
+  ): Promise<Result> {
+    if (reads === 0) return await step();
+    const { clock, settings } = this.#context;
+    const startedMs = clock.now();
+    this.#inFlight += reads;
+    const used = this.#inFlight;
+    try {
+      const result = await step();
+      if (hasSucceeded(result) && clock.now() - startedMs < settings.phaseTimeoutMs) this.#window.onQuick(used);
+      else this.#window.onSlow(used);
+      return result;
+    } finally {
+      this.#inFlight -= reads;
+    }
   }
 }

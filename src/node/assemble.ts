@@ -5,7 +5,6 @@ import { createOpIds } from '../contract/op-ids.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
-import { ReadWindow } from '../follow/read-window.ts';
 import { sharedNow } from '../formats/trace.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
@@ -156,7 +155,9 @@ export async function assemble(
     stream,
     clock,
     read: (name, done) => member.read(name, done),
-    window: new ReadWindow({ clock, settings }),
+    get window() {
+      return member.current.readWindow;
+    },
     positions: machine.positions,
     isHome: () => isHome(id, store.identity.members),
   });

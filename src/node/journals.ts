@@ -9,6 +9,7 @@ import { JournalPages } from '../follow/journal-pages.ts';
 import { Link } from '../follow/link.ts';
 import { ListBarrier } from '../follow/lists/list-barrier.ts';
 import { Lister } from '../follow/lists/lister.ts';
+import { ReadWindow } from '../follow/read-window.ts';
 import { withRulesFirst } from '../follow/retired-source.ts';
 import { peerSource, type Source } from '../follow/source.ts';
 import type { Peers } from '../members/peers.ts';
@@ -34,6 +35,7 @@ export class Journals {
   readonly catchUp: CatchUp;
   readonly forFloor: FloorJournals;
   readonly lister: Lister;
+  readonly readWindow: ReadWindow;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #take: (decides: readonly Decide[]) => Promise<void>;
@@ -53,6 +55,8 @@ export class Journals {
     };
     this.#take = take;
     const read = reader.read.bind(reader);
+    const window = new ReadWindow(context);
+    this.readWindow = window;
     // Sealed members answer no read of an undecided register. It stays undecided, and is reported with the seal.
     const readUnlessSealed: QuorumRead = (name, done) =>
       store.isSealed ? done({ outcome: 'empty' }) : read(name, done);
@@ -61,15 +65,15 @@ export class Journals {
       up,
       sourceOf,
       linkTo: this.linkTo,
-      target: { take, holds, read: isNonVoter ? undefined : readUnlessSealed },
+      target: isNonVoter ? { take, holds } : { take, holds, read: readUnlessSealed, window },
       mayFollow: () => isNonVoter || (life.state === 'serving' && rules.mayServe(presence.clash !== null)),
     });
     const reserve = (requests: readonly Reserve[]) => acceptor.take(requests);
     this.forFloor = new FloorJournals(context, { sourceOf, follows: () => this.catchUp.follows, take, reserve });
     const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
     const follows = () => this.catchUp.follows;
-    const barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, follows });
-    this.lister = new Lister({ store, clock: context.clock, settings: context.settings, barrier, read });
+    const barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, window, follows });
+    this.lister = new Lister({ store, clock: context.clock, barrier, read, window });
   }
 
   /** Returns the journal of a store, whichever process runs it. */

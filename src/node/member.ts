@@ -14,6 +14,7 @@ import { Tasks } from '../core/proposer/tasks.ts';
 import { QuorumReader } from '../core/reader/reader.ts';
 import { Requests } from '../core/requests.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
+import type { ReadWindow } from '../follow/read-window.ts';
 import type { Source } from '../follow/source.ts';
 import { Reconfiguration } from '../members/change/reconfiguration.ts';
 import { FloorRaiser } from '../members/charge/floor-raiser.ts';
@@ -177,6 +178,10 @@ export class Member {
   /** The journal of this member. */
   get journal(): Source {
     return this.#journals.sourceOf(this.#context.store.identity);
+  }
+
+  get readWindow(): ReadWindow {
+    return this.#journals.readWindow;
   }
 
   get state(): MemberState {

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import type { QuorumRead, Target } from '../../src/follow/copy.ts';
 import { Follower } from '../../src/follow/follower.ts';
+import { ReadWindow } from '../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../src/follow/source.ts';
 import type { Decision } from '../../src/protocol/register.ts';
+import { contextOf } from '../support/member/context.ts';
 import { processOf } from '../support/member/process.ts';
 
 const DECISION: Decision = {
@@ -93,12 +95,12 @@ test('after reads have failed, it tries half as many as it did', async () => {
     reads += 1;
     done({ outcome: 'unavailable' });
   };
-  const follower = new Follower(onePage, { target: targetOf([]), read });
+  const follower = new Follower(onePage, { target: targetOf([]), read, window: new ReadWindow(contextOf().context) });
   const counts: number[] = [];
   for (let step = 0; step < 3; step += 1) {
     reads = 0;
     await follower.step();
     counts.push(reads);
   }
-  expect(counts).toEqual([12, 6, 3]);
+  expect(counts).toEqual([4, 2, 1]);
 });

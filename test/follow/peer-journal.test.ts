@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
 import { PeerJournal } from '../../src/follow/peer-journal.ts';
+import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
 import type { Decision } from '../../src/protocol/register.ts';
@@ -66,7 +67,7 @@ function following(
     for (const { name, decision } of decides)
       store.registersHeld.set(name, { promised: decision.ballot, accepted: decision, decided: true });
   };
-  const target = { take, read: isLearner ? undefined : read, holds: () => false };
+  const target = { take, holds: () => false, ...(!isLearner && { read, window: new ReadWindow(context) }) };
   const follower = new PeerJournal(context, { member: 'n2', storeId: 'disk' }, source, target);
   return { context, follower, store, decided, readNames };
 }
@@ -120,9 +121,9 @@ test('what a peer holds and nobody decided is no lag once its journal was gone t
 });
 
 test('steps grow among far members, also if the distance was measured after the journal was first followed', async () => {
-  const { context, follower, readNames } = following(1_000, { readMs: 150 });
+  const { context, follower, readNames } = following(1_000, { readMs: 500 });
   const step = () => follower.follow(1_000).then(() => readNames.splice(0).length);
-  for (const reads of [4, 8, 16, 32, 64, 64]) expect(await step()).toBe(reads);
+  for (const reads of [4, 2, 1, 1]) expect(await step()).toBe(reads);
   Object.assign(context.settings, { phaseTimeoutMs: 1_200 });
-  expect([await step(), await step()]).toEqual([64, 73]);
+  expect([await step(), await step(), await step()]).toEqual([1, 2, 4]);
 });

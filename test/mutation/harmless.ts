@@ -159,14 +159,10 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'this.#undecided.size === 0 ⟶ false'],
       [
         'It only limits how many registers are checked at a time. The others stay undecided.',
-        '[...this.#undecided].slice(0, read === undefined ? UNDECIDED_MAX : this.#window.size) ⟶ [...this.#undecided]',
-        'read === undefined ⟶ true',
-        'read === undefined ⟶ false',
-        'read === undefined ⟶ read !== undefined',
+        '[...this.#undecided].slice(0, window?.room ?? UNDECIDED_MAX) ⟶ [...this.#undecided]',
       ],
     ],
-    'Follower.#readSome': [['The same registers would take more steps.', 'this.#options.read === undefined ⟶ false']],
-    'Follower.#settle': [['Reading nothing would only widen the window of reads.', 'names.length === 0 ⟶ false']],
+    'Follower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
   },
   'follow/journal-pages.ts': {
     'JournalPages.#fill': [
@@ -211,7 +207,6 @@ export const HARMLESS: Reasons = {
   },
   'follow/source.ts': {
     peerSource: [
-      ['Ending a pull a second time does nothing.', 'true ⟶ false', 'isOver ⟶ false'],
       [
         'It only affects the size of later pages, and the time to wait for them.',
         'clock.now() - askedMs ⟶ clock.now() + askedMs',

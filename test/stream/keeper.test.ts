@@ -5,6 +5,7 @@ import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
+import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { StreamKeeper } from '../../src/stream/keeper.ts';
 import type { StreamPosition } from '../../src/stream/position.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
@@ -60,7 +61,7 @@ class World {
       setTimeout: this.clock.setTimeout.bind(this.clock),
       clearTimeout: this.clock.clearTimeout.bind(this.clock),
     };
-    const window = new ReadWindow();
+    const window = new ReadWindow({ clock, settings: DEFAULT_SETTINGS });
     const keeper = new StreamKeeper({ store, source, stream, clock, read, window, positions, isHome: () => isHome });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
     this.#keeper = keeper;
@@ -201,7 +202,7 @@ test('a check counts what the stream lacks, and publishes it only for a repair',
   const keeper = new StreamKeeper({
     ...world,
     read: (name, done) => done({ outcome: 'decided', decision: world.decided.get(name) as Decision }),
-    window: new ReadWindow(),
+    window: new ReadWindow({ clock: new ManualClock(), settings: DEFAULT_SETTINGS }),
     positions: { read: async () => undefined, write: async () => undefined },
     isHome: () => true,
   });

@@ -7,6 +7,7 @@ import { RecentPeak } from '../../timing/recent-peak.ts';
 import type { CatchUpParts } from '../catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import type { FollowerContext } from '../peer-journal.ts';
+import type { ReadWindow } from '../read-window.ts';
 import { PeerNames } from './peer-names.ts';
 
 /*
@@ -21,12 +22,13 @@ const BEHIND_WAIT_MS = 100;
 const HALF_LIFE_MS = 30_000;
 
 interface BarrierContext extends FollowerContext {
-  readonly settings: { readonly operationTimeoutMs: number; readonly phaseTimeoutMs: number };
+  readonly settings: { readonly operationTimeoutMs: number };
   readonly lifetime: Lifetime;
 }
 
 interface BarrierParts extends Pick<CatchUpParts, 'up' | 'sourceOf'>, Pick<Target, 'take'> {
   readonly read: QuorumRead;
+  readonly window: ReadWindow;
   /** Returns the epoch whose members this store knows. */
   readonly epoch: () => number;
   /** Returns how far the member has followed its peers in the background. */
@@ -119,11 +121,12 @@ export class ListBarrier {
     const known = this.#peers.get(replica.member);
     if (known?.key === key) return known.names;
     const { clock, settings, lifetime } = this.#context;
-    const { sourceOf, take, read, follows } = this.#parts;
+    const { sourceOf, take, read, window, follows } = this.#parts;
     const names = new PeerNames(this.#context, {
       source: sourceOf(replica),
       take,
       read,
+      window,
       follows: () => follows().find(({ storeId }) => storeId === replica.storeId),
       isWanted: () => !lifetime.hasEnded && clock.now() - this.#askedMs < TIMEOUTS_MAX * settings.operationTimeoutMs,
     });

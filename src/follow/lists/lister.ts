@@ -13,7 +13,7 @@ import { isRetired } from '../../contract/retirement.ts';
 import type { Clock, NamePage, NameRange, Store } from '../../ports.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { QuorumRead } from '../copy.ts';
-import { ReadWindow } from '../read-window.ts';
+import type { ReadWindow } from '../read-window.ts';
 import type { ListBarrier } from './list-barrier.ts';
 
 /** The time for a page once the barrier is passed. A page that takes longer is cut short. */
@@ -32,9 +32,9 @@ const NAMES_READ_MAX = 512;
 interface ListerParts {
   readonly store: Pick<Store, 'identity' | 'namesAfter' | 'retired'>;
   readonly clock: Clock;
-  readonly settings: { readonly phaseTimeoutMs: number };
   readonly barrier: Pick<ListBarrier, 'wait'>;
   readonly read: QuorumRead;
+  readonly window: ReadWindow;
 }
 
 type Candidate = NamePage['names'][number];
@@ -51,12 +51,10 @@ interface Page {
  */
 export class Lister {
   readonly #parts: ListerParts;
-  readonly #window: ReadWindow;
   #pages = 0;
 
   constructor(parts: ListerParts) {
     this.#parts = parts;
-    this.#window = new ReadWindow(parts);
   }
 
   /** Returns the next page. It has every register of its range that was decided before the call. */
@@ -109,7 +107,7 @@ export class Lister {
     let soFar: Page | undefined;
     for (let from = 0; from < names.length; ) {
       if (soFar !== undefined && this.#parts.clock.now() >= endMs) return soFar;
-      const some = names.slice(from, from + Math.min(this.#window.size, stepMax));
+      const some = within(this.#parts.window.room, names.slice(from, from + stepMax));
       const decided = await this.#readUnknown(some, withValues);
       if (decided === undefined) return soFar;
       for (const register of decided) {
@@ -133,11 +131,12 @@ export class Lister {
       new Promise<[string, ReadResult | undefined]>((resolve) => {
         this.#parts.read(name, (result) => resolve([name, result]));
       });
-    const report = this.#window.begin(unknown.length);
-    const results = new Map(await Promise.all(unknown.map(read)));
-    const hasSucceeded = [...results.values()].every(isAnswered);
-    report(hasSucceeded);
-    if (!hasSucceeded) return undefined;
+    const readAll = async () => {
+      const answers = await Promise.all(unknown.map(read));
+      return answers.every(([, result]) => isAnswered(result)) ? new Map(answers) : undefined;
+    };
+    const results = await this.#parts.window.run(unknown.filter(takesRoom).length, readAll, Boolean);
+    if (results === undefined) return undefined;
     const decided: Listed[] = [];
     for (const { name } of names) {
       const result = results.get(name);
@@ -147,6 +146,17 @@ export class Lister {
     }
     return decided;
   }
+}
+
+/** Returns whether the read of a register takes room in the window. This member's store answers for a decided one. */
+function takesRoom({ isDecided }: Candidate): boolean {
+  return !isDecided;
+}
+
+/** Returns the first candidates, as many as fit into some room in the window. */
+function within(room: number, candidates: readonly Candidate[]): readonly Candidate[] {
+  const firstLeftOut = candidates.filter(takesRoom)[room];
+  return firstLeftOut === undefined ? candidates : candidates.slice(0, candidates.indexOf(firstLeftOut));
 }
 
 function isAnswered(result: ReadResult | undefined): boolean {

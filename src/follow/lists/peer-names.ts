@@ -3,13 +3,14 @@ import type { Follows } from '../../ports.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import { Follower } from '../follower.ts';
 import type { FollowerContext } from '../peer-journal.ts';
-import { ReadWindow } from '../read-window.ts';
+import type { ReadWindow } from '../read-window.ts';
 import { unretired } from '../retired-source.ts';
 import { countsIn, GoneError, type Source } from '../source.ts';
 
 export interface PeerNamesParts extends Pick<Target, 'take'> {
   readonly source: Source;
   readonly read: QuorumRead;
+  readonly window: ReadWindow;
   /** Returns how far the member has followed the same journal in the background. */
   readonly follows: () => Follows | undefined;
   /** Returns whether anybody still asks for lists. */
@@ -25,7 +26,6 @@ export class PeerNames {
   advancedMs = Number.NEGATIVE_INFINITY;
   readonly #context: FollowerContext;
   readonly #parts: PeerNamesParts;
-  readonly #window: ReadWindow;
   #position: JournalPosition = JOURNAL_START;
   #undecided: readonly string[] = [];
   /** The last pass, and the one that waits for its end. */
@@ -35,7 +35,6 @@ export class PeerNames {
   constructor(context: FollowerContext, parts: PeerNamesParts) {
     this.#context = context;
     this.#parts = parts;
-    this.#window = new ReadWindow(context);
   }
 
   /**
@@ -62,7 +61,7 @@ export class PeerNames {
 
   async #pass(epoch: number): Promise<boolean> {
     const { rules, clock } = this.#context;
-    const { source, take, read, isWanted } = this.#parts;
+    const { source, take, read, window, isWanted } = this.#parts;
     if (!isWanted()) return false;
     await this.#skipFollowed();
     let commits = 0;
@@ -75,7 +74,7 @@ export class PeerNames {
     if (!(await countsIn(epoch, noting, rules))) return false;
     if (commits <= this.#position.commit) return true;
     const target = { lacking: (names: readonly string[]) => this.#lacking(names), take };
-    const follower = new Follower(source, { after: this.#position, target, read, window: this.#window, rules });
+    const follower = new Follower(source, { after: this.#position, target, read, window, rules });
     for await (const { next } of follower.pages()) {
       this.#moveTo(next, follower.undecided);
       this.advancedMs = clock.now();

@@ -1,6 +1,7 @@
 import { FloorJournals } from '../../../src/follow/floor-journals.ts';
 import { PeerNames } from '../../../src/follow/lists/peer-names.ts';
 import { PeerJournal } from '../../../src/follow/peer-journal.ts';
+import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../../src/follow/source.ts';
 import type { Pull, Pulled } from '../../../src/formats/journal.ts';
 import { Comparison } from '../../../src/members/change/carryover.ts';
@@ -119,6 +120,7 @@ export async function knowsForList(disk: Disk, peer: Disk, rules: Rules): Promis
     source: journal,
     take: host.take,
     read: (_, done) => done({ outcome: 'empty' }),
+    window: new ReadWindow(host.context),
     follows: () => host.follows.find(({ storeId }) => storeId === replicaOf(peer.member).storeId),
     isWanted: () => true,
   });

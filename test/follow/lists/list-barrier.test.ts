@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { ListBarrier } from '../../../src/follow/lists/list-barrier.ts';
+import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError } from '../../../src/follow/source.ts';
 import type { Follows } from '../../../src/ports.ts';
 import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
@@ -27,6 +28,7 @@ async function world(count: number, ...up: string[]) {
         peers.find(({ identity }) => identity.storeId === storeId)?.source ?? (() => Promise.reject(new GoneError())),
       take: store.take,
       read: (_, done) => done({ outcome: 'empty' }),
+      window: new ReadWindow(context),
       follows: () => around.follows,
     },
   );

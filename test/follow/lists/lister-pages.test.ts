@@ -1,13 +1,16 @@
 import { expect, test } from 'vitest';
 import type { ReadResult } from '../../../src/contract/outcomes.ts';
 import { Lister } from '../../../src/follow/lists/lister.ts';
+import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { DECIDED, DECISION, TestStore, VOTED } from '../../support/member/test-store.ts';
 
 /** Lists a store, past a barrier with some undecided names. All reads have one result. */
 function list(store: TestStore, undecided: readonly string[], result: ReadResult | undefined) {
+  const { context } = contextOf();
   const lister = new Lister({
-    ...contextOf().context,
+    ...context,
+    window: new ReadWindow(context),
     store,
     barrier: { wait: async () => ({ type: 'passed', undecided }) },
     read: (_, done) => done(result),

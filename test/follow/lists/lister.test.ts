@@ -4,6 +4,7 @@ import type { QuorumRead } from '../../../src/follow/copy.ts';
 import { JournalPages } from '../../../src/follow/journal-pages.ts';
 import { ListBarrier } from '../../../src/follow/lists/list-barrier.ts';
 import { Lister } from '../../../src/follow/lists/lister.ts';
+import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../../src/follow/source.ts';
 import type { Follows } from '../../../src/ports.ts';
 import type { Decide } from '../../../src/protocol/messages.ts';
@@ -62,6 +63,7 @@ function startWorld(rules = RULES) {
       for (const answer of batch.splice(0)) answer(isLost);
     });
   };
+  const window = new ReadWindow({ clock, settings: DEFAULT_SETTINGS });
   const lifetime = new Lifetime(clock, (cause) => expect.unreachable(String(cause)));
   const barrier = new ListBarrier(
     { store: own, clock, rules, settings: DEFAULT_SETTINGS, lifetime },
@@ -71,10 +73,11 @@ function startWorld(rules = RULES) {
       sourceOf: () => source,
       take: (decides: readonly Decide[]) => save(own, DECIDED, ...decides.map(({ name }) => name)),
       read,
+      window,
       follows: () => state.follows,
     },
   );
-  const lister = new Lister({ store: own, clock, settings: { phaseTimeoutMs: 400 }, barrier, read });
+  const lister = new Lister({ store: own, clock, barrier, read, window });
   const page = async (request: Partial<ListRequest> = {}) => {
     const result = await lister.list({ pattern: '>', withValues: false, bytesMax: 100_000, ...request });
     if (result.outcome === 'refused') return { code: result.code };

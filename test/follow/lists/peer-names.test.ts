@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { QuorumRead } from '../../../src/follow/copy.ts';
 import { PeerNames } from '../../../src/follow/lists/peer-names.ts';
+import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError } from '../../../src/follow/source.ts';
 import type { Follows } from '../../../src/ports.ts';
 import { contextOf } from '../../support/member/context.ts';
@@ -13,9 +14,18 @@ async function world(...votes: string[]) {
   await peer.put(VOTED, ...votes);
   const around = { isWanted: true, follows: undefined as Follows | undefined };
   const read: QuorumRead = (_, done) => done({ outcome: 'empty' });
+  const { context } = contextOf();
+  const window = new ReadWindow(context);
   const names = new PeerNames(
-    { ...contextOf().context, store },
-    { source: peer.source, take: store.take, read, follows: () => around.follows, isWanted: () => around.isWanted },
+    { ...context, store },
+    {
+      source: peer.source,
+      take: store.take,
+      read,
+      window,
+      follows: () => around.follows,
+      isWanted: () => around.isWanted,
+    },
   );
   return { store, peer, around, names };
 }
