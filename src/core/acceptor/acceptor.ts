@@ -241,7 +241,7 @@ export class Acceptor implements AcceptorWork {
   readonly #apply = (state: RegisterState, request: AcceptorRequest): Verdict => {
     const { rules, store } = this.#context;
     if (store.retired.covers(request.name)) return rules.onRetiredRequest(state, request);
-    // A sealed acceptor reserves too, because a takeover that has not seen the seal yet relies on the reservation.
+    // A sealed acceptor reserves too, because a member that raises the floor may not have seen the seal yet.
     if (request.type === 'reserve') return rules.onReserve(state, request);
     if (request.type === 'raise') {
       const verdict = rules.onRaise(state, request);

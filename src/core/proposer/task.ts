@@ -41,7 +41,7 @@ export class Task {
   isDone = false;
   /** Set before the first proposal is sent. */
   isProposed = false;
-  /** Set while its rounds take turns: see `Turns`. This waiter keeps the task going after its readers have given up. */
+  /** Set while its rounds take turns: see `PacedRounds`. This waiter keeps the task going after its readers have given up. */
   keeper: Waiter | undefined;
   readonly #onUndecided: (task: Task, outcome: Undecided) => void;
 

@@ -2,8 +2,8 @@ import { higherBallot } from '../../protocol/ballot.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { Deadlines } from '../flow/deadlines.ts';
+import { PacedRounds } from './paced-rounds.ts';
 import { Task, type TaskResult, type Undecided, type Waiter } from './task.ts';
-import { Turns } from './turns.ts';
 
 /** How long a task is paced. It goes on without readers meanwhile, so that the next ones find its register decided. */
 const PACED_TASK_MS = 60_000;
@@ -23,12 +23,12 @@ export class Tasks {
   readonly #proposer: Proposing;
   readonly #tasks = new Map<string, Task>();
   readonly #deadlines: Deadlines<Waiter>;
-  readonly #turns: Turns;
+  readonly #paced: PacedRounds;
 
   constructor(context: MemberContext, proposer: Proposing) {
     this.#context = context;
     this.#proposer = proposer;
-    this.#turns = new Turns(context, (task) => proposer.propose(task));
+    this.#paced = new PacedRounds(context, (task) => proposer.propose(task));
     this.#deadlines = new Deadlines(context.clock, context.settings.operationTimeoutMs, (waiter) => {
       this.#settle(waiter, { type: 'timeout', isProposed: waiter.task.isProposed });
     });
@@ -59,7 +59,7 @@ export class Tasks {
     const timer = clock.setTimeout(() => this.#stopPacing(task), PACED_TASK_MS);
     task.keeper = { task, proposal: null, joinedAt: task.rounds, settle: () => clock.clearTimeout(timer) };
     task.waiters.add(task.keeper);
-    this.#turns.add(task);
+    this.#paced.add(task);
   }
 
   isPaced(name: string): boolean {
@@ -71,7 +71,7 @@ export class Tasks {
     if (task?.keeper === undefined) return;
     const { keeper } = task;
     task.keeper = undefined;
-    const wasWaiting = this.#turns.remove(task);
+    const wasWaiting = this.#paced.remove(task);
     this.#settle(keeper, { type: 'timeout', isProposed: task.isProposed });
     if (wasWaiting) this.#proposer.propose(task);
   }
@@ -81,7 +81,7 @@ export class Tasks {
     for (const { waiters } of [...this.#tasks.values()]) {
       for (const waiter of waiters) this.#settle(waiter, { type: 'moved' });
     }
-    this.#turns.reset();
+    this.#paced.reset();
   }
 
   /** Answers everybody who waits for this register. */
@@ -113,7 +113,7 @@ export class Tasks {
     if (task.waiters.size === 0) {
       task.isDone = true;
       this.#tasks.delete(task.name);
-      if (task.keeper !== undefined) this.#turns.remove(task);
+      if (task.keeper !== undefined) this.#paced.remove(task);
     }
     waiter.settle(result);
   }
@@ -130,7 +130,7 @@ export class Tasks {
         outcome.phase === 'beaten' ? outcome.highest : outcome.ballot,
       );
       if (task.keeper === undefined) this.#retryAfterPause(task);
-      else this.#turns.add(task);
+      else this.#paced.add(task);
     }
   };
 

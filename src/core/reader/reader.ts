@@ -162,7 +162,7 @@ export class QuorumReader {
   }
 
   /**
-   * Leaves a read to a paced round if its value is large and a link seems slow: see `Turns`. A query would only carry
+   * Leaves a read to a paced round if its value is large and a link seems slow: see `PacedRounds`. A query would only carry
    * the value once more.
    * @returns whether it did.
    */

@@ -1,3 +1,5 @@
+import type { Cancel } from '../../timing/lifetime.ts';
+import { Window } from '../../timing/window.ts';
 import type { MemberContext } from '../context.ts';
 import type { Task } from './task.ts';
 
@@ -15,21 +17,22 @@ const PAUSE_FACTOR_MIN = 2;
 const PAUSE_FACTOR_MAX = 8;
 const PAUSE_MS_MAX = 5_000;
 
-type TurnsContext = Pick<MemberContext, 'clock' | 'random' | 'settings'>;
+type PacingContext = Pick<MemberContext, 'clock' | 'lifetime' | 'random' | 'settings'>;
 
 /** The tasks that wait for their turn to run a round. */
-export class Turns {
-  readonly #context: TurnsContext;
+export class PacedRounds {
+  readonly #context: PacingContext;
   readonly #propose: (task: Task) => void;
   readonly #waiting = new Set<Task>();
   readonly #running = new Set<Task>();
   #turn = { startedMs: 0, rounds: 0, hasFailed: false };
-  #roundsMax = 1;
+  /** The number of rounds in a turn. */
+  #window = new Window();
   #pauseFactor = PAUSE_FACTOR_MIN;
   #isIdle = true;
-  #timer: unknown;
+  #cancelPause: Cancel | undefined;
 
-  constructor(context: TurnsContext, propose: (task: Task) => void) {
+  constructor(context: PacingContext, propose: (task: Task) => void) {
     this.#context = context;
     this.#propose = propose;
   }
@@ -39,9 +42,9 @@ export class Turns {
     this.#waiting.add(task);
     if (this.#isIdle) {
       this.#isIdle = false;
-      this.#roundsMax = 1;
+      this.#window = new Window();
       this.#pauseFactor = PAUSE_FACTOR_MIN;
-      this.#timer = this.#context.clock.setTimeout(() => this.#beginTurn(), 0);
+      this.#beginTurnAfter(0);
     } else if (this.#running.has(task)) {
       this.#turn.hasFailed = true;
       this.#endRound(task);
@@ -59,15 +62,19 @@ export class Turns {
 
   /** Ends the pause after the last turn. All tasks must have been removed. */
   reset(): void {
-    this.#context.clock.clearTimeout(this.#timer);
+    this.#cancelPause?.();
     this.#isIdle = true;
+  }
+
+  #beginTurnAfter(pauseMs: number): void {
+    this.#cancelPause = this.#context.lifetime.after(pauseMs, () => this.#beginTurn());
   }
 
   #beginTurn(): void {
     const { clock, random } = this.#context;
     const all = [...this.#waiting];
     const from = Math.floor(random() * all.length);
-    const tasks = [...all.slice(from), ...all.slice(0, from)].slice(0, this.#roundsMax);
+    const tasks = [...all.slice(from), ...all.slice(0, from)].slice(0, this.#window.size);
     this.#isIdle = tasks.length === 0;
     this.#turn = { startedMs: clock.now(), rounds: tasks.length, hasFailed: false };
     for (const task of tasks) {
@@ -85,9 +92,10 @@ export class Turns {
     const tookMs = clock.now() - startedMs;
     // The longest backoff grows with the distance of the members, but not with the load on their links.
     const isQuick = !hasFailed && tookMs < settings.backoffMaxMs;
-    this.#roundsMax = isQuick ? 2 * rounds : Math.ceil(rounds / 2);
+    if (isQuick) this.#window.onQuick(rounds);
+    else this.#window.onSlow(rounds);
     this.#pauseFactor = hasFailed ? Math.min(PAUSE_FACTOR_MAX, 2 * this.#pauseFactor) : PAUSE_FACTOR_MIN;
     const longestMs = isQuick ? 0 : Math.min(PAUSE_MS_MAX, this.#pauseFactor * tookMs);
-    this.#timer = clock.setTimeout(() => this.#beginTurn(), random() * longestMs);
+    this.#beginTurnAfter(random() * longestMs);
   }
 }
