@@ -7,7 +7,7 @@ import { Charges } from './charges.ts';
 import { Client } from './client.ts';
 import type { Dice } from './dice.ts';
 import { checkHistory } from './history/check.ts';
-import type { Listing, Rule } from './history/history.ts';
+import type { Listing, Rule, WriteCall } from './history/history.ts';
 import { Host } from './host.ts';
 import type { Interception, Match } from './interceptor.ts';
 import { Lister } from './lister.ts';
@@ -41,7 +41,7 @@ const STEP_MAX_MS = 10_000;
 const FILLED_AT_ONCE = 10;
 
 /** Three members that are about a millisecond apart. Nothing happens by itself when the home is away. */
-const QUIET: Omit<Options, 'seed'> = {
+export const QUIET: Omit<Options, 'seed'> = {
   ...{ members: 3, jitterMs: 2, wayMs: [0, 0], lateMaxMs: 0, payloadBytesMax: 1_048_576 },
   ...{ clients: 0, operations: 0, registers: 0, hotRegisters: 0, readShare: 0, listers: 0, pauseMaxMs: 0 },
   faults: NO_FAULTS,
@@ -125,7 +125,7 @@ export class Scene {
   }
 
   /** Sends a write to a member, whether or not it is in charge. */
-  beginWrite(member: string, register: string, value: string, opId = value): Promise<unknown> {
+  beginWrite(member: string, register: string, value: string, opId = value): Promise<WriteCall> {
     return this.#client.write(this.host(member), register, { opId, value }, this.#patienceMs);
   }
 
