@@ -112,7 +112,7 @@ export class Follower {
       const page = await this.#beginPage();
       last = Math.min(last, page.sender.commits);
       while (this.#unread.length > 0) {
-        if (!(await this.#readSome())) throw new GoneError('No majority answered for some registers of the journal.');
+        if (!(await this.#readSome())) throw new GoneError();
       }
       yield page;
       this.moveTo(page.next);

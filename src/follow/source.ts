@@ -22,7 +22,15 @@ export interface PageFilter {
 }
 
 /** The error for a peer, or a majority, that does not answer. */
-export class GoneError extends Error {}
+export class GoneError extends Error {
+  /** Undefined for a majority. */
+  readonly member: Replica['member'] | undefined;
+
+  constructor(member?: Replica['member']) {
+    super(member ?? 'No majority answered for some registers of the journal.');
+    this.member = member;
+  }
+}
 
 const ATTEMPTS = 3;
 /** The most registers in a request by name. */
