@@ -27,7 +27,9 @@ export class GoneError extends Error {
   readonly member: Replica['member'] | undefined;
 
   constructor(member?: Replica['member']) {
-    super(member ?? 'No majority answered for some registers of the journal.');
+    super(
+      member === undefined ? 'No majority answered for some registers of the journal.' : `${member} does not answer.`,
+    );
     this.member = member;
   }
 }

@@ -102,8 +102,9 @@ export class Coordinator {
     } catch (cause) {
       if (!(cause instanceof GoneError)) throw cause;
       this.#context.reach?.('collecting: member silent');
-      this.#silent.add(cause.message);
-      return this.#counts(cause.message) ? 'FAILED' : 'LEFT_OUT';
+      if (cause.member === undefined) return 'FAILED';
+      this.#silent.add(cause.member);
+      return this.#counts(cause.member) ? 'FAILED' : 'LEFT_OUT';
     }
     if (step.isOver) return 'FAILED';
     const { laggard, registers } = comparison;

@@ -105,6 +105,13 @@ describe('an incomplete comparison is not the carryover', () => {
     expect(await coordinator.collect(step)).toBe(result);
   });
 
+  test('if no majority answers, which leaves no member out', async () => {
+    const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    await seal(stores[1], stores[2]);
+    stores[1].onPull = () => Promise.reject(new GoneError());
+    expect(await coordinator.collect(step)).toBe('FAILED');
+  });
+
   test('if a store fails', async () => {
     const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
     await seal(stores[1]);
