@@ -233,18 +233,20 @@ export const HARMLESS: Reasons = {
     ],
   },
   'members/change/carryover.ts': {
-    'Comparison.run': [
+    'CarryoverSearch.run': [
       [
         'The comparison would name the laggard later, when the pages under way have come.',
         'this.laggard === undefined ⟶ true',
       ],
     ],
-    'Comparison.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
-    'Comparison.#add': [
+    'CarryoverSearch.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
+    'CarryoverSearch.#add': [
       ['It moves the limit for a lagging store by one byte.', 'lacking.room < 0 ⟶ lacking.room <= 0'],
     ],
+  },
+  'members/change/epoch-registers.ts': {
     'EpochRegisters.#writePart': [[TYPE_ERROR, `'pulled' ⟶ ""`]],
-    'EpochRegisters.takeCarryover': [
+    'EpochRegisters.saveCarryover': [
       [
         'Only registers with an accepted proposal are carried over.',
         'accepted === null ⟶ false',

@@ -8,8 +8,9 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import { followedOf, type Replica, UNKNOWN_STORE } from '../../protocol/epochs.ts';
 import { type Decision, epochOfCarryover, registerOfEpoch } from '../../protocol/register.ts';
 import type { Peers } from '../peers.ts';
-import { Comparison, type EpochRegisters, writerOfPart } from './carryover.ts';
+import { CarryoverSearch } from './carryover.ts';
 import { Delays } from './delays.ts';
+import { type EpochRegisters, writerOfPart } from './epoch-registers.ts';
 import { type Sealed, Seals } from './seals.ts';
 import type { Step } from './step.ts';
 
@@ -95,10 +96,10 @@ export class Coordinator {
     step.waitsFor(`compares the journals of ${counted.map(({ member }) => member).join(', ')}`);
     const roomOf = ({ member }: Sealed) => (this.#awaited.has(member) ? Number.POSITIVE_INFINITY : LACKED_BYTES_MAX);
     const sourceOf = (replica: Replica) => this.#delays.timed(replica.member, this.#parts.sourceOf(replica));
-    const comparison = new Comparison(this.#context, counted, sourceOf, roomOf);
+    const search = new CarryoverSearch(this.#context, counted, sourceOf, roomOf);
     this.#counted = counted;
     try {
-      if (!(await comparison.run(step, () => counted.every((one) => this.#prompt().includes(one))))) return 'LEFT_OUT';
+      if (!(await search.run(step, () => counted.every((one) => this.#prompt().includes(one))))) return 'LEFT_OUT';
     } catch (cause) {
       if (!(cause instanceof GoneError)) throw cause;
       this.#context.reach?.('collecting: member silent');
@@ -107,7 +108,7 @@ export class Coordinator {
       return this.#counts(cause.member) ? 'FAILED' : 'LEFT_OUT';
     }
     if (step.isOver) return 'FAILED';
-    const { laggard, registers } = comparison;
+    const { laggard, registers } = search;
     this.#carryover = registers;
     this.#context.reach?.(laggard === undefined ? 'collecting: complete' : 'collecting: member lags');
     if (laggard === undefined) return 'COLLECTED';

@@ -25,10 +25,10 @@ import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
 import type { InCharge } from '../charge/in-charge.ts';
 import type { Peers } from '../peers.ts';
 import type { PrefixWatch } from '../presence.ts';
-import { EpochRegisters } from './carryover.ts';
 import { Coordinator } from './coordinator.ts';
 import { type Donor, Donors, OvertakenError } from './donors.ts';
 import { enterEpoch } from './entering.ts';
+import { EpochRegisters } from './epoch-registers.ts';
 import { OtherEpochs } from './other-epochs.ts';
 import {
   RETRY_DELAY_MS,
@@ -203,7 +203,7 @@ export class Reconfiguration implements ReconfigurationWork {
       step.waitsFor(`waits for a member of epoch ${choice?.number}`);
       if (!choice?.seals.includes(store.identity.storeId) || !rules.mayEnter(store.identity, choice)) return undefined;
       step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
-      while (!step.isOver && !(await this.#registers.takeCarryover(choice))) await step.pause();
+      while (!step.isOver && !(await this.#registers.saveCarryover(choice))) await step.pause();
       if (!step.isOver) this.#ready = { epoch: choice, choice };
       return 'READY';
     });

@@ -4,7 +4,7 @@ import { PeerJournal } from '../../../src/follow/peer-journal.ts';
 import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../../src/follow/source.ts';
 import type { Pull, Pulled } from '../../../src/formats/journal.ts';
-import { Comparison } from '../../../src/members/change/carryover.ts';
+import { CarryoverSearch } from '../../../src/members/change/carryover.ts';
 import { enterEpoch } from '../../../src/members/change/entering.ts';
 import { StateTransfer } from '../../../src/members/change/state-transfer.ts';
 import type { Accepted } from '../../../src/protocol/register.ts';
@@ -98,10 +98,10 @@ export async function collect(
   const seals = hosts.map(({ disk, follows }) => ({ ...replicaOf(disk.member), commit: disk.commits, follows }));
   const sourceOf = ({ member }: { member: string }) =>
     (sources.find(({ disk }) => disk.member === member) as Host).journal;
-  const comparison = new Comparison((hosts[0] as Host).context, seals, sourceOf, () => Number.POSITIVE_INFINITY);
+  const search = new CarryoverSearch((hosts[0] as Host).context, seals, sourceOf, () => Number.POSITIVE_INFINITY);
   const step = { isOver: false, waitsFor: () => undefined, pause: () => new Promise<void>(() => undefined) };
-  const isDone = await unlessGone(() => comparison.run(step, () => true));
-  return isDone ? { carried: comparison.registers[0]?.accepted ?? null } : undefined;
+  const isDone = await unlessGone(() => search.run(step, () => true));
+  return isDone ? { carried: search.registers[0]?.accepted ?? null } : undefined;
 }
 
 /** Reads a journal for a floor. Returns whether the store knows the register afterwards, and so does not open it. */

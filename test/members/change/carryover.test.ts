@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type CarryoverParts, Comparison, EpochRegisters } from '../../../src/members/change/carryover.ts';
+import { CarryoverSearch } from '../../../src/members/change/carryover.ts';
 import type { Sealed } from '../../../src/members/change/seals.ts';
 import type { Step } from '../../../src/members/change/step.ts';
 import type { Follows } from '../../../src/ports.ts';
-import type { Choice } from '../../../src/protocol/epochs.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
-import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../../support/member/test-store.ts';
 import { accepted, state } from '../../support/paxos.ts';
@@ -24,7 +22,7 @@ function sealedStores() {
     });
     const sourceOf = ({ member }: { member: string }) =>
       (some.find((one) => one.replica.member === member) ?? stores[0]).source;
-    return new Comparison({ rules: RULES, store: stores[0] }, some.map(sealOf), sourceOf, () => room);
+    return new CarryoverSearch({ rules: RULES, store: stores[0] }, some.map(sealOf), sourceOf, () => room);
   };
   const compare = async (some: readonly TestStore[] = stores, room?: number) => {
     const comparison = comparisonOf(some, room);
@@ -117,46 +115,5 @@ describe('a comparison', () => {
     await stores[1].put(VOTED, 'a');
     stores[1].onPull = settled;
     expect((await compare()).names).toEqual(['a']);
-  });
-});
-
-describe('the registers of an epoch', () => {
-  const REGISTERS = ['a', 'b'].map((name) => ({ name, ...DECIDED }));
-
-  /** Registers that are decided at the second attempt, and a member that takes the carryover from them. */
-  function world() {
-    const store = new TestStore('n1');
-    const decided = new Map<string, typeof DECISION | undefined>();
-    const tasks: Pick<CarryoverParts['tasks'], 'write'> = {
-      write: (name, proposal, settle) => {
-        const decision = decided.has(name) ? { ...DECISION, proposal } : undefined;
-        decided.set(name, decision);
-        settle(decision === undefined ? { type: 'timeout', isProposed: true } : { type: 'decided', decision });
-      },
-    };
-    const reader: Pick<CarryoverParts['reader'], 'read'> = {
-      read: (name, settle) => {
-        const decision = decided.get(name);
-        settle(name === 'moved' ? undefined : decision ? { outcome: 'decided', decision } : { outcome: 'unavailable' });
-      },
-    };
-    // Each register of the carryover takes a part of its own.
-    const { context } = contextOf({ settings: { batchBytesMax: 400 } });
-    const registers = new EpochRegisters(context, { tasks, reader, acceptor: store } as unknown as CarryoverParts);
-    const take = (carryover: readonly string[] = []) => registers.takeCarryover({ carryover } as Choice);
-    return { store, registers, take };
-  }
-
-  test('bring every part of a carryover to the store that takes it, as decided', async () => {
-    const { store, registers, take } = world();
-    const names = await registers.writeCarryover(1, REGISTERS, STEP);
-    expect(names).toEqual(['_epoch.1.session-of-n1.1', '_epoch.1.session-of-n1.2']);
-    expect(await take(names)).toBe(true);
-    expect(Object.entries(store.states).map(([name, held]) => ({ name, ...held }))).toEqual(REGISTERS);
-  });
-
-  test('do not count as taken while one part cannot be read', async () => {
-    const { take } = world();
-    expect([await take(['unreadable']), await take(['moved'])]).toEqual([false, false]);
   });
 });
