@@ -7,6 +7,7 @@ import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister, pulledB
 import type { Choice } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
+import { Window } from '../../timing/window.ts';
 import type { Step } from './step.ts';
 
 export interface EpochRegistersParts {
@@ -66,13 +67,14 @@ export class EpochRegisters {
     const partBytes = Math.max(PART_BYTES, bytes / PARTS_USUAL_MAX);
     const parts = rules.carryoverParts(registers, Math.min(partBytes, batchBytesMaxOf(settings, transport) / 2));
     const names: string[] = [];
-    // Parts that are sent all at once time out on a slow link, and their repetitions keep it full. So the number in
-    // flight starts at one, and doubles while they are quick.
-    for (let count = 1; names.length < parts.length && !step.isOver; ) {
+    // Parts that are sent all at once time out on a slow link, and their repetitions keep it full.
+    const window = new Window();
+    while (names.length < parts.length && !step.isOver) {
       const startedMs = clock.now();
-      const some = parts.slice(names.length, names.length + count);
+      const some = parts.slice(names.length, names.length + window.size);
       names.push(...(await Promise.all(some.map((part) => this.#writePart(number, part, step)))));
-      count = clock.now() - startedMs < settings.phaseTimeoutMs / 2 ? 2 * count : Math.ceil(count / 2);
+      if (clock.now() - startedMs < settings.phaseTimeoutMs / 2) window.onQuick(some.length);
+      else window.onSlow(some.length);
     }
     return step.isOver ? undefined : names;
   }
