@@ -62,7 +62,8 @@ ${roundChart()}
 
 # The machines
 The machines decide the order of steps for batches of registers. A member has one of each, and a
-few workers of the proposer and the reader. A label reads \`event[guard]/actions\`.
+few workers of the proposer and the reader. A label reads \`event[guard]/actions\`. A state's
+\`invoke\` is a step that ends with the event \`done\`; leaving the state cancels it.
 
 ${sections.join('\n')}`;
 }
@@ -80,7 +81,11 @@ function statesOf(parent: Node): string[] {
   for (const node of nodes) {
     if (node.type === 'compound') lines.push(`state ${node.key} {`, ...indented(statesOf(node)), '}');
     const entries = entriesOf(node).filter((name) => !isCommon(name));
-    if (entries.length > 0) lines.push(`${node.key}: ${node.key}<br>entry/${entries.join(',')}`);
+    const does = [
+      ...(entries.length > 0 ? [`entry/${entries.join(',')}`] : []),
+      ...node.invoke.map(({ src }) => `invoke/${src}`),
+    ];
+    if (does.length > 0) lines.push(`${node.key}: ${[node.key, ...does].join('<br>')}`);
     lines.push(...merged(transitionsOf(node).flatMap((transition) => arrowsOf(node.key, transition))));
     if (node.type === 'final') lines.push(`${node.key} --> [*]`);
   }
@@ -124,7 +129,13 @@ function arrowsOf(from: string, transition: Transition): string[] {
 
 function labelOf({ eventType, guard, actions }: Transition): string {
   const does = actions.length > 0 && `/${actions.map(nameOf).join(',')}`;
-  return [eventName(eventType), guard && `[${nameOf(guard)}]`, does].filter(Boolean).join('');
+  return [eventName(eventType), guard && `[${guardName(guard)}]`, does].filter(Boolean).join('');
+}
+
+/** Names a guard, with its parameter if that is a constant. */
+function guardName(guard: NonNullable<Transition['guard']>): string {
+  const params = typeof guard === 'object' && 'params' in guard ? guard.params : undefined;
+  return typeof params === 'string' ? `${nameOf(guard)} ${params}` : nameOf(guard);
 }
 
 function eventName(eventType: string): string {

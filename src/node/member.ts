@@ -277,7 +277,6 @@ export class Member {
 
   async #shutDown(): Promise<boolean> {
     this.#context.lifetime.end();
-    this.#reconfiguration.stop();
     this.#presence.stop(this.#life.hasMoved);
     if (this.#life.hasMoved) return true;
     // Read the failure first. Work that is still running fails on the closed store, which must not count as one.

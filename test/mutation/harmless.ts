@@ -273,12 +273,11 @@ export const HARMLESS: Reasons = {
         `'OVERTAKEN' ⟶ ""`,
       ],
     ],
-    'Reconfiguration.takeOver': [[BY_MACHINE, 'choice?.seals ⟶ choice.seals']],
-    'Reconfiguration.enter': [[BY_MACHINE, 'this.#ready === undefined ⟶ false']],
+    'Reconfiguration.saveCarryover': [[BY_MACHINE, 'choice?.seals ⟶ choice.seals']],
     'Reconfiguration.#copyPage': [
       [
         'The donor is dropped either way; it would be logged more often.',
-        'this.#donors.drop(donor) && !step.isOver ⟶ this.#donors.drop(donor) || !step.isOver',
+        'this.#donors.drop(donor) && !step.signal.aborted ⟶ this.#donors.drop(donor) || !step.signal.aborted',
       ],
     ],
   },

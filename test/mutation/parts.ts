@@ -132,12 +132,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'change/reconfiguration.ts': [
         'Reconfiguration.onSeal',
         'Reconfiguration.onDecided',
-        'Reconfiguration.takeOver',
+        'Reconfiguration.saveCarryover',
         'Reconfiguration.copy',
         'Reconfiguration.enter',
         'Reconfiguration.#copyPage',
         'Reconfiguration.#enter',
       ],
+      'change/step.ts': ['fromStep'],
       'change/seals.ts': ['Seals.ask', 'Seals.#note'],
       'change/state-transfer.ts': [
         'StateTransfer.isFrom',

@@ -45,7 +45,7 @@ export class CarryoverSearch {
     const isRead = read.then(() => true);
     try {
       while (!(await Promise.race([isRead, step.pause()])) && this.laggard === undefined) {
-        if (step.isOver || !isWanted()) return false;
+        if (step.signal.aborted || !isWanted()) return false;
       }
       return true;
     } finally {

@@ -13,6 +13,7 @@ import { Delays } from './delays.ts';
 import { type EpochRegisters, writerOfPart } from './epoch-registers.ts';
 import { type Sealed, Seals } from './seals.ts';
 import type { Step } from './step.ts';
+import type { WaitLog } from './wait-log.ts';
 
 export interface CoordinatorParts {
   readonly peers: Peers;
@@ -20,14 +21,25 @@ export interface CoordinatorParts {
   readonly catchUp: CatchUp;
   readonly sourceOf: (replica: Replica) => Source;
   readonly registers: EpochRegisters;
-  readonly report: (what: string) => void;
+  readonly waitLog: Pick<WaitLog, 'report'>;
 }
 
-/** The bytes of decisions that a store may lack and get with the carryover, which every member journals once more. */
+export type Sealing = 'MAJORITY_SEALED' | 'FAILED';
+
+export type Collected =
+  | 'COLLECTED'
+  /** A sealed member lags, is slow or does not answer, and the other seals are enough. */
+  | 'LEFT_OUT'
+  /** A sealed member lags, and its seal is needed. */
+  | 'LAGGING'
+  /** Too few of the sealed members answer. */
+  | 'FAILED';
+
+/** A store that lacks more bytes than this catches up first, because every member must save the carryover. */
 const LACKED_BYTES_MAX = 65_536;
-/** A lagging member that copies nothing for this long gets what it lacks with the carryover after all. */
+/** A lagging member that copies nothing for this long is no longer waited for: the carryover includes what it lacks. */
 const STALLED_MS = 3_000;
-/** A change is abandoned after this many requests for seals that a majority answers, but too few of the next members. */
+/** A change is abandoned after this many requests for seals that reach a majority, but too few of the next members. */
 const SEAL_ROUNDS = 3;
 /** A coordinator that has worked for this long gives way to one that is further. A quick one has finished by then. */
 const GIVE_WAY_AFTER_MS = 3_000;
@@ -59,7 +71,7 @@ export class Coordinator {
   }
 
   /** Seals a majority that has enough of the next members. If those stay silent, the present members go on. */
-  async seal(step: Step): Promise<'MAJORITY_SEALED' | 'FAILED'> {
+  async seal(step: Step): Promise<Sealing> {
     const { life, rules, clock } = this.#context;
     const { epoch } = this.#parts.peers;
     this.#beganMs ??= clock.now();
@@ -74,22 +86,22 @@ export class Coordinator {
     }
     const seals = new Seals(this.#context, this.#parts);
     step.waitsFor('waits for its disk');
-    for (let rounds = 0; !step.isOver && !this.#isEnough(seals.all); ) {
+    for (let rounds = 0; !step.signal.aborted && !this.#isEnough(seals.all); ) {
       await seals.ask((sealed) => this.#isEnough(sealed));
       step.waitsFor(`waits for ${seals.missing.join(', ')} to answer`);
       if (rules.hasEnded(epoch, storesOf(seals.all))) rounds += 1;
-      if (rounds >= SEAL_ROUNDS && !step.isOver && !this.#isEnough(seals.all)) this.#abandon(seals.missing);
+      if (rounds >= SEAL_ROUNDS && !step.signal.aborted && !this.#isEnough(seals.all)) this.#abandon(seals.missing);
     }
     seals.stop();
     // A later attempt may be under way, with seals of its own.
-    if (step.isOver) return 'FAILED';
+    if (step.signal.aborted) return 'FAILED';
     this.#sealed = seals.all;
     this.#context.reach?.('sealing: majority sealed');
     return 'MAJORITY_SEALED';
   }
 
   /** Finds the carryover of the best majority, unless one of its members lags, is slow, or is silent. */
-  async collect(step: Step): Promise<'COLLECTED' | 'LEFT_OUT' | 'LAGGING' | 'FAILED'> {
+  async collect(step: Step): Promise<Collected> {
     const counted = this.#best();
     // Which seals count is a guess about speed. That they are enough must not depend on it.
     if (!this.#isEnough(counted)) return 'FAILED';
@@ -107,7 +119,7 @@ export class Coordinator {
       this.#silent.add(cause.member);
       return this.#counts(cause.member) ? 'FAILED' : 'LEFT_OUT';
     }
-    if (step.isOver) return 'FAILED';
+    if (step.signal.aborted) return 'FAILED';
     const { laggard, registers } = search;
     this.#carryover = registers;
     this.#context.reach?.(laggard === undefined ? 'collecting: complete' : 'collecting: member lags');
@@ -117,17 +129,21 @@ export class Coordinator {
   }
 
   /** Waits until the lagging members have caught up, another majority is better, or the copying has stalled. */
-  async awaitLaggard(step: Step): Promise<'MAJORITY_SEALED'> {
+  async awaitLaggard(step: Step): Promise<void> {
     const { clock } = this.#context;
     const seals = new Seals(this.#context, this.#parts);
     // A sealed journal gains no votes, but it grows. A slow member would never reach an end that moves.
     const ends = [...this.#sealed];
     let progress = { commits: 0, atMs: clock.now() };
-    for (let chargedMs = clock.now(); !step.isOver && clock.now() - progress.atMs < STALLED_MS; await step.pause()) {
+    for (
+      let chargedMs = clock.now();
+      !step.signal.aborted && clock.now() - progress.atMs < STALLED_MS;
+      await step.pause()
+    ) {
       // Speed up this member's catch-up. The request for seals does the same at the others.
       this.#parts.catchUp.wake();
       await seals.ask((sealed) => this.#isEnough(sealed));
-      if (step.isOver) break;
+      if (step.signal.aborted) break;
       if (this.#isEnough(seals.all)) this.#sealed = seals.all;
       ends.push(...this.#sealed.filter((one) => !storesOf(ends).includes(one.storeId)));
       this.#noteCaughtUp(ends);
@@ -141,7 +157,6 @@ export class Coordinator {
     }
     seals.stop();
     for (const { member } of this.#laggardsOf(this.#best())) this.#awaited.add(member);
-    return 'MAJORITY_SEALED';
   }
 
   /** Proposes the next epoch. Returns the decision, which may be another member's, or undefined after a timeout. */
@@ -164,7 +179,7 @@ export class Coordinator {
   /**
    * Notes a decided register, and returns whether to leave the work to the coordinator that wrote it. Several of them
    * send the same values over the same links, and on a slow link they all time out. Only a part beyond all earlier
-   * ones counts, so a member that keeps crashing and beginning anew holds nobody up.
+   * ones counts, so a member that keeps crashing and starting over holds nobody up.
    */
   isOvertakenBy(name: string): boolean {
     const { store, clock, credentials } = this.#context;
@@ -182,7 +197,7 @@ export class Coordinator {
     return hasEnded(epoch, storesOf(sealed)) && hasContinuing(epoch, this.#next, storesOf(sealed));
   }
 
-  /** Returns the seals of the members that are not much slower than the change has to be. */
+  /** Returns the seals without those of slow members that the change can do without. */
   #prompt(): readonly Sealed[] {
     return this.#delays.withoutSlow(this.#sealed, (sealed) => this.#isEnough(sealed));
   }
@@ -204,7 +219,7 @@ export class Coordinator {
     return sealed.filter(({ member }) => this.#lagging.has(member));
   }
 
-  /** Finds the lagging members that have followed a sufficient set of journals to these ends. The others may be slow. */
+  /** Stops counting a member as lagging once it has followed enough journals to these ends: the rest may be slow. */
   #noteCaughtUp(ends: readonly Sealed[]): void {
     for (const one of this.#laggardsOf(this.#sealed)) {
       if (!this.#isEnough(ends.filter((end) => end.member === one.member || followedOf(one, end) >= end.commit)))
@@ -219,7 +234,7 @@ export class Coordinator {
     this.#context.reach?.('sealing: change abandoned');
     this.wanted = undefined;
     this.#next = this.#parts.peers.epoch.replicas;
-    this.#parts.report(
+    this.#parts.waitLog.report(
       `Too few of the members that would stay have answered (no answer from: ${missing.join(', ') || 'none'}), so the present members go on. Repeat the change when more of them are up.`,
     );
   }

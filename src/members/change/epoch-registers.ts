@@ -69,14 +69,14 @@ export class EpochRegisters {
     const names: string[] = [];
     // Parts that are sent all at once time out on a slow link, and their repetitions keep it full.
     const window = new Window();
-    while (names.length < parts.length && !step.isOver) {
+    while (names.length < parts.length && !step.signal.aborted) {
       const startedMs = clock.now();
       const some = parts.slice(names.length, names.length + window.size);
       names.push(...(await Promise.all(some.map((part) => this.#writePart(number, part, step)))));
       if (clock.now() - startedMs < settings.phaseTimeoutMs / 2) window.onQuick(some.length);
       else window.onSlow(some.length);
     }
-    return step.isOver ? undefined : names;
+    return step.signal.aborted ? undefined : names;
   }
 
   /** Writes one part until it is decided or the step ends. Returns the name of its register. */
@@ -86,7 +86,7 @@ export class EpochRegisters {
     // No name is ever used for two parts, nor by two members.
     const name = `${registerOfEpoch(number)}.${sender.session}.${this.#written}`;
     const value = encodePulled({ type: 'pulled', sender, next: JOURNAL_START, registers });
-    while (!step.isOver && (await this.write(name, value)) === undefined);
+    while (!step.signal.aborted && (await this.write(name, value)) === undefined);
     this.#context.reach?.('choosing: part decided');
     return name;
   }

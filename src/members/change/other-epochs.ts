@@ -16,7 +16,7 @@ export class OtherEpochs {
   /** For a learner, the latest epoch whose members it has compared with those that it knows. */
   #met: number;
 
-  /** @param before the same part of this process in the epoch before. */
+  /** @param before the `OtherEpochs` of this process in the previous epoch. */
   constructor(context: MemberContext, peers: Pick<Peers, 'hasMet' | 'isEnrolled'>, before?: OtherEpochs) {
     this.#context = context;
     this.#peers = peers;

@@ -22,6 +22,7 @@ import {
 } from '../../protocol/epochs.ts';
 import { type Credentials, MEMBERS_MAX } from '../../protocol/membership.ts';
 import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
+import type { Lifetime } from '../../timing/lifetime.ts';
 import type { InCharge } from '../charge/in-charge.ts';
 import type { Peers } from '../peers.ts';
 import type { PrefixWatch } from '../presence.ts';
@@ -31,13 +32,14 @@ import { enterEpoch } from './entering.ts';
 import { EpochRegisters } from './epoch-registers.ts';
 import { OtherEpochs } from './other-epochs.ts';
 import {
-  RETRY_DELAY_MS,
+  type Destination,
   type ReconfigurationEvent,
   type ReconfigurationWork,
   reconfigurationMachine,
 } from './reconfiguration-machine.ts';
 import { StateTransfer } from './state-transfer.ts';
-import { type Step, Steps } from './step.ts';
+import { RETRY_DELAY_MS, type Step } from './step.ts';
+import { WaitLog } from './wait-log.ts';
 
 /** The parts of a member that a change of members needs. */
 export interface ReconfigurationParts {
@@ -62,29 +64,30 @@ export class Reconfiguration implements ReconfigurationWork {
   readonly patienceMs: number;
   readonly #context: MemberContext;
   readonly #parts: ReconfigurationParts;
-  readonly #steps: Steps;
+  /** Ends when the store begins to enter another epoch, or with the member. */
+  readonly #lifetime: Lifetime;
+  readonly #waitLog: WaitLog;
   readonly #registers: EpochRegisters;
   readonly #coordinator: Coordinator;
   readonly #donors: Donors;
   readonly #otherEpochs: OtherEpochs;
   #choice: Choice | undefined;
   #transfer: StateTransfer | undefined;
-  /** The epoch that the store is ready to enter, and how that was chosen if this member knows. */
-  #ready: { readonly epoch: Epoch; readonly choice?: Choice | undefined } | undefined;
-  #timer: unknown;
 
-  /** @param before the same part of this member in the epoch before. */
+  /** @param before the `Reconfiguration` of this process in the previous epoch. */
   constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
     this.#context = context;
     this.#parts = parts;
-    this.#steps = new Steps(context, (event) => this.child.send(event));
+    this.#lifetime = context.lifetime.child();
+    const waitLog = new WaitLog(context);
+    this.#waitLog = waitLog;
     this.#registers = new EpochRegisters(context, parts);
-    const report = (what: string) => this.#steps.report(what);
-    this.#coordinator = new Coordinator(context, { ...parts, registers: this.#registers, report });
+    this.#coordinator = new Coordinator(context, { ...parts, registers: this.#registers, waitLog });
     this.#donors = new Donors(context, parts.linkTo);
     this.#otherEpochs = new OtherEpochs(context, parts.peers, before === undefined ? undefined : before.#otherEpochs);
     this.patienceMs = context.rules.patienceMs(context.random());
-    this.child = new Child('reconfiguration', reconfigurationMachine, { work: this });
+    const input = { member: context, waitLog, coordinator: this.#coordinator, work: this };
+    this.child = new Child('reconfiguration', reconfigurationMachine, input);
   }
 
   get isVoter(): boolean {
@@ -98,11 +101,6 @@ export class Reconfiguration implements ReconfigurationWork {
   start(): void {
     if (this.#context.store.isSealed && this.isVoter) this.child.send({ type: 'SEALED' });
     this.#look();
-  }
-
-  stop(): void {
-    this.#steps.stop();
-    this.#context.clock.clearTimeout(this.#timer);
   }
 
   /** See `Member.change`. */
@@ -140,7 +138,7 @@ export class Reconfiguration implements ReconfigurationWork {
     // A repeated request may mean that the coordinator waits for this member to catch up.
     if (store.isSealed) catchUp.wake();
     acceptor.seal().then(() => {
-      if (this.#steps.isStopped) return;
+      if (this.#lifetime.hasEnded) return;
       this.child.send({ type: 'SEALED' });
       respond({ type: 'sealed', sender: credentials(), follows: catchUp.follows });
     }, fail);
@@ -156,89 +154,68 @@ export class Reconfiguration implements ReconfigurationWork {
 
   /** Handles the news that a member votes in a later epoch. */
   onMoved(epoch: Epoch, { member, storeId, commits }: Credentials): void {
-    const { rules, store, isObserver, fail } = this.#context;
+    const { rules, store, isObserver } = this.#context;
+    if (this.#lifetime.hasEnded) return;
     if (epoch.number <= store.identity.epoch || epoch.number < (this.#donors.best?.epoch.number ?? 0)) return;
     // An observer never votes, even if an epoch names it.
     if (!isObserver && rules.mayEnter(store.identity, epoch)) {
       this.#donors.hear({ member, storeId, commit: commits, epoch });
       if (this.#donors.best !== undefined) this.child.send({ type: 'LATER_EPOCH' });
     } else if (this.#otherEpochs.hear(epoch, { member, storeId })) {
-      // The learner follows those members from now on, still without a vote.
-      this.#enter({ number: NO_EPOCH, replicas: epoch.replicas }).catch(fail);
+      this.child.send({ type: 'OTHER_MEMBERS', epoch: { number: NO_EPOCH, replicas: epoch.replicas } });
     }
   }
 
-  seal(): void {
-    this.#steps.run((step) => this.#coordinator.seal(step));
-  }
-
-  collect(): void {
-    this.#steps.run((step) => this.#coordinator.collect(step));
-  }
-
-  awaitLaggard(): void {
-    this.#steps.run((step) => this.#coordinator.awaitLaggard(step));
-  }
-
-  choose(): void {
+  async choose(step: Step): Promise<void> {
     const name = registerOfEpoch(this.#context.store.identity.epoch + 1);
-    this.#steps.run(async (step) => {
-      const decision = await this.#coordinator.choose(step);
-      if (decision === undefined) return 'FAILED';
-      this.#context.reach?.('choosing: chosen');
-      this.onDecided(name, decision);
-      return undefined;
-    });
+    const decision = await this.#coordinator.choose(step);
+    if (decision === undefined) return;
+    this.#context.reach?.('choosing: chosen');
+    this.onDecided(name, decision);
   }
 
-  giveWay(): void {
-    this.#context.reach?.('choosing: coordinator gives way');
-    this.#steps.run(async (step) => void step.waitsFor('waits for another member to end the epoch'));
-  }
-
-  takeOver(): void {
+  async saveCarryover(step: Step): Promise<Destination | undefined> {
     const { store, rules } = this.#context;
     const choice = this.#choice;
-    this.#steps.run(async (step) => {
-      step.waitsFor(`waits for a member of epoch ${choice?.number}`);
-      if (!choice?.seals.includes(store.identity.storeId) || !rules.mayEnter(store.identity, choice)) return undefined;
-      step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
-      while (!step.isOver && !(await this.#registers.saveCarryover(choice))) await step.pause();
-      if (!step.isOver) this.#ready = { epoch: choice, choice };
-      return 'READY';
-    });
+    step.waitsFor(`waits for a member of epoch ${choice?.number}`);
+    if (!choice?.seals.includes(store.identity.storeId) || !rules.mayEnter(store.identity, choice)) return undefined;
+    step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
+    for (; !step.signal.aborted; await step.pause()) {
+      if (await this.#registers.saveCarryover(choice)) return { epoch: choice, choice };
+    }
+    return undefined;
   }
 
-  copy(): void {
-    this.#steps.run(async (step) => {
-      step.waitsFor('waits for its disk');
-      this.#setCopying(true);
-      await this.#parts.acceptor.seal();
-      for (let donor = this.#donors.best; donor !== undefined && !step.isOver; donor = this.#donors.best) {
-        if (await this.#copyPage(donor, step)) return 'READY';
-      }
-      this.#context.reach?.('copying: no donor left');
-      this.#setCopying(false);
-      return 'FAILED';
-    });
+  async copy(step: Step): Promise<Destination | undefined> {
+    step.waitsFor('waits for its disk');
+    this.#setCopying(true);
+    await this.#parts.acceptor.seal();
+    for (let donor = this.#donors.best; donor !== undefined && !step.signal.aborted; donor = this.#donors.best) {
+      const destination = await this.#copyPage(donor, step);
+      if (destination !== undefined) return destination;
+    }
+    // Only the end of this member cancels a copy, and its parts must stay stopped.
+    if (step.signal.aborted) return undefined;
+    this.#context.reach?.('copying: no donor left');
+    this.#setCopying(false);
+    this.#waitLog.clear();
+    return undefined;
   }
 
-  enter(): void {
-    if (this.#ready === undefined) return;
-    this.#enter(this.#ready.epoch, this.#ready.choice).catch(this.#context.fail);
+  enter(destination: Destination): void {
+    this.#enter(destination).catch(this.#context.fail);
   }
 
   /** A member that copies can decide nothing, so it leaves the clients' requests to the members of the later epoch. */
   #setCopying(isCopying: boolean): void {
     const { catchUp, reader, inCharge } = this.#parts;
-    if (this.#steps.isStopped) return;
     catchUp.pause(isCopying);
     reader.setLeftBehind(isCopying);
     inCharge.setLeftBehind(isCopying);
   }
 
-  /** Copies one page from a donor, or drops the donor if it does not answer. Returns whether the store is ready. */
-  async #copyPage(donor: Donor, step: Step): Promise<boolean> {
+  /** Copies one page from a donor, or drops a donor that does not answer. Returns undefined until the copy is complete. */
+  async #copyPage(donor: Donor, step: Step): Promise<Destination | undefined> {
     const { member, epoch } = donor;
     if (!this.#transfer?.isFrom(donor)) {
       const source = this.#donors.whileFast(donor, this.#parts.sourceOf(donor));
@@ -247,23 +224,22 @@ export class Reconfiguration implements ReconfigurationWork {
     const transfer = this.#transfer;
     step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
     try {
-      if (!(await transfer.step())) return false;
+      if (!(await transfer.step())) return undefined;
       this.#context.reach?.('copying: complete');
-      this.#ready = { epoch, choice: await transfer.choice() };
-      return true;
+      return { epoch, choice: await transfer.choice() };
     } catch (cause) {
-      if (cause instanceof OvertakenError) return false;
+      if (cause instanceof OvertakenError) return undefined;
       if (!(cause instanceof GoneError)) throw cause;
       this.#context.reach?.('copying: donor lost');
       const what = `This member was copying from ${member} to enter epoch ${epoch.number}, and ${member} does not answer. It continues with any member of that epoch that does.`;
-      if (this.#donors.drop(donor) && !step.isOver) this.#steps.report(what);
-      return false;
+      if (this.#donors.drop(donor) && !step.signal.aborted) this.#waitLog.report(what);
+      return undefined;
     }
   }
 
-  async #enter(epoch: Epoch, choice?: Choice): Promise<void> {
+  async #enter({ epoch, choice }: Destination): Promise<void> {
     const { proposer, peers, presence, acceptor, catchUp, inCharge, tasks, reader } = this.#parts;
-    this.#steps.stop();
+    this.#lifetime.end();
     // Stop proposing: round 0 of the next epoch may belong to another member.
     proposer.stop();
     // Stop hellos first: they would pair the old epoch number with the new member list.
@@ -281,10 +257,10 @@ export class Reconfiguration implements ReconfigurationWork {
 
   /** Repeats the hello sooner while this store is sealed: a member of a later epoch answers with that epoch. */
   #look(): void {
-    const { clock, store, settings } = this.#context;
+    const { store, settings } = this.#context;
     if (store.isSealed) this.#parts.peers.beat();
-    this.#steps.reportIfLate();
+    this.#waitLog.reportIfLate();
     const delayMs = store.isSealed && this.isVoter ? RETRY_DELAY_MS : settings.heartbeatMs;
-    this.#timer = clock.setTimeout(() => this.#look(), delayMs);
+    this.#lifetime.after(delayMs, () => this.#look());
   }
 }

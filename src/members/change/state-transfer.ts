@@ -97,7 +97,7 @@ export class StateTransfer {
     return unretired(this.#context.store, names).filter((name) => !own.get(name)?.decided && !isOfEpochs(name));
   }
 
-  /** Takes over what the donor holds of some registers, in place of this store's votes. */
+  /** Replaces this store's votes on some registers by what the donor holds. */
   async #adopt(all: readonly string[]): Promise<void> {
     for (let from = 0; from < all.length; from += ADOPTED_MAX) {
       const names = await this.#undecided(all.slice(from, from + ADOPTED_MAX));

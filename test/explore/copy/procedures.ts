@@ -59,7 +59,7 @@ export async function replay(copy: Copy, rules: Rules): Promise<Progress> {
 }
 
 /** Enters an epoch with its carryover. Returns the disk after each write. */
-export async function takeOver(disk: Disk, choice: Chosen, rules: Rules): Promise<readonly Disk[]> {
+export async function saveCarryover(disk: Disk, choice: Chosen, rules: Rules): Promise<readonly Disk[]> {
   const host = await Host.on(disk, rules);
   if (choice.carried !== null) await host.take([{ type: 'decide', name: REGISTER, decision: choice.carried }]);
   await enter(host, choice);
@@ -99,7 +99,7 @@ export async function collect(
   const sourceOf = ({ member }: { member: string }) =>
     (sources.find(({ disk }) => disk.member === member) as Host).journal;
   const search = new CarryoverSearch((hosts[0] as Host).context, seals, sourceOf, () => Number.POSITIVE_INFINITY);
-  const step = { isOver: false, waitsFor: () => undefined, pause: () => new Promise<void>(() => undefined) };
+  const step = { signal: NEVER_ABORTED, waitsFor: () => undefined, pause: () => new Promise<void>(() => undefined) };
   const isDone = await unlessGone(() => search.run(step, () => true));
   return isDone ? { carried: search.registers[0]?.accepted ?? null } : undefined;
 }
@@ -128,6 +128,7 @@ export async function knowsForList(disk: Disk, peer: Disk, rules: Rules): Promis
   return host.commits > 0 || names.undecided.includes(REGISTER);
 }
 
+const NEVER_ABORTED = new AbortController().signal;
 const WITHOUT_PAUSES = { now: () => 0, setTimeout: (run: () => void) => run(), clearTimeout: () => undefined };
 
 async function unlessGone<Result>(work: () => Promise<Result>): Promise<Result | undefined> {

@@ -3,7 +3,7 @@ import type { Request } from '../../../src/protocol/messages.ts';
 import { majority } from '../../../src/protocol/quorum.ts';
 import { Host } from './host.ts';
 import type { Parts, State } from './parts.ts';
-import { type Copy, collect, follow, replay, takeOver } from './procedures.ts';
+import { type Copy, collect, follow, replay, saveCarryover } from './procedures.ts';
 import {
   type Chosen,
   type Disk,
@@ -45,7 +45,7 @@ export class Steps {
       else {
         await this.#vote(disk);
         await this.#follow(disk);
-        await this.#takeOver(disk);
+        await this.#saveCarryover(disk);
         await this.#beginCopies(disk);
       }
     }
@@ -88,7 +88,7 @@ export class Steps {
     }
   }
 
-  async #takeOver(disk: Disk): Promise<void> {
+  async #saveCarryover(disk: Disk): Promise<void> {
     const choice = this.#state.truth.choices[disk.epoch];
     if (!choice?.seals.includes(replicaOf(disk.member).storeId) || !this.#mayEnter(disk, choice)) return;
     const writes = await this.#writesOfTakeOver(disk, choice);
@@ -191,7 +191,7 @@ export class Steps {
   }
 
   #writesOfTakeOver(disk: Disk, choice: Chosen): Promise<readonly Disk[]> {
-    return this.#parts.once('take over', [disk, choice], () => takeOver(disk, choice, this.#rules));
+    return this.#parts.once('save the carryover', [disk, choice], () => saveCarryover(disk, choice, this.#rules));
   }
 
   #add(disk: Disk, story: string, copy: Copy | null = null): void {

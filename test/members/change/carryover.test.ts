@@ -8,7 +8,7 @@ import { settled } from '../../support/member/manual-clock.ts';
 import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../../support/member/test-store.ts';
 import { accepted, state } from '../../support/paxos.ts';
 
-const STEP: Step = { isOver: false, waitsFor: () => undefined, pause: settled };
+const STEP: Step = { signal: new AbortController().signal, waitsFor: () => undefined, pause: settled };
 
 /** Three sealed stores, which n1 compares. */
 function sealedStores() {
@@ -97,7 +97,7 @@ describe('a comparison', () => {
   });
 
   test.each([
-    ['its step is over', { ...STEP, isOver: true }, true],
+    ['its step is cancelled', { ...STEP, signal: AbortSignal.abort() }, true],
     ['it is no longer wanted', STEP, false],
   ])('is incomplete if %s, and pulls no further page', async (_, step, isWanted) => {
     const { stores, comparisonOf } = sealedStores();

@@ -14,11 +14,11 @@ const replicaOf = (member: string): Replica => ({ member, storeId: `disk-of-${me
 function world(...next: string[]) {
   const stores = [new TestStore('n1'), new TestStore('n2'), new TestStore('n3')] as const;
   const { context, clock, asked } = contextOf({ credentials: stores[0].credentials });
-  const step = { isOver: false, waitsFor: () => undefined, pause: settled };
+  const step = { signal: new AbortController().signal, waitsFor: () => undefined, pause: settled };
   const written = new Map<string, Uint8Array>();
   const registers = {
     writeCarryover: async (_: number, carryover: readonly PulledRegister[]) =>
-      step.isOver ? undefined : carryover.map(({ name }) => `part-with-${name}`),
+      step.signal.aborted ? undefined : carryover.map(({ name }) => `part-with-${name}`),
     write: async (name: string, value: Uint8Array) => written.set(name, value) && DECISION,
   };
   const coordinator = new Coordinator(context, {
@@ -27,7 +27,7 @@ function world(...next: string[]) {
     catchUp: { follows: [] },
     sourceOf: ({ member }: Replica) => stores.find(({ replica }) => replica.member === member)?.source,
     registers,
-    report: () => undefined,
+    waitLog: { report: () => undefined },
   } as unknown as CoordinatorParts);
   coordinator.wanted = next.map(replicaOf);
   const sealing = { result: undefined as string | undefined };
@@ -78,7 +78,7 @@ test('no epoch is proposed whose carryover was not written to its end', async ()
   const { stores, coordinator, step, written, seal } = world('n1', 'n2', 'n3');
   await seal(stores[1]);
   await coordinator.collect(step);
-  step.isOver = true;
+  step.signal = AbortSignal.abort();
   expect([await coordinator.choose(step), written.size]).toEqual([undefined, 0]);
 });
 
@@ -126,7 +126,7 @@ describe('an incomplete comparison is not the carryover', () => {
     const { stores, coordinator, step, seal } = world('n1', 'n2', 'n3');
     await seal(stores[1]);
     stores[1].onPull = onPull;
-    step.isOver = true;
+    step.signal = AbortSignal.abort();
     expect(await coordinator.collect(step)).toBe(result);
   });
 });

@@ -6,7 +6,7 @@ import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { DECIDED, DECISION, TestStore } from '../../support/member/test-store.ts';
 
-const STEP: Step = { isOver: false, waitsFor: () => undefined, pause: settled };
+const STEP: Step = { signal: new AbortController().signal, waitsFor: () => undefined, pause: settled };
 
 describe('the registers of an epoch', () => {
   const REGISTERS = ['a', 'b'].map((name) => ({ name, ...DECIDED }));

@@ -4,7 +4,7 @@ import { encodeChoice } from '../../../src/formats/epoch.ts';
 import { encodePulled, JOURNAL_START } from '../../../src/formats/journal.ts';
 import { Reconfiguration, type ReconfigurationParts } from '../../../src/members/change/reconfiguration.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
-import type { Choice } from '../../../src/protocol/epochs.ts';
+import { type Choice, NO_EPOCH } from '../../../src/protocol/epochs.ts';
 import { contextOf, live } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';
@@ -76,7 +76,7 @@ function world() {
   };
   const state = () => states().reconfiguration;
   return {
-    ...{ reconfiguration, store, donor, clock, steps, events, failures, around, parts, answers },
+    ...{ reconfiguration, context, store, donor, clock, steps, events, failures, around, parts, answers },
     ...{ state, askToSeal, learn, hearDonor },
   };
 }
@@ -108,9 +108,9 @@ describe('a request to seal', () => {
   });
 
   test('is not answered by a member that has left its epoch meanwhile', async () => {
-    const { reconfiguration, around, answers, askToSeal } = world();
+    const { around, answers, askToSeal, learn } = world();
     await askToSeal(1);
-    reconfiguration.stop();
+    await learn(CHOICE);
     around.finishSealing();
     await settled();
     expect(answers).toEqual([]);
@@ -229,5 +229,87 @@ describe('a store that copies from a member of a later epoch', () => {
     around.finishSealing();
     await hearDonor();
     expect([store.identity.epoch, failures]).toEqual([0, [new Error('The disk failed.')]]);
+  });
+});
+
+describe('a cancelled step', () => {
+  /** The member is saving the carryover when it hears a donor, and its disk then fails. */
+  async function withCancelledSave() {
+    const one = world();
+    const save = new Promise<(cause: Error) => void>((resolve) => {
+      one.parts.acceptor.take = () => new Promise((_, reject) => resolve(reject));
+    });
+    await one.learn(CHOICE);
+    await one.hearDonor();
+    expect(one.state()).toBe('copying');
+    const failSave = () => save.then((reject) => reject(new Error('The disk failed.'))).then(settled);
+    return { ...one, failSave };
+  }
+
+  test('still stops the member if its disk fails', async () => {
+    const { failures, failSave } = await withCancelledSave();
+    await failSave();
+    expect(failures).toEqual([new Error('The disk failed.')]);
+  });
+
+  test('fails no member that has ended, and has closed its store', async () => {
+    const { context, failures, failSave } = await withCancelledSave();
+    context.lifetime.end();
+    await failSave();
+    expect(failures).toEqual([]);
+  });
+
+  test('stops reading the carryover, and leaves no timer', async () => {
+    const { clock, around, parts, learn, hearDonor } = world();
+    around.isReadable = false;
+    await learn(CHOICE);
+    const read = vi.spyOn(parts.reader, 'read');
+    expect(clock.timers).toBe(1);
+    await hearDonor();
+    expect([clock.timers, read.mock.calls]).toEqual([0, []]);
+  });
+});
+
+describe('a learner', () => {
+  /** It has pulled the first page of a donor, and waits for the answer. */
+  async function withCopyingLearner() {
+    const one = world();
+    const { store, donor, parts, around } = one;
+    await store.enter({ number: NO_EPOCH, replicas: REPLICAS });
+    Object.assign(parts.peers, { hasMet: () => true, isEnrolled: () => true });
+    await donor.put(DECIDED, 'a', 'b');
+    let answer: () => void = () => undefined;
+    donor.onPull = () =>
+      new Promise<void>((resolve) => {
+        answer = resolve;
+      });
+    around.finishSealing();
+    await one.hearDonor();
+    const hearOthers = (number: number, replicas = REPLICAS.slice(1)) =>
+      one.reconfiguration.onMoved({ number, replicas }, donor.credentials());
+    return { ...one, hearOthers, answer: () => answer() };
+  }
+
+  test('gives up its copy when it has other members to follow, and enters only once', async () => {
+    const { store, donor, parts, hearOthers, answer } = await withCopyingLearner();
+    const enter = vi.spyOn(store, 'enter');
+    hearOthers(2);
+    hearOthers(3, REPLICAS.slice(2));
+    donor.onPull = () => undefined;
+    answer();
+    await settled();
+    expect(enter.mock.calls).toEqual([[{ number: NO_EPOCH, replicas: REPLICAS.slice(1) }]]);
+    expect([store.states.b, parts.catchUp.pause.mock.calls]).toEqual([undefined, [[true]]]);
+  });
+
+  test('reports no wait once it has lost its last donor', async () => {
+    const { reconfiguration, donor, clock, events, parts, state, answer } = await withCopyingLearner();
+    Object.assign(parts.peers, { beat: () => undefined });
+    reconfiguration.start();
+    donor.onPull = () => Promise.reject(new GoneError('n2'));
+    answer();
+    await clock.pass(20_000);
+    expect(state()).toBe('settled');
+    expect(events).toMatchObject([{ what: expect.stringContaining('n2 does not answer') }]);
   });
 });
