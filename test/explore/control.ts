@@ -2,12 +2,19 @@ import { type Rules, SHIPPED } from './rules.ts';
 import type { WorldSpec } from './world.ts';
 
 /** One change to the rules that must lead to a broken promise, and a world that is large enough to show it. */
-export interface Control {
+export interface Control<AllRules = Rules, World = WorldSpec> {
   readonly title: string;
-  readonly rules: Rules;
-  readonly world: WorldSpec;
+  readonly rules: AllRules;
+  readonly world: World;
 }
 
-export function control(title: string, where: WorldSpec, changed: Partial<Rules>): Control {
-  return { title, world: where, rules: { ...SHIPPED, ...changed } };
+/** Returns a function that makes controls by changing some of the shipped rules of a model. */
+export function controlMaker<AllRules, World>(shipped: AllRules) {
+  return (title: string, world: World, changed: Partial<AllRules>): Control<AllRules, World> => ({
+    title,
+    world,
+    rules: { ...shipped, ...changed },
+  });
 }
+
+export const control = controlMaker<Rules, WorldSpec>(SHIPPED);

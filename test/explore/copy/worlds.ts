@@ -1,4 +1,5 @@
 import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
+import { type Control, controlMaker } from '../control.ts';
 import { type Rules, SHIPPED, type WorldSpec } from './world.ts';
 
 /** `l` can adopt the lone vote of `d`, which the next epoch drops. */
@@ -107,19 +108,11 @@ export const WHOLE_WORLDS: readonly WorldSpec[] = [
   },
 ];
 
-export interface Control {
-  readonly title: string;
-  readonly world: WorldSpec;
-  readonly rules: Rules;
-}
-
-function control(title: string, world: WorldSpec, changed: Partial<Rules>): Control {
-  return { title, world, rules: { ...SHIPPED, ...changed } };
-}
+const control = controlMaker<Rules, WorldSpec>(SHIPPED);
 
 const withLearners: Rules['heldJournals'] = ({ journals }, self) => journals.filter(({ member }) => member !== self);
 
-export const CONTROLS: readonly Control[] = [
+export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
   control('a learner that looks for no votes from before its start', LEARNER, {
     looksForVotes: ({ epoch }) => epoch !== NO_EPOCH,
   }),

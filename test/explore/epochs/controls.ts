@@ -1,19 +1,11 @@
 import { compareBallots, NO_BALLOT } from '../../../src/protocol/ballot.ts';
 import { isOfEpochs } from '../../../src/protocol/register.ts';
+import { type Control, controlMaker } from '../control.ts';
 import { type Rules, SHIPPED } from './rules.ts';
 import type { WorldSpec } from './world.ts';
 import { CHANGES, epoch, world } from './worlds.ts';
 
-/** One change to the rules or to what drives them, and a world that is large enough to show what it does. */
-export interface Control {
-  readonly title: string;
-  readonly rules: Rules;
-  readonly world: WorldSpec;
-}
-
-function control(title: string, where: WorldSpec, changed: Partial<Rules>): Control {
-  return { title, world: where, rules: { ...SHIPPED, ...changed } };
-}
+const control = controlMaker<Rules, WorldSpec>(SHIPPED);
 
 /** Another way to take over what a member of the next epoch holds. */
 function adopting(adopt: Rules['adopted']): Partial<Rules> {
@@ -48,7 +40,7 @@ const ELECTION = world('two coordinators alone', [epoch('a b c', 0), epoch(['a b
 });
 
 /** What can be got wrong about epochs. */
-export const CONTROLS: readonly Control[] = [
+export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
   control('a sealed acceptor that votes', SAME, {
     onSealedRequest: (state, request) =>
       request.type === 'adopt' ? SHIPPED.onSealedRequest(state, request) : SHIPPED.onRequest(state, request),
@@ -128,7 +120,7 @@ export const CONTROLS: readonly Control[] = [
 ];
 
 /** What can be got wrong so that nobody votes any more. */
-export const STOPPING: readonly Control[] = [
+export const STOPPING: readonly Control<Rules, WorldSpec>[] = [
   ...CHANGES.slice(1, 3).map((where) =>
     control(`${where.title}, without a look at who can enter`, where, { hasContinuing: () => true }),
   ),
@@ -138,7 +130,7 @@ export const STOPPING: readonly Control[] = [
 ];
 
 /** Changes that do no harm, each for the reason that is given. */
-export const HARMLESS: readonly (Control & { readonly why: string })[] = [
+export const HARMLESS: readonly (Control<Rules, WorldSpec> & { readonly why: string })[] = [
   {
     ...control('the incarnation is not raised as a store enters', MARKED, { raisesIncarnation: false }),
     why: 'messages of another epoch do not count',

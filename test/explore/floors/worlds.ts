@@ -1,4 +1,5 @@
 import type { Request } from '../../../src/protocol/messages.ts';
+import { type Control, controlMaker } from '../control.ts';
 import { type Rules, SHIPPED, type WorldSpec } from './world.ts';
 
 const HOME = { writes: 1 };
@@ -72,20 +73,12 @@ export const WHOLE_WORLDS: readonly WorldSpec[] = [
   { ...EPOCH, title: 'a floor across an epoch, retirement', retires: true },
 ];
 
-export interface Control {
-  readonly title: string;
-  readonly world: WorldSpec;
-  readonly rules: Rules;
-}
-
-function control(title: string, world: WorldSpec, changed: Partial<Rules>): Control {
-  return { title, world, rules: { ...SHIPPED, ...changed } };
-}
+const control = controlMaker<Rules, WorldSpec>(SHIPPED);
 
 const VOTES_ON: Partial<Rules> = { onRetiredRequest: (state, request) => SHIPPED.onRequest(state, request as Request) };
 
 /** Planted mistakes, each of which must break a promise. */
-export const CONTROLS: readonly Control[] = [
+export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
   control('an acceptor that ignores its floor', ONE_FLOOR, { rejectionByFloor: () => undefined }),
   control('a journal that is read before its promise', ONE_FLOOR, { readsAfterPromise: false }),
   control('one journal that is read', ONE_FLOOR, { journalsToOpen: () => 1 }),
