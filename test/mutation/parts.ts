@@ -118,7 +118,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'CarryoverSearch.#examine',
         'CarryoverSearch.#add',
       ],
-      'change/coordinator.ts': ['Coordinator.collect', 'Coordinator.choose', 'Coordinator.#isEnough'],
+      'change/coordinator.ts': [
+        'Coordinator.collect',
+        'Coordinator.choose',
+        'Coordinator.#journalOf',
+        'Coordinator.#isEnough',
+      ],
       'change/entering.ts': ['enterEpoch'],
       'change/epoch-registers.ts': ['EpochRegisters.#writePart', 'EpochRegisters.saveCarryover'],
       'known-peers.ts': [

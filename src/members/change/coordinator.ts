@@ -107,8 +107,7 @@ export class Coordinator {
     if (!this.#isEnough(counted)) return 'FAILED';
     step.waitsFor(`compares the journals of ${counted.map(({ member }) => member).join(', ')}`);
     const roomOf = ({ member }: Sealed) => (this.#awaited.has(member) ? Number.POSITIVE_INFINITY : LACKED_BYTES_MAX);
-    const sourceOf = (replica: Replica) => this.#delays.timed(replica.member, this.#parts.sourceOf(replica));
-    const search = new CarryoverSearch(this.#context, counted, sourceOf, roomOf);
+    const search = new CarryoverSearch(this.#context, counted, (replica) => this.#journalOf(replica), roomOf);
     this.#counted = counted;
     try {
       if (!(await search.run(step, () => counted.every((one) => this.#prompt().includes(one))))) return 'LEFT_OUT';
@@ -189,6 +188,16 @@ export class Coordinator {
     this.#furthestPart = part;
     const isSlow = this.#beganMs !== undefined && clock.now() - this.#beganMs >= GIVE_WAY_AFTER_MS;
     return isSlow && session !== credentials().session && part >= this.#parts.registers.written;
+  }
+
+  /** Returns the journal of a sealed store. A failed read of the disk stops the member, even after the search. */
+  #journalOf(replica: Replica): Source {
+    const source = this.#delays.timed(replica.member, this.#parts.sourceOf(replica));
+    return (pull, filter) => {
+      const page = source(pull, filter);
+      this.#context.lifetime.run(page.catch((cause: unknown) => cause instanceof GoneError || Promise.reject(cause)));
+      return page;
+    };
   }
 
   #isEnough(sealed: readonly Replica[]): boolean {

@@ -13,7 +13,7 @@ const replicaOf = (member: string): Replica => ({ member, storeId: `disk-of-${me
 /** Member n1 of three, which ends epoch 0 for some next members. */
 function world(...next: string[]) {
   const stores = [new TestStore('n1'), new TestStore('n2'), new TestStore('n3')] as const;
-  const { context, clock, asked } = contextOf({ credentials: stores[0].credentials });
+  const { context, clock, asked, failures } = contextOf({ credentials: stores[0].credentials });
   const step = { signal: new AbortController().signal, waitsFor: () => undefined, pause: settled };
   const written = new Map<string, Uint8Array>();
   const registers = {
@@ -39,7 +39,7 @@ function world(...next: string[]) {
     await clock.pass(200);
     return sealing.result;
   };
-  return { stores, clock, coordinator, step, written, seal };
+  return { stores, clock, failures, coordinator, step, written, seal };
 }
 
 describe('the seals are enough', () => {
@@ -144,3 +144,22 @@ test('a comparison waits for a slow store, unless that takes long and the others
   for (let turn = 0; turn < 3; turn += 1) await settled();
   expect([results, await coordinator.collect(step)]).toEqual([['LEFT_OUT'], 'COLLECTED']);
 });
+
+test.each([
+  [new Error('The disk failed.'), 1],
+  [new GoneError('n1'), 0],
+])(
+  'a read that fails after its comparison was given up stops the member only for the disk (%s)',
+  async (cause, count) => {
+    const { stores, failures, coordinator, step, seal } = world('n1', 'n2', 'n3');
+    await seal(stores[1]);
+    const read = new Promise<(cause: Error) => void>((resolve) => {
+      stores[0].onPull = () => new Promise((_, reject) => resolve(reject));
+    });
+    step.signal = AbortSignal.abort();
+    await coordinator.collect(step);
+    (await read)(cause);
+    await settled();
+    expect(failures).toEqual(Array(count).fill(cause));
+  },
+);
