@@ -1,4 +1,4 @@
-import { attempt } from './guarded-callbacks.ts';
+import { attempt } from '../timing/timers.ts';
 
 /** The fields of a NATS server's info that are used. */
 interface ServerInfo {

@@ -1,11 +1,9 @@
-/*
- * Every callback of a subscription or of a timer is guarded here. The NATS library calls back from the loop
- * that reads the connection. An exception there ends that loop, while the connection stays open: no message arrives
- * any more. An exception in a timer ends the process.
- */
+import { attempt, type OnFailure } from '../timing/timers.ts';
 
-/** Receives errors that a callback threw. It must not throw. */
-export type OnFailure = (error: unknown) => void;
+/*
+ * Every callback of a subscription is guarded here. The NATS library calls back from the loop that reads the
+ * connection. An exception there ends that loop, while the connection stays open: no message arrives any more.
+ */
 
 type Callback<Failure, Message> = (error: Failure | null, message: Message) => unknown;
 
@@ -101,45 +99,4 @@ function guardOwn(subscription: OwnSubscription | null | undefined, onFailure: O
       },
     );
   guardedCallbacks.add(subscription.callback);
-}
-
-/**
- * Calls back once, after a delay. The timer keeps no process alive.
- * @returns a function that cancels it.
- */
-export function after(delayMs: number, callback: () => unknown, onFailure: OnFailure): () => void {
-  const timer = setTimeout(attempt, delayMs, callback, onFailure);
-  // In browsers, timers are numbers.
-  timer.unref?.();
-  return () => clearTimeout(timer);
-}
-
-/** Calls back at an interval; otherwise like `after`. */
-export function every(delayMs: number, callback: () => unknown, onFailure: OnFailure): () => void {
-  const timer = setInterval(attempt, delayMs, callback, onFailure);
-  timer.unref?.();
-  return () => clearInterval(timer);
-}
-
-/**
- * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
- * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.
- */
-export function clockOf(onBroken: OnFailure) {
-  return {
-    now: () => performance.now(),
-    // Handles are opaque: the library's declarations must compile without the types of Node.
-    setTimeout: (callback: () => void, delayMs: number): unknown => setTimeout(attempt, delayMs, callback, onBroken),
-    clearTimeout: (handle: unknown) => clearTimeout(handle as ReturnType<typeof setTimeout>),
-  };
-}
-
-/** Calls back now, for callers with their own timers. */
-export function attempt(callback: () => unknown, onFailure: OnFailure): void {
-  try {
-    const outcome = callback();
-    if (outcome instanceof Promise) outcome.catch(onFailure);
-  } catch (error) {
-    onFailure(error);
-  }
 }

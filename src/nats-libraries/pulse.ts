@@ -1,5 +1,5 @@
+import { after, every } from '../timing/timers.ts';
 import { followStatus } from './connection-status.ts';
-import { after, every } from './guarded-callbacks.ts';
 
 /** The parts of a connection to NATS that are used. `nats` 2 and `nats-core` 3 both have them. */
 export interface Beating {

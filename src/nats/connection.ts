@@ -2,7 +2,7 @@ import type { Msg, NatsConnection, Subscription } from 'nats';
 import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
 import { asError } from '../contract/thrown.ts';
 import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
-import { listen, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import {
   largestValueBytes,
@@ -10,6 +10,7 @@ import {
   payloadBytesMaxOf,
   VALUE_AROUND_BYTES,
 } from '../nats-libraries/sending.ts';
+import type { OnFailure } from '../timing/timers.ts';
 import type { GivenConnection } from './given-connection.ts';
 
 /** The options of a connection. The library keeps them, but its types do not show them. */

@@ -1,9 +1,10 @@
 import type { NatsConnection } from 'nats';
 import { subjectsOf } from '../contract/subjects.ts';
-import { after, listenToEnd } from '../nats-libraries/guarded-callbacks.ts';
+import { listenToEnd } from '../nats-libraries/guarded-callbacks.ts';
 import type { Presence } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
+import { after } from '../timing/timers.ts';
 import { isEarlier, PeerCodec } from './peer-codec.ts';
 
 /** The time after which a silent member counts as down. Members announce themselves every second. */

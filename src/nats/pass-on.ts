@@ -3,10 +3,11 @@ import type { Msg, NatsConnection } from 'nats';
 import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
 import type { ReadResult } from '../contract/outcomes.ts';
 import { subjectsOf } from '../contract/subjects.ts';
-import { after, ask, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { ask } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { PassOn } from '../ports.ts';
 import { type MemberId, parseBallot } from '../protocol/ballot.ts';
+import { after, type OnFailure } from '../timing/timers.ts';
 
 /** The pause before the members are asked again, if none serves at present. */
 const ASK_AGAIN_MS = 100;

@@ -11,10 +11,10 @@ import {
   WATCH,
   WATCH_LEASE_MS,
 } from '../formats/trace.ts';
-import { every } from '../nats-libraries/guarded-callbacks.ts';
 import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
+import { every } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
 import { retireRequestIn } from './retire-request.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';

@@ -6,11 +6,12 @@ import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
 import type { Pulled } from '../formats/journal.ts';
 import { DIGEST_HEADER, digestOf } from '../formats/page-digest.ts';
-import { after, attempt, listen, type OnFailure } from '../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { after, attempt, type OnFailure } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected } from './connection.ts';
 import { EarlierWatch } from './earlier-releases/earlier-watch.ts';
 import {

@@ -3,10 +3,10 @@ import { RecentNames } from '../contract/recent-names.ts';
 import type { Listener } from '../events.ts';
 import type { RecordedMessage } from '../formats/recording.ts';
 import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../formats/trace.ts';
-import { attempt } from '../nats-libraries/guarded-callbacks.ts';
 import type { PeerMessage, Store, StoreTracing, Tracing } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Change, Proposal } from '../protocol/register.ts';
+import { attempt } from '../timing/timers.ts';
 import { ballotText, Describer, recordedRegisters, valueText } from './trace-words.ts';
 
 /** The most samples that wait for the next report. Further ones are dropped. */

@@ -1,7 +1,7 @@
 import { readdir, readlink, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { NoStoreError } from '../contract/errors.ts';
-import { every } from '../nats-libraries/guarded-callbacks.ts';
+import { every } from '../timing/timers.ts';
 import { ifThere, storeFileOf } from './files.ts';
 
 const LOOK_MS = 1_000;

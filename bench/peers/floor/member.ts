@@ -10,9 +10,9 @@ import sqlite3 from 'sqlite3';
 import { readyHeaders } from '../../../src/contract/headers.ts';
 import { BatchQueue } from '../../../src/core/flow/batch-queue.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
-import { clockOf } from '../../../src/nats-libraries/guarded-callbacks.ts';
 import { isFar } from '../../../src/protocol/round-zero.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { clockOf } from '../../../src/timing/timers.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';
 
 const HOME = 0;

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BadInputError } from '../../contract/errors.ts';
-import { after } from '../../nats-libraries/guarded-callbacks.ts';
+import { after } from '../../timing/timers.ts';
 import { byteLines } from '../byte-lines.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';

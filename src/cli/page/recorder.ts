@@ -12,8 +12,9 @@ import {
   type TraceRequest,
   WATCH_LEASE_MS,
 } from '../../formats/trace.ts';
-import { every, listen } from '../../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../../nats-libraries/guarded-callbacks.ts';
 import { send } from '../../nats-libraries/sending.ts';
+import { every } from '../../timing/timers.ts';
 import { Chronicle, type StageAfterSilence } from './chronicle.ts';
 
 const COUNT = z.number().nonnegative();

@@ -4,8 +4,9 @@ import { RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
-import { after, listenToEnd } from '../../nats-libraries/guarded-callbacks.ts';
+import { listenToEnd } from '../../nats-libraries/guarded-callbacks.ts';
 import { send } from '../../nats-libraries/sending.ts';
+import { after } from '../../timing/timers.ts';
 
 const SUBJECT = '$SRV.STATS.register';
 /** The time for a second process of the same name to answer, after the last member has. */

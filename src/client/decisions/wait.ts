@@ -1,5 +1,5 @@
 import { RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
-import { attempt } from '../../nats-libraries/guarded-callbacks.ts';
+import { attempt } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';

@@ -1,4 +1,4 @@
-import { after, attempt } from '../../nats-libraries/guarded-callbacks.ts';
+import { after, attempt } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';

@@ -1,6 +1,6 @@
 import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntriesMax } from '../../contract/frame.ts';
 import { isWithin } from '../../contract/names.ts';
-import { attempt } from '../../nats-libraries/guarded-callbacks.ts';
+import { attempt } from '../../timing/timers.ts';
 import { untilAborted } from '../abort.ts';
 import { type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import { Refetches } from './refetches.ts';

@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { subjectsOf } from '../../contract/subjects.ts';
-import { after, listen } from '../../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { Presence } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import { after } from '../../timing/timers.ts';
 import { connectionClosed } from '../connection.ts';
 import { presenceIn } from '../discovery.ts';
 import { PeerCodec } from '../peer-codec.ts';

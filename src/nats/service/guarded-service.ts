@@ -1,7 +1,8 @@
 import type { Msg, MsgHdrs, NatsConnection, ServicesAPI, Subscription } from 'nats';
 import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/headers.ts';
 import { followClosed } from '../../nats-libraries/connection-status.ts';
-import { listen, type OnFailure } from '../../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../../nats-libraries/guarded-callbacks.ts';
+import type { OnFailure } from '../../timing/timers.ts';
 import type { Replies, ServiceReply } from './reply.ts';
 import { type NatsService, ProtocolService, type ServiceOptions } from './services-protocol.ts';
 

@@ -1,7 +1,7 @@
 import type { ServiceMsg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import { type Answered, type ReadResult, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
-import { attempt, type OnFailure } from '../../nats-libraries/guarded-callbacks.ts';
+import { attempt, type OnFailure } from '../../timing/timers.ts';
 import { bareReply, type Replies, type SendReply, type ServiceReply } from './reply.ts';
 
 /** The time for requests in one turn of the event loop. */

@@ -2,8 +2,8 @@ import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { asError } from '../../contract/thrown.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
-import { after } from '../../nats-libraries/guarded-callbacks.ts';
 import { deniedIn, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { after } from '../../timing/timers.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 

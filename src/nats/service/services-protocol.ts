@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection, ServiceMsg, Subscription } from 'nats';
-import { listen, type OnFailure } from '../../nats-libraries/guarded-callbacks.ts';
+import { listen } from '../../nats-libraries/guarded-callbacks.ts';
 import { respond } from '../../nats-libraries/sending.ts';
+import type { OnFailure } from '../../timing/timers.ts';
 
 /** The description of a NATS service. */
 export interface ServiceOptions {

@@ -1,4 +1,4 @@
-import { after } from '../../nats-libraries/guarded-callbacks.ts';
+import { after } from '../../timing/timers.ts';
 import type { Extent } from '../journal/block.ts';
 import type { NameIndex } from './name-index.ts';
 
