@@ -6,15 +6,17 @@ import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
 import { watchPayloadLimit } from '../connection.ts';
+import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
 import { addGuardedService, Switch } from './guarded-service.ts';
-import { answering, type CarryOut, Intake, type OnAnswered, UnderWay } from './intake.ts';
+import { Intake } from './intake.ts';
 import { Operations } from './operations.ts';
 import { bareReply, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { readBySubject, writeBySubject } from './request-subject.ts';
 import type { NatsService } from './services-protocol.ts';
 import { traceIn } from './trace-context.ts';
+import { UnderWay } from './under-way.ts';
 
 export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
