@@ -11,7 +11,7 @@ const IN_FLIGHT = 1_024;
 
 /** The index cannot be switched off, so these variants patch it before the command line starts. */
 const PATCHES = {
-  without: 'Indexer.prototype.start = () => undefined;',
+  without: 'Indexer.prototype.wake = () => undefined;',
   burst: '',
   // The backlog is at its bound from the start, as it is under a load that never ends.
   endless: `const { get } = Object.getOwnPropertyDescriptor(NameIndex.prototype, 'backlog');

@@ -14,6 +14,8 @@ import {
 } from '../protocol/register.ts';
 import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
 import { succession } from '../protocol/round-zero.ts';
+import { backgroundClockOf } from '../timing/timers.ts';
+import { Pace } from './background/pace.ts';
 import { Commits, type StoreParts } from './commits.ts';
 import { indexFailure, loadFailure } from './environment.ts';
 import type { AppliedRules } from './erase/applied-rules.ts';
@@ -46,6 +48,7 @@ export class SqliteStore implements Store {
   readonly #commits: Commits;
   readonly #snapshots: Snapshots;
   readonly #names: NameIndex;
+  readonly #pace: Pace;
   readonly #indexer: Indexer;
   readonly #ledger: Ledger;
   readonly #eraser: Eraser;
@@ -75,8 +78,11 @@ export class SqliteStore implements Store {
     this.#snapshots.count(replayed.registers, replayed.commits);
     const names = new NameFile(namesFileOf(file), parts.identity.storeId, scrubber.isClean);
     this.#names = new NameIndex({ file: names, journal, keydir, rules, commits: this.#commits });
-    this.#indexer = new Indexer(this.#names, this.#commits);
-    this.#indexer.start();
+    // Its timers only resolve promises, and cannot fail.
+    const clock = backgroundClockOf(() => undefined);
+    this.#pace = new Pace(this.#commits, clock);
+    this.#indexer = new Indexer(this.#names, this.#pace);
+    this.#indexer.wake();
     this.#eraser = new Eraser({
       ...parts,
       turns: this.#turns,
@@ -113,7 +119,7 @@ export class SqliteStore implements Store {
 
   /** Whether it has more to erase. */
   get isErasing(): boolean {
-    return this.#eraser.hasWork;
+    return this.#isUsable && this.#eraser.hasWork;
   }
 
   /** Returns the bytes of its files that are free for reuse. A failure here does not end the store. */
@@ -164,7 +170,7 @@ export class SqliteStore implements Store {
       await database.exec('COMMIT');
       this.#showIdentity(identity);
     });
-    this.#eraser.wake();
+    this.#pace.wake(this.#eraser);
     const peers = peersIn({ replicas }, this.#identity.member, this.peers);
     // All are saved together, so that notes that arrive meanwhile are not lost.
     await Promise.all(Array.from(peers, ([member, record]) => this.savePeer(member, record)));
@@ -256,7 +262,7 @@ export class SqliteStore implements Store {
       this.#turns.run(() => markStrict(this.#parts.database)).catch(() => undefined);
     }
     if (this.retired.isSnapshotDue) this.#saveRules();
-    this.#eraser.wake();
+    this.#pace.wake(this.#eraser);
   }
 
   /** Saves a snapshot of the rules. A failure is reported by the next call. */
@@ -316,8 +322,7 @@ export class SqliteStore implements Store {
   }
 
   async #close(): Promise<void> {
-    this.#indexer.stop();
-    await this.#eraser.stop();
+    await this.#pace.stop();
     if (this.retired.isSnapshotDueAtClose) this.#saveRules();
     await this.#turns.idle();
     await Promise.allSettled(this.#loads);

@@ -34,6 +34,15 @@ export function clockOf(onBroken: OnFailure) {
   };
 }
 
+/** Returns a clock like `clockOf`, whose timers keep no process alive. */
+export function backgroundClockOf(onFailure: OnFailure) {
+  return {
+    now: () => performance.now(),
+    setTimeout: (callback: () => void, delayMs: number) => after(delayMs, callback, onFailure),
+    clearTimeout: (cancel: () => void) => cancel(),
+  };
+}
+
 /** Calls back now, for callers with their own timers. */
 export function attempt(callback: () => unknown, onFailure: OnFailure): void {
   try {

@@ -32,8 +32,8 @@ export const HURRIED: readonly Edit[] = [
 
 /** For lives that retire: erasing makes no pauses and shrinks small files, and two names make a run in the file. */
 export const HURRIED_ERASING: readonly Edit[] = [
-  { file: 'store/erase/eraser.ts', from: 'GATHER_MS = 500', to: 'GATHER_MS = 0' },
-  { file: 'store/erase/pace.ts', from: 'performance.now() - beganMs < 1)', to: 'true)' },
+  { file: 'store/erase/eraser.ts', from: 'gatherMs = 500', to: 'gatherMs = 0' },
+  { file: 'store/background/pace.ts', from: 'if (workMs >= TIMER_MS)', to: 'if (false)' },
   { file: 'store/erase/free-pages.ts', from: 'FREE_BYTES_MIN = 1_048_576', to: 'FREE_BYTES_MIN = 0' },
   { file: 'store/names/runs.ts', from: 'SORTED_NAMES = 4_096', to: 'SORTED_NAMES = 1' },
   { file: 'store/names/runs.ts', from: 'MERGED_RUNS = 8', to: 'MERGED_RUNS = 2' },
@@ -49,7 +49,7 @@ export const CONTROLS: readonly Control[] = [
         from: 'const saving = this.#commits.save(changes);',
         to: `if (decidesEntry(changes)) {
           this.retired.apply(JSON.parse(Buffer.from(changes[0].after.accepted.proposal.value).toString()));
-          this.#eraser.wake();
+          this.#pace.wake(this.#eraser);
           while (this.erasure.erasedEntries < this.retired.entries) await new Promise((done) => setTimeout(done, 1));
         }
         const saving = this.#commits.save(changes);`,

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { Pace } from '../../src/store/background/pace.ts';
 import { compactStore } from '../../src/store/compact.ts';
-import { Pace } from '../../src/store/erase/pace.ts';
 import * as files from '../../src/store/files.ts';
 import { verifyStore } from '../../src/store/verify.ts';
 import { codeOf } from './code-of.ts';
@@ -64,7 +64,7 @@ test('gives back what the store calls reusable, and changes no state and no iden
 test('first erases what a killed member had not', async () => {
   const dataDir = await filledStore();
   const killed = await withStore(dataDir, async (store) => {
-    vi.mocked(Pace.prototype.pause).mockRestore();
+    vi.mocked(Pace.prototype.run).mockRestore();
     await store.save([entryOf(1, whole('gone'))]);
     return await killedCopyOf(dataDir);
   });

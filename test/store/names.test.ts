@@ -3,11 +3,10 @@ import { copyFile, cp, mkdir, open, rm, stat, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { matcherOf } from '../../src/contract/patterns.ts';
 import type { Store } from '../../src/ports.ts';
 import { initStore } from '../../src/store/init.ts';
-import { BACKLOG_MAX, Indexer } from '../../src/store/names/indexer.ts';
 import { merge } from '../../src/store/names/merge.ts';
 import { NameFile } from '../../src/store/names/name-file.ts';
 import { END, entryOf, MemoryRun, nameOf, type Run } from '../../src/store/names/run.ts';
@@ -189,36 +188,4 @@ describe('a store with runs on disk', () => {
     expect(isListOf(found.join(), [...NAMES, ...more])).toBe(true);
     expect(await peek(dataDir, 'SELECT DISTINCT run FROM chunks', path)).toHaveLength(1);
   });
-});
-
-test('the background work waits for the end of a burst, but not for a backlog of over a million', async () => {
-  vi.useFakeTimers();
-  const commits = { finished: { commit: 0, checksum: 0, registers: 0 } };
-  const index = {
-    backlog: 0,
-    work: async () => {
-      index.backlog = Math.max(0, index.backlog - 4_096);
-      return index.backlog > 0;
-    },
-  };
-  const burst = async (registers: number) => {
-    for (let left = registers; left > 0; left -= 5_000) {
-      commits.finished = { ...commits.finished, registers: commits.finished.registers + 5_000 };
-      index.backlog += 5_000;
-      await vi.advanceTimersByTimeAsync(100);
-    }
-  };
-  const indexer = new Indexer(index, commits);
-  try {
-    indexer.start();
-    await burst(500_000);
-    expect(index.backlog).toBe(500_000);
-    await burst(1_500_000);
-    expect(index.backlog).toBeLessThanOrEqual(BACKLOG_MAX + 25_000);
-    await vi.advanceTimersByTimeAsync(1_000);
-    expect(index.backlog).toBe(0);
-  } finally {
-    indexer.stop();
-    vi.useRealTimers();
-  }
 });

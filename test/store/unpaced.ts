@@ -1,13 +1,16 @@
 import { onTestFinished, vi } from 'vitest';
-import { Pace } from '../../src/store/erase/pace.ts';
+import { Pace } from '../../src/store/background/pace.ts';
+import { Eraser } from '../../src/store/erase/eraser.ts';
 
 /** Takes the pauses out of erasing, for the rest of a test. @param onStep is called after each step. */
 export function eraseWithoutPauses(onStep: () => void = () => undefined): void {
-  const run = vi.spyOn(Pace.prototype, 'run').mockImplementation(async function (this: Pace, work) {
+  const { run } = Pace.prototype;
+  const spy = vi.spyOn(Pace.prototype, 'run').mockImplementation(async function (this: Pace, job) {
+    if (!(job instanceof Eraser)) return await run.call(this, job);
+    // A pass never begins inside the call that wakes it.
+    await undefined;
+    const work = job.pass();
     while (!this.isStopped && !(await work.next()).done) onStep();
   });
-  const pause = vi.spyOn(Pace.prototype, 'pause').mockResolvedValue();
-  onTestFinished(() => {
-    for (const spy of [run, pause]) spy.mockRestore();
-  });
+  onTestFinished(() => spy.mockRestore());
 }

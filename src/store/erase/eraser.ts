@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { costing, type Job, type Work, type Writes } from '../background/job.ts';
 import type { Commits, StoreParts } from '../commits.ts';
 import { eraseFailure } from '../environment.ts';
 import { syncToDisk } from '../files.ts';
@@ -9,14 +10,11 @@ import type { StreamPositionFile } from '../stream-position.ts';
 import type { Turns } from '../turns.ts';
 import { writeClean } from './clean-files.ts';
 import { overwriteFreePages, SHRINK_WHILE_OPEN_BYTES, shrink } from './free-pages.ts';
-import { costing, Pace, type Work } from './pace.ts';
 import { type CommitRange, type Ledger, type Pass, spanOf } from './progress.ts';
 import { dropStaleEntries } from './stale-entries.ts';
 import { Sweep } from './sweep.ts';
 
-/** The pause before a pass, so that it serves all rules that arrive together. */
-const GATHER_MS = 500;
-/** The cost of a step that reads or writes up to a megabyte, and of one among the names. */
+/** Costs in register reads: one megabyte of a file, and one step in the index of names. */
 const FILE_STEP_COST = 256;
 const NAMES_STEP_COST = 1_024;
 
@@ -37,19 +35,20 @@ interface EraserParts
  * indexes, then from the unused parts of the files, and only then reports its rules as erased. After a restart it
  * continues where it was.
  */
-export class Eraser {
+export class Eraser implements Job {
+  readonly gatherMs = 500;
+  readonly percentUnderLoad = 4;
   readonly #parts: EraserParts;
-  readonly #pace: Pace;
   readonly #sweep: Sweep;
   /** The commits for which the keydir may have entries of erased registers, because it came from older segments. */
   #stale: CommitRange | null;
   /** Whether all files are clean, and recorded as that. */
   #isClean: boolean;
-  #running: Promise<void> | undefined;
+  /** The number of entries of the log of retirement when the last pass began. */
+  #entriesAtPass = 0;
 
   constructor(parts: EraserParts) {
     this.#parts = parts;
-    this.#pace = new Pace(parts.commits);
     this.#sweep = new Sweep(parts);
     this.#stale = spanOf(parts.ledger.progress.stale, parts.ledger.progress.changed);
     this.#isClean = parts.scrubber.isClean;
@@ -60,23 +59,25 @@ export class Eraser {
     const { rules, ledger, turns } = this.#parts;
     const { erasedEntries, erasedEpoch = 0 } = ledger.progress;
     const isDue = rules.entries > erasedEntries || rules.epoch > erasedEpoch || !this.#isClean || this.#stale !== null;
-    return isDue && rules.entries > 0 && !this.#pace.isStopped && turns.failure === undefined;
+    return isDue && rules.entries > 0 && turns.failure === undefined;
   }
 
-  /** Begins to erase, if no pass has served the present rules and epoch. */
-  wake(): void {
-    if (this.hasWork) this.#running ??= this.#run();
+  /** Whether further rules wait for the next pass. */
+  get isBehind(): boolean {
+    return this.#parts.rules.entries > this.#entriesAtPass;
+  }
+
+  isLoad({ commits }: Writes): boolean {
+    return commits > 0;
+  }
+
+  onFailure(error: unknown): void {
+    this.#parts.turns.fail(eraseFailure(error, this.#parts.file));
   }
 
   /** Records that the files are still clean. Call it in the transaction that begins an incarnation. */
   async noteIncarnation(incarnation: number): Promise<void> {
     if (this.#isClean) await writeClean(this.#parts.database, incarnation);
-  }
-
-  /** Resolves after the present step. No other follows. */
-  async stop(): Promise<void> {
-    this.#pace.stop();
-    await this.#running;
   }
 
   /** Saves work for the next process. Call it when all segments are saved, and nothing else writes any more. */
@@ -90,20 +91,9 @@ export class Eraser {
     await scrubber.emptyLog();
   }
 
-  async #run(): Promise<void> {
-    const { turns, file, rules } = this.#parts;
-    do {
-      await this.#pace.pause(GATHER_MS);
-      const { entries } = rules;
-      await this.#pace
-        .run(this.#pass(), () => rules.entries > entries)
-        .catch((error: unknown) => turns.fail(eraseFailure(error, file)));
-    } while (this.hasWork);
-    this.#running = undefined;
-  }
-
-  async *#pass(): Work {
-    const { journal, keydir, commits, ledger, snapshots } = this.#parts;
+  async *pass(): Work {
+    const { journal, keydir, commits, ledger, snapshots, rules } = this.#parts;
+    this.#entriesAtPass = rules.entries;
     const sweep = this.#sweep;
     snapshots.noteUncounted();
     if (this.#stale !== null) yield* dropStaleEntries(journal, keydir, this.#stale);

@@ -1,6 +1,6 @@
+import type { Work } from '../background/job.ts';
 import { type Keydir, SEGMENTS } from '../index/keydir.ts';
 import type { Journal } from '../journal/journal.ts';
-import type { Work } from './pace.ts';
 import type { CommitRange } from './progress.ts';
 
 /** The most blocks and registers to hold in memory for one search of the keydir. */

@@ -1,8 +1,8 @@
+import type { Work } from '../background/job.ts';
 import type { StoreParts } from '../commits.ts';
 import { type Block, bytesOf } from '../journal/block.ts';
 import { limitAfter, sqlToReplace } from '../journal/journal.ts';
 import { endsInUnusedBytes } from './free-pages.ts';
-import type { Work } from './pace.ts';
 import { Plan } from './plan.ts';
 import type { Ledger, Pass } from './progress.ts';
 import { RECORD, sqlToWrite } from './records.ts';

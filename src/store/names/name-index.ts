@@ -58,13 +58,23 @@ export class NameIndex {
   }
 
   /**
-   * Takes one step in adding names, and one in merging runs.
-   * @returns whether there was anything to do.
+   * Adds the names of the commits so far, and merges runs. Each step yields the number of registers that it has added.
    * @throws the errors of the journal.
    */
-  async work(): Promise<boolean> {
-    const { commit } = this.#parts.commits.finished;
-    return (await this.#inTurn(async (runs) => [await runs.add(commit), await runs.compact()].includes(true))) ?? false;
+  async *build(): AsyncGenerator<number, void> {
+    const { commits } = this.#parts;
+    const { commit } = commits.finished;
+    for (;;) {
+      const added = await this.#inTurn(async (runs) => {
+        const { registers } = runs.covered;
+        const hasMerged = await runs.compact();
+        // Later commits wait for the next call, or a trickle of writes would never let this one end. But a merge is long.
+        const hasAdded = await runs.add(hasMerged ? commits.finished.commit : commit);
+        return hasMerged || hasAdded ? runs.covered.registers - registers : undefined;
+      });
+      if (added === undefined) return;
+      yield added;
+    }
   }
 
   /**
