@@ -149,11 +149,13 @@ export async function assemble(
     isDenied: () => denials.isOfStream,
   });
   member.subscribe(stream.publisher);
+  const streamLifetime = new Lifetime(clock, onBroken);
   const keeper = new StreamKeeper({
     store,
     source: (pull, filter) => member.current.journal(pull, filter),
     stream,
     clock,
+    lifetime: streamLifetime,
     read: (name, done) => member.read(name, done),
     get window() {
       return member.current.readWindow;
@@ -165,6 +167,7 @@ export async function assemble(
     store,
     stream,
     clock,
+    lifetime: streamLifetime,
     isInCharge: () => member.status().takesWrites,
     onUnexplainedGaps: () => keeper.scrubSoon(),
   });
@@ -194,7 +197,7 @@ export async function assemble(
   endings.push(() => service.stop());
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {
-    if (state !== 'joining' && state !== 'serving') for (const part of [keeper, eraser]) part.stop();
+    if (state !== 'joining' && state !== 'serving') streamLifetime.end();
     // The member serves again in each epoch.
     if (state !== 'serving' || isOpen) return;
     isOpen = true;
@@ -209,8 +212,8 @@ export async function assemble(
     endings.push(
       stream.serve({ onStored, check: (request) => keeper.check(request), erasure: () => eraser.erasure() }),
     );
-    void keeper.run();
-    void eraser.run();
+    streamLifetime.run(keeper.run());
+    streamLifetime.run(eraser.run());
   });
   member.listeners.on('charge', ({ takesWrites }) => service.takeWrites(takesWrites));
   const problem = problemWithLasting(nats.connection);

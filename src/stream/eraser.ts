@@ -3,6 +3,8 @@ import { asError } from '../contract/thrown.ts';
 import type { Clock, ErasableStream, Store } from '../ports.ts';
 import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
+import { pauseAfter } from '../timing/share.ts';
 import { PURGER } from './purger.ts';
 import { DELETER, READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
 import { isReached, StreamIndex } from './stream-index.ts';
@@ -12,9 +14,10 @@ import { walk } from './walk.ts';
  * The member that takes the writes removes retired decisions from the stream. It learns the name at each sequence from
  * JetStream's acknowledgements, and reads the sequences whose acknowledgement it has missed: all of them after a start.
  *
- * Removing can hold up the stream, so each request is followed by a pause as long as itself.
+ * Removing can hold up the stream, so it gets only a share of the time.
  */
 
+const REMOVING_PERCENT = 50;
 const IDLE_PAUSE_MS = 1_000;
 const BUSY_PAUSE_MS = 100;
 /** The pause after a failure. NATS logs each request that it denies. */
@@ -28,6 +31,7 @@ export interface StreamEraserOptions {
   readonly store: Pick<Store, 'retired' | 'load'>;
   readonly stream: ErasableStream;
   readonly clock: Clock;
+  readonly lifetime: Lifetime;
   readonly isInCharge: () => boolean;
   /** Called when more messages are gone than this member has removed. They may be lost. */
   readonly onUnexplainedGaps: () => void;
@@ -36,6 +40,7 @@ export interface StreamEraserOptions {
 /** Removes the decisions of retired registers from the stream. */
 export class StreamEraser {
   readonly #options: StreamEraserOptions;
+  readonly #lifetime: Lifetime;
   #index: StreamIndex | undefined;
   /** Identifies the stream that this member erases. Undefined if it erases none. */
   #created: string | undefined;
@@ -43,11 +48,12 @@ export class StreamEraser {
   /** The number of sequences without a message that are accounted for. */
   #holes = 0;
   #problem: string | undefined;
-  #isOver = false;
-  #endPause: () => void = () => undefined;
 
   constructor(options: StreamEraserOptions) {
     this.#options = options;
+    this.#lifetime = options.lifetime;
+    // A turn ends when its index is no longer valid.
+    this.#lifetime.onEnd(() => this.forget());
   }
 
   /** The number of entries of the log of retirement that are done. Undefined unless this member has a stream to erase. */
@@ -56,24 +62,18 @@ export class StreamEraser {
     return this.#index?.erasedEntries ?? 0;
   }
 
-  /** Erases until `stop` is called. */
+  /** Erases until its lifetime ends. */
   async run(): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#lifetime.hasEnded) {
       try {
         const isBusy = await this.#step();
         this.#problem = undefined;
-        await this.#pause(isBusy ? BUSY_PAUSE_MS : IDLE_PAUSE_MS);
+        await this.#lifetime.sleep(isBusy ? BUSY_PAUSE_MS : IDLE_PAUSE_MS);
       } catch (error) {
         this.#problem = asError(error).message;
-        await this.#pause(FAILED_PAUSE_MS);
+        await this.#lifetime.sleep(FAILED_PAUSE_MS);
       }
     }
-  }
-
-  stop(): void {
-    this.#isOver = true;
-    this.forget();
-    this.#endPause();
   }
 
   /** Called when the stream has acknowledged the decision of a register, whichever member published it. */
@@ -129,7 +129,7 @@ export class StreamEraser {
     const { holes = 0, lastSequence, storage } = extent;
     if (holes > this.#holes) onUnexplainedGaps();
     this.#holes = holes;
-    if (storage.removal === 'none' || this.#isOver) return undefined;
+    if (storage.removal === 'none' || this.#lifetime.hasEnded) return undefined;
     this.#index ??= new StreamIndex(store.retired);
     this.#index.reach(lastSequence);
     return REMOVERS[storage.removal];
@@ -155,7 +155,7 @@ export class StreamEraser {
           range.from = sequence + 1;
         }
         if (isOver()) return false;
-        await this.#pause(READ_PAUSE_MS);
+        await this.#lifetime.sleep(READ_PAUSE_MS);
       }
       // The rest is removed, unless a new leader is behind. The range stays unread until a later message tells which.
       if (range.from <= range.to) return true;
@@ -193,21 +193,9 @@ export class StreamEraser {
         const startedMs = clock.now();
         const removed = await request();
         this.#holes += removed;
-        await this.#pause(clock.now() - startedMs);
+        await this.#lifetime.sleep(pauseAfter(clock.now() - startedMs, REMOVING_PERCENT));
       },
-      pause: (forMs) => this.#pause(forMs),
+      pause: (forMs) => this.#lifetime.sleep(forMs),
     };
-  }
-
-  /** Waits, unless the eraser is stopped. */
-  #pause(forMs: number): Promise<void> {
-    const { clock } = this.#options;
-    return new Promise((resolve) => {
-      const timer = clock.setTimeout(resolve, this.#isOver ? 0 : forMs);
-      this.#endPause = () => {
-        clock.clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

@@ -1,8 +1,9 @@
 import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stream.ts';
 import { RecentNames } from '../contract/recent-names.ts';
 import { unretired } from '../follow/retired-source.ts';
-import type { StreamExtent } from '../ports.ts';
+import type { Clock, StreamExtent } from '../ports.ts';
 import { retirementEntryOf } from '../protocol/register.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
 import { type Compared, laterOf, type StoredDecision, Sweep, type SweepParts } from './sweep.ts';
 
@@ -50,6 +51,7 @@ const NAMES_SHOWN = 20;
 const UNDECIDED_MAX = 10_000;
 
 export interface StreamKeeperOptions extends SweepParts {
+  readonly clock: Clock;
   readonly positions: PositionFile;
   readonly isHome: () => boolean;
 }
@@ -59,6 +61,7 @@ const NEVER_SAVED = { atMs: Number.NEGATIVE_INFINITY, commit: -1 };
 /** Keeps the stream of decisions complete. Every member runs one, so it does not depend on any single journal. */
 export class StreamKeeper {
   readonly #options: StreamKeeperOptions;
+  readonly #lifetime: Lifetime;
   /** Registers whose decision JetStream has acknowledged recently. They need no lookup. */
   readonly #stored = new RecentNames(STORED_NAMES);
   #lastStored: StoredDecision | undefined;
@@ -77,15 +80,14 @@ export class StreamKeeper {
   /** The part of the journal that the present scrub has yet to compare, and the time at which the next one is due. */
   #scrub = { after: 0, last: 0 };
   #scrubDueMs: number;
-  #isOver = false;
-  #endPause: () => void = () => undefined;
 
   constructor(options: StreamKeeperOptions) {
     this.#options = options;
+    this.#lifetime = options.lifetime;
     this.#scrubDueMs = options.clock.now() + SCRUB_AGAIN_MS;
   }
 
-  /** Sweeps until `stop` is called. */
+  /** Sweeps until its lifetime ends. */
   async run(): Promise<void> {
     const { positions, isHome, store } = this.#options;
     const position = await positions.read();
@@ -95,17 +97,12 @@ export class StreamKeeper {
     // The store erases a retired witness from the position, and without one a lost tail may go unnoticed.
     if (this.#position.commit > 0 && this.#position.witness === undefined) this.scrubSoon();
     const pauseMs = isHome() ? HOME_PAUSE_MS : OTHERS_PAUSE_MS;
-    while (!this.#isOver) {
+    while (!this.#lifetime.hasEnded) {
       // A failed store stops the member. Any other error may be temporary.
       const isSwept = await this.#sweep().catch(() => false);
       if (!isSwept) this.#distrustAcknowledgements();
-      await (isSwept ? this.#pauseUnlessBusy(pauseMs) : this.#pause(LOOK_AGAIN_MS));
+      await (isSwept ? this.#pauseUnlessBusy(pauseMs) : this.#lifetime.sleep(LOOK_AGAIN_MS));
     }
-  }
-
-  stop(): void {
-    this.#isOver = true;
-    this.#endPause();
   }
 
   /** Called when the stream has acknowledged the decision of a register, whichever member published it. */
@@ -219,7 +216,7 @@ export class StreamKeeper {
     const { witness } = this.#position;
     if (witness === undefined || (await this.#holds(witness))) return true;
     const isRetired = () => this.#options.store.retired.covers(witness.name);
-    if (!isRetired()) await this.#pause(REPLICA_MS);
+    if (!isRetired()) await this.#lifetime.sleep(REPLICA_MS);
     if (!isRetired()) return await this.#holds(witness);
     this.#position = { ...this.#position, witness: undefined };
     this.scrubSoon();
@@ -245,12 +242,12 @@ export class StreamKeeper {
 
   /**
    * Publishes what the stream lacks of the next page, until the stream has stored it.
-   * @returns the position after the page. Undefined if the keeper was stopped.
+   * @returns the position after the page. Undefined if its lifetime has ended.
    */
   async #fillPage(last: number): Promise<StreamPosition | undefined> {
     const { stream } = this.#options;
     const skipped = new Set<string>();
-    for (let pausedMs = 0; !this.#isOver; ) {
+    for (let pausedMs = 0; !this.#lifetime.hasEnded; ) {
       const { sweep, compared } = await this.#comparePage(last, skipped);
       if (sweep.missing.size === 0) return await this.#positionAt(compared, sweep);
       if (sweep.blocked.size > 0 && pausedMs >= (this.#isDamaged ? STORING_MS : IGNORED_MS)) {
@@ -260,7 +257,7 @@ export class StreamKeeper {
         stream.report({ type: 'blocked', names: [...sweep.blocked] });
       } else if (pausedMs === IGNORED_MS) stream.report({ type: 'ignored' });
       pausedMs = Math.min(Math.max(pausedMs * 2, STORING_MS), STORING_MS_MAX);
-      await this.#pause(pausedMs);
+      await this.#lifetime.sleep(pausedMs);
     }
     return undefined;
   }
@@ -305,7 +302,7 @@ export class StreamKeeper {
     }
     const { last } = this.#scrub;
     for (let pages = 0, lookups = 0; pages < SCRUBBED_PAGES && lookups < SCRUBBED_NAMES; pages += 1) {
-      if (this.#scrub.after >= last || this.#hasLost || this.#isOver) return;
+      if (this.#scrub.after >= last || this.#hasLost || this.#lifetime.hasEnded) return;
       const sweep = new Sweep(this.#options, true);
       const { commit } = await sweep.run({ commit: this.#scrub.after, undecided: [] }, { last });
       if (sweep.missing.size > 0) this.#hasLost = true;
@@ -326,20 +323,8 @@ export class StreamKeeper {
   async #pauseUnlessBusy(forMs: number): Promise<void> {
     const before = this.#lastStored?.sequence ?? 0;
     for (let pausedMs = 0; pausedMs < forMs; pausedMs += HOME_PAUSE_MS) {
-      await this.#pause(HOME_PAUSE_MS);
+      await this.#lifetime.sleep(HOME_PAUSE_MS);
       if ((this.#lastStored?.sequence ?? 0) - before >= BUSY_ACKNOWLEDGEMENTS) return;
     }
-  }
-
-  /** Waits, unless the keeper is stopped. */
-  #pause(forMs: number): Promise<void> {
-    const { clock } = this.#options;
-    return new Promise((resolve) => {
-      const timer = clock.setTimeout(resolve, this.#isOver ? 0 : forMs);
-      this.#endPause = () => {
-        clock.clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

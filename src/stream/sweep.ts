@@ -3,9 +3,10 @@ import { Follower } from '../follow/follower.ts';
 import type { ReadWindow } from '../follow/read-window.ts';
 import { unretired } from '../follow/retired-source.ts';
 import type { PageFilter, Source } from '../follow/source.ts';
-import type { Clock, DecisionsStream, Store } from '../ports.ts';
+import type { DecisionsStream, Store } from '../ports.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { isOfSystem } from '../protocol/register.ts';
+import type { Lifetime } from '../timing/lifetime.ts';
 
 /** The registers that are looked up or published at once, and the pause after them: at most 12,800 a second. */
 const AT_ONCE = 256;
@@ -16,7 +17,7 @@ export interface SweepParts {
   /** The journal of that store. */
   readonly source: Source;
   readonly stream: DecisionsStream;
-  readonly clock: Clock;
+  readonly lifetime: Lifetime;
   readonly read: QuorumRead;
   readonly window: ReadWindow;
 }
@@ -90,7 +91,7 @@ export class Sweep implements Target {
     const { stream } = this.#parts;
     const lacking: string[] = [];
     for (let from = 0; from < names.length; from += AT_ONCE) {
-      if (from > 0) await this.#pause();
+      if (from > 0) await this.#parts.lifetime.sleep(PAUSE_MS);
       const some = names.slice(from, from + AT_ONCE);
       this.lookups += some.length;
       const places = await Promise.all(some.map((name) => stream.placeOf(name)));
@@ -106,12 +107,8 @@ export class Sweep implements Target {
       if (this.#repairs && this.#parts.stream.wasDuplicate(name)) this.blocked.add(name);
       if (!this.#repairs || this.#parts.stream.publish(name, decision)) this.missing.add(name);
       else this.isTooLarge = true;
-      if (this.#repairs && (at + 1) % AT_ONCE === 0) await this.#pause();
+      if (this.#repairs && (at + 1) % AT_ONCE === 0) await this.#parts.lifetime.sleep(PAUSE_MS);
     }
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#parts.clock.setTimeout(resolve, PAUSE_MS));
   }
 
   /** Leaves a register undecided if its value is larger than NATS carries between members: they cannot settle it. */

@@ -5,6 +5,7 @@ import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { StreamEraser } from '../../src/stream/eraser.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
+import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { FakeErasableStream } from './fake-erasable-stream.ts';
@@ -19,10 +20,12 @@ class World extends FakeErasableStream {
   readonly unlinked: string[] = [];
   readonly marks = new Retirements();
   readonly counts = { reads: 0, purges: 0, gaps: 0 };
+  readonly lifetime = new Lifetime(this.clock, () => undefined);
   readonly eraser = new StreamEraser({
     store: this.store,
     stream: this,
     clock: this.clock,
+    lifetime: this.lifetime,
     isInCharge: () => true,
     onUnexplainedGaps: () => {
       this.counts.gaps += 1;

@@ -9,6 +9,7 @@ import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { StreamKeeper } from '../../src/stream/keeper.ts';
 import type { StreamPosition } from '../../src/stream/position.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
+import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { FakeStream, HOLE } from './fake-stream.ts';
@@ -30,6 +31,7 @@ class World {
   position: StreamPosition | undefined;
   /** Time that has passed for the keeper without its timers running. */
   skippedMs = 0;
+  lifetime = new Lifetime(this.clock, () => undefined);
   #keeper: StreamKeeper | undefined;
 
   readonly source: Source = (pull, filter) => {
@@ -44,7 +46,8 @@ class World {
   }
 
   start(isHome = true): void {
-    this.#keeper?.stop();
+    this.lifetime.end();
+    this.lifetime = new Lifetime(this.clock, () => undefined);
     const positions = {
       read: async () => this.position,
       write: async (position: StreamPosition) => {
@@ -55,14 +58,15 @@ class World {
       const decision = this.decided.get(name);
       done(decision === undefined ? { outcome: 'empty' } : { outcome: 'decided', decision });
     };
-    const { store, source, stream } = this;
+    const { store, source, stream, lifetime } = this;
     const clock = {
       now: () => this.clock.now() + this.skippedMs,
       setTimeout: this.clock.setTimeout.bind(this.clock),
       clearTimeout: this.clock.clearTimeout.bind(this.clock),
     };
     const window = new ReadWindow({ clock, settings: DEFAULT_SETTINGS });
-    const keeper = new StreamKeeper({ store, source, stream, clock, read, window, positions, isHome: () => isHome });
+    const parts = { store, source, stream, clock, lifetime, read, window, positions };
+    const keeper = new StreamKeeper({ ...parts, isHome: () => isHome });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
     this.#keeper = keeper;
     void keeper.run();
