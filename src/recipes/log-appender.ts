@@ -5,7 +5,7 @@ import { whyNeverWritten } from './results.ts';
 const ROUND_BYTES_MAX = 524_288;
 
 /** A call of `append` that has not returned. */
-interface Call {
+interface AppendCall {
   readonly positions: number[];
   /** The number of its entries without a position. */
   left: number;
@@ -16,7 +16,7 @@ interface Call {
 
 /** An entry without a position. */
 interface Waiting {
-  readonly call: Call;
+  readonly call: AppendCall;
   readonly index: number;
   readonly content: unknown;
 }

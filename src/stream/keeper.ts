@@ -4,8 +4,8 @@ import { unretired } from '../follow/retired-source.ts';
 import type { Clock, StreamExtent } from '../ports.ts';
 import { retirementEntryOf } from '../protocol/register.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
+import { type Compared, laterOf, PageCheck, type PageCheckParts, type StoredDecision } from './page-check.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
-import { type Compared, laterOf, type StoredDecision, Sweep, type SweepParts } from './sweep.ts';
 
 /*
  * The journal is an outbox. The keeper follows it a little behind the writes, asks the stream for each decision that
@@ -50,7 +50,7 @@ const NAMES_SHOWN = 20;
 /** The most undecided registers that a position names. With more, the lists of release 0.1.4 do not use the stream. */
 const UNDECIDED_MAX = 10_000;
 
-export interface StreamKeeperOptions extends SweepParts {
+export interface StreamKeeperOptions extends PageCheckParts {
   readonly clock: Clock;
   readonly positions: PositionFile;
   readonly isHome: () => boolean;
@@ -128,10 +128,10 @@ export class StreamKeeper {
   /** Compares one page of the journal with the stream, without relying on earlier acknowledgements. */
   async check({ after, repairs }: StreamCheckRequest): Promise<StreamCheck> {
     const { commits } = this.#options.store;
-    const sweep = new Sweep(this.#options, repairs);
-    const { commit: upTo } = await sweep.run({ commit: after, undecided: [] }, { last: commits });
-    const check = { upTo, commits, lacking: sweep.missing.size, names: [...sweep.missing].slice(0, NAMES_SHOWN) };
-    return sweep.blocked.size === 0 ? check : { ...check, isBlocked: true };
+    const page = new PageCheck(this.#options, repairs);
+    const { commit: upTo } = await page.run({ commit: after, undecided: [] }, { last: commits });
+    const check = { upTo, commits, lacking: page.missing.size, names: [...page.missing].slice(0, NAMES_SHOWN) };
+    return page.blocked.size === 0 ? check : { ...check, isBlocked: true };
   }
 
   /** Forgets the acknowledgements so far, because some were missed, and those could have revealed a loss. */
@@ -248,13 +248,13 @@ export class StreamKeeper {
     const { stream } = this.#options;
     const skipped = new Set<string>();
     for (let pausedMs = 0; !this.#lifetime.hasEnded; ) {
-      const { sweep, compared } = await this.#comparePage(last, skipped);
-      if (sweep.missing.size === 0) return await this.#positionAt(compared, sweep);
-      if (sweep.blocked.size > 0 && pausedMs >= (this.#isDamaged ? STORING_MS : IGNORED_MS)) {
+      const { page, compared } = await this.#comparePage(last, skipped);
+      if (page.missing.size === 0) return await this.#positionAt(compared, page);
+      if (page.blocked.size > 0 && pausedMs >= (this.#isDamaged ? STORING_MS : IGNORED_MS)) {
         this.#isDamaged = true;
         // JetStream has lost these messages but still counts their subjects. They must not hold up later pages.
-        for (const name of sweep.blocked) skipped.add(name);
-        stream.report({ type: 'blocked', names: [...sweep.blocked] });
+        for (const name of page.blocked) skipped.add(name);
+        stream.report({ type: 'blocked', names: [...page.blocked] });
       } else if (pausedMs === IGNORED_MS) stream.report({ type: 'ignored' });
       pausedMs = Math.min(Math.max(pausedMs * 2, STORING_MS), STORING_MS_MAX);
       await this.#lifetime.sleep(pausedMs);
@@ -263,24 +263,24 @@ export class StreamKeeper {
   }
 
   /** Compares the next page once, and publishes what is missing. Acknowledged decisions are not looked up. */
-  async #comparePage(last: number, skipped: ReadonlySet<string>): Promise<{ sweep: Sweep; compared: Compared }> {
+  async #comparePage(last: number, skipped: ReadonlySet<string>): Promise<{ page: PageCheck; compared: Compared }> {
     const compare = async (isWanted: (name: string) => boolean) => {
-      const sweep = new Sweep(this.#options, true);
+      const page = new PageCheck(this.#options, true);
       const { commit, open: undecided } = this.#position;
-      const compared = await sweep.run({ commit, undecided }, { last, isWanted });
+      const compared = await page.run({ commit, undecided }, { last, isWanted });
       const bytesMax = this.#options.stream.payloadBytesMax;
-      if (sweep.isTooLarge) this.#tooLarge ??= { after: this.#position.commit, bytesMax };
-      return { sweep, compared };
+      if (page.isTooLarge) this.#tooLarge ??= { after: this.#position.commit, bytesMax };
+      return { page, compared };
     };
     const gaps = this.#gaps;
     const first = await compare((name) => !this.#stored.has(name) && !skipped.has(name));
-    if (first.sweep.missing.size > 0 || this.#gaps === gaps) return first;
+    if (first.page.missing.size > 0 || this.#gaps === gaps) return first;
     // The acknowledgements that spared lookups have become doubtful meanwhile.
     return await compare((name) => !skipped.has(name));
   }
 
   /** Returns the position after a page that the stream has in full. */
-  async #positionAt({ commit, undecided }: Compared, { lastHeld }: Sweep): Promise<StreamPosition> {
+  async #positionAt({ commit, undecided }: Compared, { lastHeld }: PageCheck): Promise<StreamPosition> {
     const before = this.#position;
     const ifLive = (one: StoredDecision | undefined) =>
       one && this.#options.store.retired.covers(one.name) ? undefined : one;
@@ -303,11 +303,11 @@ export class StreamKeeper {
     const { last } = this.#scrub;
     for (let pages = 0, lookups = 0; pages < SCRUBBED_PAGES && lookups < SCRUBBED_NAMES; pages += 1) {
       if (this.#scrub.after >= last || this.#hasLost || this.#lifetime.hasEnded) return;
-      const sweep = new Sweep(this.#options, true);
-      const { commit } = await sweep.run({ commit: this.#scrub.after, undecided: [] }, { last });
-      if (sweep.missing.size > 0) this.#hasLost = true;
+      const page = new PageCheck(this.#options, true);
+      const { commit } = await page.run({ commit: this.#scrub.after, undecided: [] }, { last });
+      if (page.missing.size > 0) this.#hasLost = true;
       this.#scrub = { after: commit, last };
-      lookups += sweep.lookups;
+      lookups += page.lookups;
     }
   }
 

@@ -1,5 +1,5 @@
 import type { StreamExtent } from '../ports.ts';
-import type { StoredDecision } from './sweep.ts';
+import type { StoredDecision } from './page-check.ts';
 
 /** Records that the stream, as described here, had every decision in the journal up to `commit`. */
 export interface StreamPosition extends StreamExtent {

@@ -1,6 +1,6 @@
+import type { StoredDecision } from './page-check.ts';
 import { READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
 import { isPassed, isReached, type Run, type StreamIndex } from './stream-index.ts';
-import type { StoredDecision } from './sweep.ts';
 import { walk } from './walk.ts';
 
 /*

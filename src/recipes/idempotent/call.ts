@@ -23,7 +23,7 @@ export async function call<Result>(
   request: CallRequest<Result>,
 ): Promise<IdempotentOutcome<Result>> {
   const steps = new Steps(registers, await firstChainOf(registers, settings, request));
-  return (await new Call(steps, settings, request).outcome()) as IdempotentOutcome<Result>;
+  return (await new KeyedCall(steps, settings, request).outcome()) as IdempotentOutcome<Result>;
 }
 
 /** The least time in which the write of a result is retried, also after the lease. */
@@ -37,7 +37,7 @@ const RELEASED = { type: 'released' } as const;
 const unwritten = new Recent<typeof RELEASED | { readonly type: 'result'; readonly result: unknown }>(1_000);
 
 /** One call, which walks along the steps of its key. It runs the handler at most once. */
-class Call {
+class KeyedCall {
   readonly #settings: Settings;
   readonly #request: CallRequest;
   /** The chains that this call has left. */

@@ -12,7 +12,7 @@ import type { Lifetime } from '../timing/lifetime.ts';
 const AT_ONCE = 256;
 const PAUSE_MS = 20;
 
-export interface SweepParts {
+export interface PageCheckParts {
   readonly store: Pick<Store, 'commits' | 'retired'>;
   /** The journal of that store. */
   readonly source: Source;
@@ -45,7 +45,7 @@ export function laterOf<One extends StoredDecision | undefined>(one: One, other:
  * Compares one page of the journal with the stream, and publishes the missing decisions if asked to. It does not wait
  * for acknowledgements: the caller compares the page again until nothing is missing.
  */
-export class Sweep implements Target {
+export class PageCheck implements Target {
   /** The decided registers that the stream lacked. After a repair, those that were published. */
   readonly missing = new Set<string>();
   /** The missing registers whose previous publication JetStream rejected as a duplicate. */
@@ -56,11 +56,11 @@ export class Sweep implements Target {
   lastHeld: StoredDecision | undefined;
   /** Whether a value was skipped because it is larger than NATS carries at present. */
   isTooLarge = false;
-  readonly #parts: SweepParts;
+  readonly #parts: PageCheckParts;
   readonly #repairs: boolean;
 
   /** @param repairs whether to publish the decisions that the stream lacks. */
-  constructor(parts: SweepParts, repairs: boolean) {
+  constructor(parts: PageCheckParts, repairs: boolean) {
     this.#parts = parts;
     this.#repairs = repairs;
   }
