@@ -185,6 +185,7 @@ export async function assemble(
   const service = await KeptService.start({
     ...nats,
     member,
+    clock,
     tracer,
     isObserver,
     settings,

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { WriteResult } from '../../src/contract/outcomes.ts';
@@ -6,6 +5,7 @@ import { subjectsOf } from '../../src/contract/subjects.ts';
 import { KeptService } from '../../src/nats/service/kept-service.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';
+import { ManualClock } from '../support/member/manual-clock.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
@@ -148,15 +148,14 @@ test('a service that may not take writes hears so as it is opened, though it doe
   expect(await service.stopped).toMatchObject({ code: 'PERMISSIONS_VIOLATION' });
 });
 
-test('a service that has lasted and may not take writes when they are switched on is kept, and takes them once it may', {
-  timeout: 60_000,
-}, async () => {
+test('a service that has lasted and may not take writes when they are switched on is kept, and takes them once it may', async () => {
   const { server, client, options } = await startDenied('subscribe: ">"');
   const refused: unknown[] = [];
-  const kept = await KeptService.start({ ...options, onRefused: (error) => refused.push(error) });
+  const clock = new ManualClock();
+  const kept = await KeptService.start({ ...options, clock, onRefused: (error) => refused.push(error) });
   kept.open();
   // What is ended sooner was never permitted.
-  await sleep(5_500);
+  clock.step(5_500);
   await server.reload(configOf(WITHOUT_WRITES));
   kept.takeWrites(true);
   const outcome = (subject: string) =>
@@ -165,8 +164,12 @@ test('a service that has lasted and may not take writes when they are switched o
       (error: { code?: string }) => error.code,
     );
   // It is started again after a pause, in vain for as long as that is denied.
+  await expect.poll(() => clock.timers).toBe(1);
+  await clock.pass(2_000);
+  await expect.poll(() => clock.timers).toBe(1);
   await expect.poll(() => outcome('register.read.a')).toBe('503');
   await server.reload(configOf('subscribe: ">"'));
+  await clock.pass(2_000);
   await expect.poll(() => outcome('register.write.a')).toBe('won');
   expect(await outcome('register.read.a')).toBe('decided');
   expect(refused).toEqual([]);

@@ -3,11 +3,13 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import { asError } from '../../contract/thrown.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
 import { deniedIn, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { after } from '../../timing/timers.ts';
+import type { Clock } from '../../ports.ts';
+import { type Cancel, Lifetime } from '../../timing/lifetime.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 
 export interface KeptServiceOptions extends RegisterServiceOptions {
+  readonly clock: Clock;
   /** Called if NATS ended the service right after its start, so that the member cannot be reached. */
   readonly onRefused: (error: SteleError) => void;
 }
@@ -23,18 +25,18 @@ const START_AGAIN_MS = 2_000;
  */
 export class KeptService {
   readonly #options: KeptServiceOptions;
+  readonly #lifetime: Lifetime;
   #service: RegisterService | undefined;
   #beganMs = 0;
   #hasLasted = false;
   #isOpen = false;
   #takesWrites = false;
   #takesReads = true;
-  #isStopped = false;
-  #stopRetry: () => void = () => undefined;
-  #unfollow: () => void = () => undefined;
+  #cancelStart: Cancel = () => undefined;
 
   private constructor(options: KeptServiceOptions) {
     this.#options = options;
+    this.#lifetime = new Lifetime(options.clock, (error) => this.#onStopped(asError(error)));
   }
 
   static async start(options: KeptServiceOptions): Promise<KeptService> {
@@ -65,20 +67,18 @@ export class KeptService {
 
   /** Stops taking requests. Resolves once all earlier ones are answered. */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#stopRetry();
-    this.#unfollow();
+    this.#lifetime.end();
     await this.#service?.stop();
   }
 
   async #start(): Promise<void> {
     const service = await startRegisterService(this.#options);
     this.#service = service;
-    this.#beganMs = performance.now();
+    this.#beganMs = this.#options.clock.now();
     void service.stopped.then((cause) => {
       if (this.#service === service) this.#onStopped(cause);
     });
-    if (this.#isStopped) await service.stop();
+    if (this.#lifetime.hasEnded) await service.stop();
     else if (this.#isOpen) this.#openNow();
   }
 
@@ -92,7 +92,7 @@ export class KeptService {
 
   #begin(take: (service: RegisterService) => void): void {
     // A service that has run for a while is kept, even if a later subscription is denied.
-    if (!this.#lasts()) this.#beganMs = performance.now();
+    if (!this.#lasts()) this.#beganMs = this.#options.clock.now();
     try {
       if (this.#service !== undefined) take(this.#service);
     } catch (error) {
@@ -111,29 +111,30 @@ export class KeptService {
     const { isOwn, isInternal, statusOf } = subjectsOf(prefix);
     const isOfService = (subject: string) =>
       (isOwn(subject) && !isInternal(subject)) || subject === statusOf(member.status().member);
-    this.#unfollow = followStatus(connection, (status) => {
+    const unfollow = followStatus(connection, (status) => {
       const denied = status.type === 'error' ? deniedIn(status) : undefined;
       if (denied?.operation === 'subscribe' && isOfService(denied.subject)) this.#onDenied();
     });
+    this.#lifetime.onEnd(unfollow);
   }
 
   /** A young service has only just asked for the subscription, and the library ends it by itself. */
   #onDenied(): void {
     const lost = this.#service;
-    if (lost === undefined || this.#isStopped || !this.#lasts()) return;
+    if (lost === undefined || this.#lifetime.hasEnded || !this.#lasts()) return;
     this.#service = undefined;
     void lost.stop();
     this.#startAgain();
   }
 
   #lasts(): boolean {
-    this.#hasLasted ||= performance.now() - this.#beganMs > BEGINNING_MS;
+    this.#hasLasted ||= this.#options.clock.now() - this.#beganMs > BEGINNING_MS;
     return this.#hasLasted;
   }
 
   #onStopped(cause: Error | null): void {
     const { connection, prefix, member, isObserver, onRefused, onFailure } = this.#options;
-    if (cause === null || this.#isStopped || connection.isClosed() || connection.isDraining()) return;
+    if (cause === null || this.#lifetime.hasEnded || connection.isClosed() || connection.isDraining()) return;
     this.#service = undefined;
     if (!this.#lasts()) {
       const needed = describeNeeds(member.status().member, prefix, isObserver);
@@ -151,11 +152,7 @@ export class KeptService {
   }
 
   #startAgain(): void {
-    this.#stopRetry();
-    this.#stopRetry = after(
-      START_AGAIN_MS,
-      () => this.#start(),
-      (error) => this.#onStopped(asError(error)),
-    );
+    this.#cancelStart();
+    this.#cancelStart = this.#lifetime.after(START_AGAIN_MS, () => this.#lifetime.run(this.#start()));
   }
 }
