@@ -218,6 +218,19 @@ describe('idempotency keys that are kept for an hour', () => {
     },
   );
 
+  test('lose their result in time, although the key has letters of both cases, which a strict mark skips', async () => {
+    const key = '038c0a1d-0000-7000-8000-0123456789AB';
+    setClock(0);
+    await call(key, () => 'secret');
+    setClock(HOUR_MS - MINUTE_MS);
+    expect(await call(key, mustNotRun)).toMatchObject({ result: 'secret', isReplay: true });
+    await coveredAt(3 * HOUR_MS);
+    const values: unknown[] = [];
+    for await (const { value } of registers.list('pay.>', { values: true })) values.push(value);
+    expect(JSON.stringify(values)).not.toContain('secret');
+    await expect(call(key, mustNotRun)).rejects.toThrow(RetiredError);
+  });
+
   test('give the runner its result if they expire while it runs', async () => {
     const handler = async () => {
       await registers.retire('pay');

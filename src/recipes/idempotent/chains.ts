@@ -3,7 +3,7 @@ import { untyped } from '../doubles.ts';
 import { retirementIn } from '../retired.ts';
 import { type Fingerprints, fingerprintOfTexts } from './fingerprint.ts';
 import { keepMsOf, type Scope, type Settings } from './options.ts';
-import { MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
+import { escapesStrictMarks, MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
 import { ensureScope } from './scopes.ts';
 import { type Chain, forwardTo, Steps } from './steps.ts';
 
@@ -24,7 +24,7 @@ export interface KeyedRequest extends Fingerprints {
 export async function firstChainOf(registers: Registers, settings: Settings, request: KeyedRequest): Promise<Chain> {
   const { scope, keep, earlier } = settings;
   const own = await chainIn(registers, settings, request);
-  if (keep !== undefined && isFarAhead(request.key, keepMsOf(keep))) {
+  if (keep !== undefined && outlivesKeep(request.key, keepMsOf(keep))) {
     const soon = { name: nameAt(scope, tokenOf(Date.now() + MARGIN_MS), own.id), id: own.id };
     await new Steps(registers, own).note(1, forwardTo(soon, request));
   }
@@ -40,9 +40,10 @@ export async function firstChainOf(registers: Registers, settings: Settings, req
   }
 }
 
-/** Returns whether a mark would reach the time in a key much later than `keep` from now. */
-function isFarAhead(key: string, keepMs: number): boolean {
-  return (timeIn(key, keepMs) ?? 0) > Date.now() + Math.max(keepMs, MARGIN_MS);
+/** Returns whether a mark would reach the time in a key much later than `keep` from now, or never. */
+function outlivesKeep(key: string, keepMs: number): boolean {
+  const timeMs = timeIn(key, keepMs);
+  return timeMs !== undefined && (timeMs > Date.now() + Math.max(keepMs, MARGIN_MS) || escapesStrictMarks(key, timeMs));
 }
 
 /** Returns the chain of a key in one scope. `periods.ts` explains the names under `keep`. */

@@ -6,7 +6,8 @@
  * there, then proposes the winner for the next period, and follows the winner of that. Calls less than `keep` apart are
  * in the same period or in adjacent ones, so they share a register, and follow the same winner.
  *
- * Tokens are stored, so the same `keep` must give the same periods in every release.
+ * Tokens are stored, so the same `keep` must give the same periods in every release. For the same reason `timeIn` cannot
+ * follow the members, who read the times of ids by other rules. A test compares the two.
  */
 
 /** Keys with a time from 2004 to 2109. Text that only looks like a UUIDv7 or a ULID rarely begins in this way. */
@@ -15,6 +16,8 @@ const ULID = /^0[1-3][\dA-HJKMNP-TV-Z]{24}$/i;
 const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 /** No release has run a key that had expired by this time, which is after all ULIDs that consist of hex digits. */
 const FIRST_EXPIRY_MS = Date.UTC(2024, 0);
+/** A strict mark reads no id with an earlier time. */
+const FIRST_ID_MS = Date.UTC(2016, 0);
 
 /** The allowance for the difference between two clocks and the time of two writes, unless `keep` is shorter. */
 export const MARGIN_MS = 300_000;
@@ -27,6 +30,11 @@ export function timeIn(key: string, keepMs: number): number | undefined {
   if (!ULID.test(key)) return undefined;
   const timeMs = [...key.slice(0, 10).toUpperCase()].reduce((time, digit) => 32 * time + ULID_DIGITS.indexOf(digit), 0);
   return timeMs + keepMs < FIRST_EXPIRY_MS ? undefined : timeMs;
+}
+
+/** Returns whether a strict mark skips a key that has a time here, because no generator can have made it. */
+export function escapesStrictMarks(key: string, timeMs: number): boolean {
+  return timeMs < FIRST_ID_MS || (/[A-Z]/.test(key) && /[a-z]/.test(key)) || /^\d+$/.test(key);
 }
 
 /** Returns the tokens of the present period and the next. Their times are the margin after their ends. */
