@@ -1,4 +1,5 @@
-export type { Provided, UnnoticedGap } from './client/earlier-types.ts';
+export type { UnnoticedGap } from './client/earlier-gap.ts';
+export type { Provided } from './client/earlier-types.ts';
 export type {
   CallOptions,
   ClientMethods,

@@ -29,14 +29,12 @@ import {
 } from './options.ts';
 import type {
   Decided,
-  Decisions,
   FailedOutcome,
   ListedOutcome,
   Listing,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
-  Watch,
   WatchItem,
   WriteEntry,
   WriteOutcome,
@@ -48,6 +46,7 @@ import { untilItsTurn } from './requests/refetches.ts';
 import { UNKNOWN_VALUE_BYTES } from './requests/window.ts';
 import { ruleOf } from './retiring/rule.ts';
 import { assertSchema, fitted, type InputOf, type OutputOf, outputOf, type StandardSchema } from './schemas.ts';
+import type { Decisions, Watch } from './subscriptions.ts';
 import { valueOfBytes } from './values.ts';
 
 const MIRROR_BYTES_MAX = 100_000_000;

@@ -1,5 +1,3 @@
-import type { WatchedDecision, WatchGap } from './outcomes.ts';
-
 /*
  * Types that exist only so that programs of earlier releases keep compiling. The programs in `test/releases/` need each
  * of them.
@@ -12,21 +10,5 @@ export type Provided<Members> = {
   readonly [Name in keyof Partial<Members>]: Members[Name] | (Members[Name] & void);
 };
 
-/** A `WatchGap` in the loop of a watch. It also passes for a `WatchedDecision`, for loops that never test `type`. */
-export type UnnoticedGap = GapWithoutFields & WatchedDecision<never, Unchecked>;
-
 /** The `type` of a `WatchedDecision`: `decided`, except as a part of `UnnoticedGap`. */
 export type TypeOf<Kind> = unknown extends Kind ? 'gap' : 'decided';
-
-/** The compiler compares two instances of one interface by their type arguments, and this one matches every other. */
-// biome-ignore lint/suspicious/noExplicitAny: no other type does that.
-type Unchecked = any;
-
-interface GapWithoutFields extends WatchGap {
-  readonly name: never;
-  readonly value: never;
-  readonly bytes: never;
-  readonly ballot: never;
-  readonly winner: never;
-  readonly opId: never;
-}

@@ -18,6 +18,7 @@ export type * from './options.ts';
 export type * from './outcomes.ts';
 export type { ClientMethods, Many, RegisterClient, Registers } from './registers.ts';
 export type { StandardSchema } from './schemas.ts';
+export type * from './subscriptions.ts';
 
 const TIMEOUT_MS = 5_000;
 const TRY_TIMEOUT_MS = 1_000;

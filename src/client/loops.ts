@@ -1,6 +1,6 @@
 import { BadInputError } from '../contract/errors.ts';
 import { onAbort } from './abort.ts';
-import type { Subscription } from './outcomes.ts';
+import type { Subscription } from './subscriptions.ts';
 
 /* The parts that give all loops the same behavior. The section "Loops" of `docs/GUIDE.md` states it. */
 

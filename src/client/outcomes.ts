@@ -1,4 +1,4 @@
-import type { Provided, TypeOf, UnnoticedGap } from './earlier-types.ts';
+import type { Provided, TypeOf } from './earlier-types.ts';
 import type { NakOptions } from './options.ts';
 
 /** A decided register. */
@@ -112,31 +112,3 @@ export interface KeptDecision<Value = unknown>
   /** The sequence in the stream, which rises. */
   readonly sequence: number;
 }
-
-declare global {
-  // Programs may be compiled without the library that declares these, as with `lib: ["ES2023"]` and no types of Node.
-  interface SymbolConstructor {
-    readonly asyncDispose: unique symbol;
-  }
-  interface AsyncDisposable {
-    [Symbol.asyncDispose](): PromiseLike<void>;
-  }
-}
-
-/** A subscription for one loop. */
-export interface Subscription<Item> extends AsyncIterable<Item>, AsyncDisposable {
-  /** Ends the subscription and its loop. */
-  stop(): void;
-}
-
-/** New decisions, and gaps. After `stop`, the loop still gets those that had arrived. */
-export interface Watch<Value = unknown> extends Subscription<WatchItem<Value, UnnoticedGap>> {}
-
-/**
- * The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again.
- * `drain()` ends the loop too, but keeps the decisions that it has got until each has its `ack` or `nak`, and resolves
- * then. `stop` cuts a drain short; an aborted signal or a closed connection rejects it.
- */
-export interface Decisions<Value = unknown>
-  extends Subscription<KeptDecision<Value>>,
-    Provided<{ drain(): Promise<void> }> {}

@@ -11,18 +11,17 @@ import type {
 } from './options.ts';
 import type {
   Decided,
-  Decisions,
   FailedOutcome,
   ListedOutcome,
   Listing,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
-  Watch,
   WriteEntry,
   WriteOutcome,
 } from './outcomes.ts';
 import type { InputOf, OutputOf, StandardSchema } from './schemas.ts';
+import type { Decisions, Watch } from './subscriptions.ts';
 
 /** Items in a collection, or items that arrive over time. */
 export type Many<Item> = Iterable<Item> | AsyncIterable<Item>;
