@@ -99,7 +99,7 @@ const ASK_TIMEOUT_MS = 5_000;
 export const ENDING_TIMEOUT_MS = 1_000;
 /** The time that a pull waits for its first message. */
 const PULL_MS = 5_000;
-/** The time after which a pull without an answer counts as lost, beyond its own. */
+/** The extra wait after a pull expires, before it counts as lost. */
 const PULL_SLACK_MS = 1_000;
 /** JetStream counts durations in nanoseconds. */
 export const NANOSECONDS_PER_MS = 1_000_000;

@@ -79,7 +79,7 @@ const NOT_BEGUN: Attempt = { type: 'aborted', isSent: false };
 /** Permissions and the largest payload can change, and differ between servers. Other refusals depend on the request. */
 const CHANGEABLE_STATUSES: ReadonlySet<number> = new Set([403, 413]);
 
-/** Takes a refusal for a passing one if an earlier call may have been accepted, and so may still take effect. */
+/** Treats a 403 or 413 as temporary if an earlier call may still take effect. */
 function inLightOfEarlierCalls(attempt: Attempt, { wasStartedBefore }: SettleOptions): Attempt {
   if (attempt.type !== 'not-started' || !CHANGEABLE_STATUSES.has(attempt.status) || !wasStartedBefore?.())
     return attempt;

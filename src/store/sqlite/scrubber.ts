@@ -50,9 +50,9 @@ export class Scrubber {
     return this.#isClean;
   }
 
-  /** Takes over a file that is clean, before anything writes to it. */
+  /** Keeps a clean file clean from now on. Call it before anything writes to the file. */
   async keepClean(): Promise<void> {
-    await this.#takeOver();
+    await this.#controlCheckpoints();
     this.#isClean = true;
   }
 
@@ -85,7 +85,7 @@ export class Scrubber {
     this.#handle = undefined;
   }
 
-  async #takeOver(): Promise<void> {
+  async #controlCheckpoints(): Promise<void> {
     this.#pageBytes = Number(await this.#database.pragma('page_size'));
     this.#logPagesMax ??= Number(await this.#database.pragma('wal_autocheckpoint'));
     await prepare(this.#database, { ...ERASING_PRAGMAS, wal_autocheckpoint: 0 });
@@ -121,7 +121,7 @@ export class Scrubber {
   }
 
   async *#scan(inTurn: InTurn): AsyncGenerator<void, void> {
-    await inTurn(() => this.#takeOver().then(() => this.emptyLog()));
+    await inTurn(() => this.#controlCheckpoints().then(() => this.emptyLog()));
     const [handle, pageBytes, pages] = [await this.#opened(), this.#pageBytes, await this.#pages()];
     const size = pages * pageBytes;
     const bytes = Buffer.alloc(Math.min(STEP_BYTES, size));
