@@ -3,9 +3,10 @@ import { copyFile, cp, mkdir, open, rm, stat, truncate } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { matcherOf } from '../../src/contract/patterns.ts';
 import type { Store } from '../../src/ports.ts';
+import { Pace } from '../../src/store/background/pace.ts';
 import { initStore } from '../../src/store/init.ts';
 import { merge } from '../../src/store/names/merge.ts';
 import { NameFile } from '../../src/store/names/name-file.ts';
@@ -80,6 +81,17 @@ test.each(['t5.*', 'none.>', '*.7', 't2.x.>'])('the pattern %s skips most names 
   let scanned = 0;
   for await (const step of merge([new MemoryRun(names)], pattern)) scanned += step.scanned;
   expect(scanned).toBeLessThan(15_000);
+});
+
+test('a store that nobody lists indexes its names, so that its first page has some', async () => {
+  const passes = vi.spyOn(Pace.prototype, 'run');
+  onTestFinished(() => passes.mockRestore());
+  await withStore(await freshStore(), async (store) => {
+    // More than one page builds by itself.
+    await save(store, namesFrom(0, 40_000));
+    await expect.poll(() => passes.mock.settledResults.every(({ type }) => type === 'fulfilled')).toBe(true);
+    expect((await store.namesAfter({ pattern: '>', after: '', count: 10 })).names).toHaveLength(10);
+  });
 });
 
 describe('a store with runs on disk', () => {

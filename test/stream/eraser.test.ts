@@ -161,6 +161,22 @@ test('a large subtree that takes long to overwrite holds up neither a mark nor a
   expect(world.eraser.erasedEntries).toBe(3);
 });
 
+test('slow removals hold up the stream for half of the time at most', async () => {
+  const world = new World('delete');
+  const quick = world.delete.bind(world);
+  let heldUpMs = 0;
+  world.delete = async (sequence, how) => {
+    await new Promise<void>((wake) => world.clock.setTimeout(wake, 50));
+    heldUpMs += 50;
+    return await quick(sequence, how);
+  };
+  for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
+  await world.retire({ kind: 'name', name: 'large' });
+  await world.clock.pass(10_000);
+  expect(heldUpMs).toBeGreaterThan(4_000);
+  expect(heldUpMs).toBeLessThanOrEqual(5_000);
+});
+
 test.each([
   ['purge', { reads: 1_024, purges: 2, gaps: 0 }],
   ['delete', { reads: 4_094, purges: 0, gaps: 0 }],
