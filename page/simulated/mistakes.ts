@@ -1,4 +1,3 @@
-import { copyOf } from '../../test/simulation/disk.ts';
 import {
   acceptsBelowPromise,
   emptyByOne,
@@ -6,7 +5,8 @@ import {
   ownInPlaceOfFound,
   quorumOf,
   readsUnfinished,
-} from '../../test/simulation/mistakes.ts';
+} from '../../test/simulation/controls/mistakes.ts';
+import { copyOf } from '../../test/simulation/disk.ts';
 import type { Mistake } from '../../test/simulation/world.ts';
 
 /** One rule that is wrong on purpose, and the scenario in which clients are told what cannot be. */

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { attempt } from './catch.ts';
-import type { Control } from './control.ts';
-import { CONTROLS } from './controls.ts';
+import { attempt } from './controls/catch.ts';
+import type { Control } from './controls/control.ts';
+import { CONTROLS } from './controls/controls.ts';
 import { writeFailure } from './failure-recording.ts';
 import { simulateMinority } from './minority.ts';
 import { drawOptions } from './options.ts';

@@ -1,9 +1,18 @@
-import { BallotSource, NO_BALLOT } from '../../src/protocol/ballot.ts';
-import { majority } from '../../src/protocol/quorum.ts';
+import { BallotSource, NO_BALLOT } from '../../../src/protocol/ballot.ts';
+import { majority } from '../../../src/protocol/quorum.ts';
+import { copyOf } from '../disk.ts';
+import {
+  duplicatedAnswers,
+  lateAccept,
+  latePromise,
+  lostVotes,
+  readOfALoneVote,
+  repeatedOperation,
+  roundAfterAnUnannouncedChoice,
+} from '../scenarios/rounds.ts';
 import { CHARGE_CONTROLS } from './charge-controls.ts';
 import { CLUSTER_CONTROLS } from './cluster-controls.ts';
 import { type Control, CROWDED, SCATTERED } from './control.ts';
-import { copyOf } from './disk.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
 import { FLOOR_CONTROLS } from './floor-controls.ts';
 import {
@@ -23,16 +32,7 @@ import {
 } from './mistakes.ts';
 import { NODE_CONTROLS } from './node-controls.ts';
 import { OPENING_CONTROLS } from './opening-controls.ts';
-import { RETIREMENT_CONTROLS } from './retirement/controls.ts';
-import {
-  duplicatedAnswers,
-  lateAccept,
-  latePromise,
-  lostVotes,
-  readOfALoneVote,
-  repeatedOperation,
-  roundAfterAnUnannouncedChoice,
-} from './scenarios/rounds.ts';
+import { RETIREMENT_CONTROLS } from './retirement-controls.ts';
 
 /** Ballots of a member that uses its first incarnation again in each of its lives. */
 const firstIncarnation = (member: string) => new BallotSource(member, 1);

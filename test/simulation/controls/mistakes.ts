@@ -1,10 +1,10 @@
-import { compareBallots, sameBallot } from '../../src/protocol/ballot.ts';
-import { OpeningLearner } from '../../src/protocol/learner.ts';
-import type { Opening, Reply } from '../../src/protocol/messages.ts';
-import type { Round } from '../../src/protocol/proposer.ts';
-import { majority } from '../../src/protocol/quorum.ts';
-import { type Accepted, sameAccepted } from '../../src/protocol/register.ts';
-import { RULES, type Rules } from '../../src/protocol/rules.ts';
+import { compareBallots, sameBallot } from '../../../src/protocol/ballot.ts';
+import { OpeningLearner } from '../../../src/protocol/learner.ts';
+import type { Opening, Reply } from '../../../src/protocol/messages.ts';
+import type { Round } from '../../../src/protocol/proposer.ts';
+import { majority } from '../../../src/protocol/quorum.ts';
+import { type Accepted, sameAccepted } from '../../../src/protocol/register.ts';
+import { RULES, type Rules } from '../../../src/protocol/rules.ts';
 
 /*
  * Rules got wrong, one by one. What they do not get wrong they leave to the shipped ones.

@@ -1,8 +1,8 @@
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { listAfterAMissedOpening, missedOpening } from '../scenarios/openings.ts';
+import { restartBesideASlowDisk } from '../scenarios/peers.ts';
+import { catchUpAfterAnOverruledVote, readDuringARead, readDuringARound } from '../scenarios/rounds.ts';
 import { CALM, type Control, CROWDED } from './control.ts';
-import { listAfterAMissedOpening, missedOpening } from './scenarios/openings.ts';
-import { restartBesideASlowDisk } from './scenarios/peers.ts';
-import { catchUpAfterAnOverruledVote, readDuringARead, readDuringARound } from './scenarios/rounds.ts';
 
 /** Mistakes of a member with whom it listens to, what it remembers of others, and what it says where it does not know. */
 export const NODE_CONTROLS: readonly Control[] = [

@@ -1,8 +1,8 @@
+import { drawUnaimed, withoutRetirement } from '../options.ts';
+import { play } from '../scene.ts';
+import { type Run, type Scope, simulate } from '../simulate.ts';
+import type { Mistake } from '../world.ts';
 import type { Control } from './control.ts';
-import { drawUnaimed, withoutRetirement } from './options.ts';
-import { play } from './scene.ts';
-import { type Run, type Scope, simulate } from './simulate.ts';
-import type { Mistake } from './world.ts';
 
 /** Members that are near each other wait for each other more often, and so get into each other's way. */
 const NEAR = { isFar: () => false };

@@ -1,12 +1,12 @@
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
-import type { Control } from './control.ts';
+import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import {
   homeBelowItsOwnFloor,
   lateOpeningBelowTheFloor,
   undecidedVoteInAJournal,
   unreadJournal,
   voteThatAReadFoundEmpty,
-} from './scenarios/floors.ts';
+} from '../scenarios/floors.ts';
+import type { Control } from './control.ts';
 
 /** A stand-in raises the floor soon. */
 const world = { settings: { ...DEFAULT_SETTINGS, homeAwayMs: 500 } };

@@ -1,9 +1,8 @@
-import { onRequest } from '../../src/protocol/acceptor.ts';
-import { compareBallots } from '../../src/protocol/ballot.ts';
-import { NO_EPOCH } from '../../src/protocol/epochs.ts';
-import type { Accepted } from '../../src/protocol/register.ts';
-import { RULES } from '../../src/protocol/rules.ts';
-import { type Control, SCATTERED } from './control.ts';
+import { onRequest } from '../../../src/protocol/acceptor.ts';
+import { compareBallots } from '../../../src/protocol/ballot.ts';
+import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
+import type { Accepted } from '../../../src/protocol/register.ts';
+import { RULES } from '../../../src/protocol/rules.ts';
 import {
   changeAfterTwoVotes,
   changeByTheOnlyVoter,
@@ -15,8 +14,9 @@ import {
   newHome,
   openingAfterTheSeal,
   returnWithAnOverruledVote,
-} from './scenarios/epochs.ts';
-import { drainAcrossAnEpoch } from './scenarios/majority.ts';
+} from '../scenarios/epochs.ts';
+import { drainAcrossAnEpoch } from '../scenarios/majority.ts';
+import { type Control, SCATTERED } from './control.ts';
 
 /** Changes of members while rounds are under way, some of which end with the epoch. */
 const CHANGES = { ...SCATTERED, changeMeanMs: 700, lossShare: 0.05, lostOpeningShare: 0.2 };

@@ -1,7 +1,7 @@
+import type { Options } from '../options.ts';
+import { namesakeOfAMemberNeverMet, oldCopyAfterHellos, stopAfterAHello } from '../scenarios/peers.ts';
 import { CALM, type Control } from './control.ts';
 import { byNameAndList, unknownTaken } from './mistakes.ts';
-import type { Options } from './options.ts';
-import { namesakeOfAMemberNeverMet, oldCopyAfterHellos, stopAfterAHello } from './scenarios/peers.ts';
 
 const SAME_IDS = { isNamesake: true, members: ['n1', 'n2', 'n3'] };
 /** New stores with the ids of the members, beside them. */

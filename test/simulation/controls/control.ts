@@ -1,6 +1,6 @@
-import type { Faults, Options } from './options.ts';
-import type { Scenario } from './scene.ts';
-import type { Mistake } from './world.ts';
+import type { Faults, Options } from '../options.ts';
+import type { Scenario } from '../scene.ts';
+import type { Mistake } from '../world.ts';
 
 /** One rule broken on purpose: a checker that does not notice it checks nothing. */
 export interface Control extends Mistake {

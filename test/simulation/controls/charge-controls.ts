@@ -1,4 +1,4 @@
-import { RULES } from '../../src/protocol/rules.ts';
+import { RULES } from '../../../src/protocol/rules.ts';
 import { CALM, type Control } from './control.ts';
 
 /** Mistakes with who takes the clients' writes, and with what one that stands in for the home may do. */

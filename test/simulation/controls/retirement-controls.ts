@@ -1,6 +1,5 @@
 import { RULES } from '../../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
-import type { Control } from '../control.ts';
 import { erase } from '../disk.ts';
 import {
   allClocksJump,
@@ -15,6 +14,7 @@ import {
   ruleInAnEndedEpoch,
   writeAtAMemberWithoutTheRule,
 } from '../scenarios/retirement.ts';
+import type { Control } from './control.ts';
 
 /** Mistakes with retirement. */
 export const RETIREMENT_CONTROLS: readonly Control[] = [

@@ -1,4 +1,6 @@
-import { RULES } from '../../src/protocol/rules.ts';
+import { RULES } from '../../../src/protocol/rules.ts';
+import { lateAnswersToAnOpening, partlyRefusedOpening, slowDiskAtTheHome } from '../scenarios/openings.ts';
+import { duplicatedAnswers, roundAfterAnUnannouncedChoice } from '../scenarios/rounds.ts';
 import { type Control, SCATTERED } from './control.ts';
 import {
   HastyLearner,
@@ -8,8 +10,6 @@ import {
   refusalsAsVotes,
   wonByAnyMajority,
 } from './mistakes.ts';
-import { lateAnswersToAnOpening, partlyRefusedOpening, slowDiskAtTheHome } from './scenarios/openings.ts';
-import { duplicatedAnswers, roundAfterAnUnannouncedChoice } from './scenarios/rounds.ts';
 
 /** Mistakes with round 0, its home, and what is told of it. */
 export const OPENING_CONTROLS: readonly Control[] = [

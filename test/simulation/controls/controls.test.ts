@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { explain } from '../report.ts';
 import { attempt } from './catch.ts';
 import { CONTROLS } from './controls.ts';
-import { explain } from './report.ts';
 
 /** Most seeds catch a mistake that has no scenario. One that escapes this many needs a scenario: see `scene.ts`. */
 const SEEDS_MAX = 12;
