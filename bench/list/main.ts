@@ -4,8 +4,8 @@ import { wholeNumber } from '../../src/cli/options.ts';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
 import { exitOf, startCluster } from '../../test/support/cluster.ts';
 import { Undo } from '../../test/support/undo.ts';
-import { onSite, type Site } from '../peers/site.ts';
-import { startEtcd } from '../peers/systems/etcd.ts';
+import { onSite, type Site } from '../harness/site.ts';
+import { startEtcd } from '../harness/systems/etcd.ts';
 import { fillStores, MATCHES, measureIndex, nameOf, untilIndexed, VALUE } from './stores.ts';
 import { measureWrites } from './writes.ts';
 

@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { createRegisters } from '../../src/index.ts';
 import { type Cluster, startCluster } from '../../test/support/cluster.ts';
 import { MAIN } from '../../test/support/command.ts';
-import type { Site } from '../peers/site.ts';
+import type { Site } from '../harness/site.ts';
 import { nameOf, untilIndexed, VALUE } from './stores.ts';
 
 const IN_FLIGHT = 1_024;

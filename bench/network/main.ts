@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
-import { commonOptions, positiveNumbers, systemOptions } from '../peers/options.ts';
-import { onSite } from '../peers/site.ts';
+import { commonOptions, positiveNumbers, systemOptions } from '../harness/options.ts';
+import { onSite } from '../harness/site.ts';
 import { SYSTEMS } from '../service/contenders.ts';
 import { isApart, runApart } from './apart.ts';
 import { compareOverNetwork, FULL, type Options } from './compare.ts';

@@ -3,10 +3,10 @@ import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { startChild } from '../../test/torture/children.ts';
-import { buildGo } from '../peers/go-build.ts';
-import type { Host, Hosts } from '../peers/hosts.ts';
-import { startServer } from '../peers/servers.ts';
-import { type Site, until } from '../peers/site.ts';
+import { buildGo } from '../harness/go-build.ts';
+import type { Host, Hosts } from '../harness/hosts.ts';
+import { startServer } from '../harness/servers.ts';
+import { type Site, until } from '../harness/site.ts';
 import { namespaceOf } from './apart.ts';
 
 const run = promisify(execFile);

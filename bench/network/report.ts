@@ -1,11 +1,11 @@
-import type { Operation } from '../peers/client.ts';
-import type { Extent } from '../peers/options.ts';
-import { cellOf, middleOf, ratioOf } from '../peers/report/figures.ts';
-import { GOAL_HEAD, type Goal, goal, goalCells } from '../peers/report/goals.ts';
-import { figure, table } from '../peers/report/markdown.ts';
-import type { Row } from '../peers/report/peers-report.ts';
-import { failureLines, operationTable } from '../peers/report/tables.ts';
-import type { Cell } from '../peers/turns.ts';
+import type { Operation } from '../harness/client.ts';
+import type { Extent } from '../harness/options.ts';
+import { cellOf, middleOf, ratioOf } from '../harness/report/figures.ts';
+import { GOAL_HEAD, type Goal, goal, goalCells } from '../harness/report/goals.ts';
+import { figure, table } from '../harness/report/markdown.ts';
+import type { Row } from '../harness/report/peers-report.ts';
+import { failureLines, operationTable } from '../harness/report/tables.ts';
+import type { Cell } from '../harness/turns.ts';
 
 /** The figures over one round trip. */
 export interface Distance {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import type { Stele } from '../peers/systems/stele.ts';
+import type { Stele } from '../harness/systems/stele.ts';
 
 const CLIENTS = 4;
 /** The answers to one client are twice as much as a NATS server keeps for it. */

@@ -1,8 +1,8 @@
 import { Command, Option } from 'commander';
-import { machineWords } from '../peers/machine.ts';
-import { type CommonOptions, commonOptions, wholeNumbers, words } from '../peers/options.ts';
-import { json, save } from '../peers/save.ts';
-import { onSite } from '../peers/site.ts';
+import { machineWords } from '../harness/machine.ts';
+import { type CommonOptions, commonOptions, wholeNumbers, words } from '../harness/options.ts';
+import { json, save } from '../harness/save.ts';
+import { onSite } from '../harness/site.ts';
 import { type Options, overload, type Result } from './overload.ts';
 import { overloadMarkdown } from './report.ts';
 import { SCENARIOS, type ScenarioName } from './scenarios.ts';

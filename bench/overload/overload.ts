@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { headers, type NatsConnection } from 'nats';
 import { OP_ID_HEADER, OUTCOME_HEADER } from '../../src/contract/headers.ts';
+import { peakMemoryBytes } from '../harness/cpu.ts';
+import { type Site, until } from '../harness/site.ts';
+import { startStele } from '../harness/systems/stele.ts';
 import { measure } from '../load.ts';
-import { peakMemoryBytes } from '../peers/cpu.ts';
-import { type Site, until } from '../peers/site.ts';
-import { startStele } from '../peers/systems/stele.ts';
 import { type Flooded, runFlood } from './flooded.ts';
 import { Probe } from './probe.ts';
 import type { Scenario } from './scenarios.ts';

@@ -1,4 +1,4 @@
-import { figure, table } from '../peers/report/markdown.ts';
+import { figure, table } from '../harness/report/markdown.ts';
 import type { Result } from './overload.ts';
 
 const MIB_BYTES = 1_048_576;

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { MemberCommand, Stele, SteleOptions } from '../peers/systems/stele.ts';
+import type { MemberCommand, Stele, SteleOptions } from '../harness/systems/stele.ts';
 import { deafClients } from './deaf.ts';
 
 const HOST = fileURLToPath(new URL('./host.ts', import.meta.url));

@@ -1,17 +1,17 @@
-import type { BuiltClient } from './client-build.ts';
-import { cpuSeconds } from './cpu.ts';
-import { gather, type SystemId, type Where } from './gather.ts';
-import { machineWords } from './machine.ts';
-import { type CommonOptions, extentOf } from './options.ts';
-import { prepare } from './prepare.ts';
-import { peersMarkdown } from './report/peers-markdown.ts';
-import { peersPlots } from './report/peers-plots.ts';
-import { ECHO, type PeersReport } from './report/peers-report.ts';
-import { measureRequests } from './requests.ts';
-import { json, save } from './save.ts';
-import type { Site } from './site.ts';
-import type { Contender } from './systems/contender.ts';
-import { pidsOf, takeTurns } from './turns.ts';
+import type { BuiltClient } from '../harness/client-build.ts';
+import { cpuSeconds } from '../harness/cpu.ts';
+import { gather, type SystemId, type Where } from '../harness/gather.ts';
+import { machineWords } from '../harness/machine.ts';
+import { type CommonOptions, extentOf } from '../harness/options.ts';
+import { prepare } from '../harness/prepare.ts';
+import { ECHO, type PeersReport } from '../harness/report/peers-report.ts';
+import { measureRequests } from '../harness/requests.ts';
+import { json, save } from '../harness/save.ts';
+import type { Site } from '../harness/site.ts';
+import type { Contender } from '../harness/systems/contender.ts';
+import { pidsOf, takeTurns } from '../harness/turns.ts';
+import { peersMarkdown } from './peers-markdown.ts';
+import { peersPlots } from './peers-plots.ts';
 
 const IDLE_MS = 3_000;
 

@@ -1,9 +1,9 @@
 import { Command, Option } from 'commander';
-import { buildClient } from './client-build.ts';
+import { buildClient } from '../harness/client-build.ts';
+import { SYSTEMS, type SystemId } from '../harness/gather.ts';
+import { type CommonOptions, commonOptions, systemOptions } from '../harness/options.ts';
+import { onSite } from '../harness/site.ts';
 import { comparePeers } from './compare.ts';
-import { SYSTEMS, type SystemId } from './gather.ts';
-import { type CommonOptions, commonOptions, systemOptions } from './options.ts';
-import { onSite } from './site.ts';
 
 interface Options extends CommonOptions {
   readonly only: readonly SystemId[];

@@ -1,10 +1,10 @@
-import { gather, type SystemId, type Where } from '../peers/gather.ts';
-import { machineWords } from '../peers/machine.ts';
-import { type CommonOptions, extentOf } from '../peers/options.ts';
-import { prepare } from '../peers/prepare.ts';
-import { json, save } from '../peers/save.ts';
-import type { Site } from '../peers/site.ts';
-import { takeTurns } from '../peers/turns.ts';
+import { gather, type SystemId, type Where } from '../harness/gather.ts';
+import { machineWords } from '../harness/machine.ts';
+import { type CommonOptions, extentOf } from '../harness/options.ts';
+import { prepare } from '../harness/prepare.ts';
+import { json, save } from '../harness/save.ts';
+import type { Site } from '../harness/site.ts';
+import { takeTurns } from '../harness/turns.ts';
 import { atOnce, BURST, behindRoute, FULL, ROUTE_IN_FLIGHT, SERVICE, throughLibrary, warmed } from './contenders.ts';
 import { memoryOverKeys } from './expiring.ts';
 import { type ServiceReport, serviceMarkdown } from './report.ts';

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { LoadClient } from '../peers/client.ts';
-import type { SystemId, Where } from '../peers/gather.ts';
-import { READS } from '../peers/prepare.ts';
-import type { Contender } from '../peers/systems/contender.ts';
+import type { LoadClient } from '../harness/client.ts';
+import type { SystemId, Where } from '../harness/gather.ts';
+import { READS } from '../harness/prepare.ts';
+import type { Contender } from '../harness/systems/contender.ts';
 
 export const SYSTEMS = ['stele', 'before', 'jetstream-durable', 'etcd'] as const satisfies readonly SystemId[];
 /** How many calls the service awaits at once, unless the run is a quick one. */

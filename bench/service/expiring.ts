@@ -1,8 +1,8 @@
+import { memoryBytes } from '../harness/cpu.ts';
+import { NATS_SERVER } from '../harness/servers.ts';
+import type { Site } from '../harness/site.ts';
+import type { Contender } from '../harness/systems/contender.ts';
 import { measure } from '../load.ts';
-import { memoryBytes } from '../peers/cpu.ts';
-import { NATS_SERVER } from '../peers/servers.ts';
-import type { Site } from '../peers/site.ts';
-import type { Contender } from '../peers/systems/contender.ts';
 import { ROUTE_IN_FLIGHT } from './contenders.ts';
 import { connectRoute } from './load/route.ts';
 

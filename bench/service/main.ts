@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import { commonOptions, systemOptions, wholeNumbers } from '../peers/options.ts';
-import { onSite } from '../peers/site.ts';
+import { commonOptions, systemOptions, wholeNumbers } from '../harness/options.ts';
+import { onSite } from '../harness/site.ts';
 import { compareServices, type Options } from './compare.ts';
 import { FULL, SYSTEMS } from './contenders.ts';
 

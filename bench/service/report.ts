@@ -1,8 +1,8 @@
-import { cellOf } from '../peers/report/figures.ts';
-import { GOAL_HEAD, type Goal, goal, goalCells, verdict } from '../peers/report/goals.ts';
-import { figure, table, times } from '../peers/report/markdown.ts';
-import type { Figures } from '../peers/report/peers-report.ts';
-import { clientTable, failureLines, operationTable, ratioTables } from '../peers/report/tables.ts';
+import { cellOf } from '../harness/report/figures.ts';
+import { GOAL_HEAD, type Goal, goal, goalCells, verdict } from '../harness/report/goals.ts';
+import { figure, table, times } from '../harness/report/markdown.ts';
+import type { Figures } from '../harness/report/peers-report.ts';
+import { clientTable, failureLines, operationTable, ratioTables } from '../harness/report/tables.ts';
 import { BURST, BY_HAND, HEAP_MAX_MIB, PLUGIN, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
 import { KEEP, type MemorySample } from './expiring.ts';
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { routed } from '../../bench/peers/systems/nats-cluster.ts';
+import { routed } from '../../bench/harness/systems/nats-cluster.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 

@@ -4,10 +4,10 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
+import { findPlaces } from '../../bench/harness/hosts.ts';
+import { positiveNumbers } from '../../bench/harness/options.ts';
 import { forbidden, missingFrom } from '../../bench/network/apart.ts';
 import { planHosts } from '../../bench/network/network.ts';
-import { findPlaces } from '../../bench/peers/hosts.ts';
-import { positiveNumbers } from '../../bench/peers/options.ts';
 import { need } from '../support/programs.ts';
 
 test('round trips are numbers of milliseconds above 0, with commas between them', () => {

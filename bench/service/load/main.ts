@@ -1,6 +1,6 @@
+import type { Figure } from '../../harness/client.ts';
+import { peakMemoryBytes } from '../../harness/cpu.ts';
 import { type Measured, measure } from '../../load.ts';
-import type { Figure } from '../../peers/client.ts';
-import { peakMemoryBytes } from '../../peers/cpu.ts';
 import { connectEtcd } from './etcd.ts';
 import { connectJetStream } from './jetstream.ts';
 import { parseOptions } from './options.ts';

@@ -1,10 +1,11 @@
 /* Lays a network, writes over it to three members for a second, one register after another, and prints the figures. */
+
+import { drive } from '../../../bench/harness/client.ts';
+import { buildClient } from '../../../bench/harness/client-build.ts';
+import { onSite, type Site } from '../../../bench/harness/site.ts';
+import { startStele } from '../../../bench/harness/systems/stele.ts';
 import { isApart, runApart } from '../../../bench/network/apart.ts';
 import { layNetwork } from '../../../bench/network/network.ts';
-import { drive } from '../../../bench/peers/client.ts';
-import { buildClient } from '../../../bench/peers/client-build.ts';
-import { onSite, type Site } from '../../../bench/peers/site.ts';
-import { startStele } from '../../../bench/peers/systems/stele.ts';
 import { MAIN } from '../../support/command.ts';
 
 const roundTripMs = Number(process.argv[2]);

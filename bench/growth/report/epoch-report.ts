@@ -1,6 +1,6 @@
-import type { Laggard, Return } from '../growth/epochs.ts';
-import { verdict } from './goals.ts';
-import { figure, table, times } from './markdown.ts';
+import { verdict } from '../../harness/report/goals.ts';
+import { figure, table, times } from '../../harness/report/markdown.ts';
+import type { Laggard, Return } from '../epochs.ts';
 
 const RETURN_MAX = 1.3;
 const PAUSE_MAX_MS = 1_000;

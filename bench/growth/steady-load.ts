@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { drive, type Figure, LIBRARY_TRIES, type Load } from '../client.ts';
-import { freshPrefix } from '../prepare.ts';
-import type { Stele } from '../systems/stele.ts';
+import { drive, type Figure, LIBRARY_TRIES, type Load } from '../harness/client.ts';
+import { freshPrefix } from '../harness/prepare.ts';
+import type { Stele } from '../harness/systems/stele.ts';
 import type { Setting } from './clusters.ts';
 
 /** Enough for those of several seconds without an answer. */

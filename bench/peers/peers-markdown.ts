@@ -1,8 +1,15 @@
-import { cellOf, median, middleOf } from './figures.ts';
-import { goalsTable } from './goals.ts';
-import { figure, table } from './markdown.ts';
-import { ECHO, type PeersReport } from './peers-report.ts';
-import { batchTable, counts, failureLines, operationTable, processorTable, ratioTables } from './tables.ts';
+import { cellOf, median, middleOf } from '../harness/report/figures.ts';
+import { goalsTable } from '../harness/report/goals.ts';
+import { figure, table } from '../harness/report/markdown.ts';
+import { ECHO, type PeersReport } from '../harness/report/peers-report.ts';
+import {
+  batchTable,
+  counts,
+  failureLines,
+  operationTable,
+  processorTable,
+  ratioTables,
+} from '../harness/report/tables.ts';
 
 /** Writes the report in words and tables. */
 export function peersMarkdown(report: PeersReport): string {

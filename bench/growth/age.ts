@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createRegisters } from '../../../src/index.ts';
-import type { Store } from '../../../src/ports.ts';
-import { UNTOUCHED } from '../../../src/protocol/register.ts';
-import { openStore } from '../../../src/store/open.ts';
-import { ageStore } from '../../../test/store/aging.ts';
-import { listOf } from '../../../test/store/retiring.ts';
-import { readBytes } from '../cpu.ts';
-import { median } from '../report/figures.ts';
-import { until } from '../site.ts';
-import type { Member, Stele } from '../systems/stele.ts';
+import { createRegisters } from '../../src/index.ts';
+import type { Store } from '../../src/ports.ts';
+import { UNTOUCHED } from '../../src/protocol/register.ts';
+import { openStore } from '../../src/store/open.ts';
+import { ageStore } from '../../test/store/aging.ts';
+import { listOf } from '../../test/store/retiring.ts';
+import { readBytes } from '../harness/cpu.ts';
+import { median } from '../harness/report/figures.ts';
+import { until } from '../harness/site.ts';
+import type { Member, Stele } from '../harness/systems/stele.ts';
 import { type Setting, startCluster } from './clusters.ts';
 import { ERASED_TIMEOUT_MS, isErased } from './retiring.ts';
 

@@ -1,8 +1,8 @@
-import { Undo } from '../../../test/support/undo.ts';
-import { drive, type Load, type LoadClient } from '../client.ts';
-import type { Extent } from '../options.ts';
-import type { Site } from '../site.ts';
-import { type Stele, startStele } from '../systems/stele.ts';
+import { Undo } from '../../test/support/undo.ts';
+import { drive, type Load, type LoadClient } from '../harness/client.ts';
+import type { Extent } from '../harness/options.ts';
+import type { Site } from '../harness/site.ts';
+import { type Stele, startStele } from '../harness/systems/stele.ts';
 
 /** The surroundings of each part of the growth benchmark. */
 export interface Setting {

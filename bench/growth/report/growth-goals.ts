@@ -1,7 +1,7 @@
-import { cellOf, ratioOf } from './figures.ts';
-import { verdict } from './goals.ts';
+import { cellOf, ratioOf } from '../../harness/report/figures.ts';
+import { verdict } from '../../harness/report/goals.ts';
+import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { GrowthReport } from './growth-report.ts';
-import { figure, table, times } from './markdown.ts';
 
 const LARGE_STORE = 10_000_000;
 const LARGE_STORE_MIN = 0.8;

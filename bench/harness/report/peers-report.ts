@@ -3,7 +3,7 @@ import type { Cell } from '../turns.ts';
 
 /** The id of the client itself among the cells. */
 export const ECHO = 'echo';
-/** The messages and commits of stele without its protocol: see `floor/member.ts`. */
+/** The messages and commits of stele without its protocol: see `bench/harness/floor/member.ts`. */
 export const FLOOR = 'floor';
 
 /** The contender whose figures make a row. */

@@ -1,9 +1,9 @@
-import type { AgeCosts, StayingCost } from '../growth/age.ts';
-import type { ErasingRound, ManyRules } from '../growth/retiring.ts';
-import type { MovingWindow, WindowSizes } from '../growth/window.ts';
-import { median, middleOf, ratioOf } from './figures.ts';
-import { verdict } from './goals.ts';
-import { figure, table, times } from './markdown.ts';
+import { median, middleOf, ratioOf } from '../../harness/report/figures.ts';
+import { verdict } from '../../harness/report/goals.ts';
+import { figure, table, times } from '../../harness/report/markdown.ts';
+import type { AgeCosts, StayingCost } from '../age.ts';
+import type { ErasingRound, ManyRules } from '../retiring.ts';
+import type { MovingWindow, WindowSizes } from '../window.ts';
 
 const MIB_BYTES = 1_048_576;
 

@@ -1,27 +1,27 @@
 import { existsSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { wholeNumber } from '../../src/cli/options.ts';
-import { buildClient } from './client-build.ts';
-import { measureAge, measureStaying } from './growth/age.ts';
-import { aside, type Setting } from './growth/clusters.ts';
-import { measureLaggard, measureReturn } from './growth/epochs.ts';
-import { measureFailover } from './growth/failover.ts';
-import { measureObservers } from './growth/observers.ts';
-import { measureRegisters } from './growth/registers.ts';
-import { measureReplacement } from './growth/replacement.ts';
-import { measureResizing } from './growth/resizing.ts';
-import { measureErasing, measureRules } from './growth/retiring.ts';
-import { measureMembers, measureValues, measureWriters } from './growth/shapes.ts';
-import type { Burden } from './growth/steady-load.ts';
-import { measureVerifying } from './growth/verifying.ts';
-import { measureWindow } from './growth/window.ts';
-import { machineWords, versionOf } from './machine.ts';
-import { type CommonOptions, commonOptions, extentOf, programPath, wholeNumbers, words } from './options.ts';
+import { buildClient } from '../harness/client-build.ts';
+import { machineWords, versionOf } from '../harness/machine.ts';
+import { type CommonOptions, commonOptions, extentOf, programPath, wholeNumbers, words } from '../harness/options.ts';
+import { json, save } from '../harness/save.ts';
+import { onSite } from '../harness/site.ts';
+import { measureAge, measureStaying } from './age.ts';
+import { aside, type Setting } from './clusters.ts';
+import { measureLaggard, measureReturn } from './epochs.ts';
+import { measureFailover } from './failover.ts';
+import { measureObservers } from './observers.ts';
+import { measureRegisters } from './registers.ts';
+import { measureReplacement } from './replacement.ts';
 import { growthMarkdown } from './report/growth-markdown.ts';
 import { growthPlots } from './report/growth-plots.ts';
 import type { GrowthReport } from './report/growth-report.ts';
-import { json, save } from './save.ts';
-import { onSite } from './site.ts';
+import { measureResizing } from './resizing.ts';
+import { measureErasing, measureRules } from './retiring.ts';
+import { measureMembers, measureValues, measureWriters } from './shapes.ts';
+import type { Burden } from './steady-load.ts';
+import { measureVerifying } from './verifying.ts';
+import { measureWindow } from './window.ts';
 
 const PARTS = [
   'registers',

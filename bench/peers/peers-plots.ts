@@ -1,6 +1,6 @@
-import type { Operation } from '../client.ts';
-import { operationPlot } from './operation-plot.ts';
-import type { PeersReport } from './peers-report.ts';
+import type { Operation } from '../harness/client.ts';
+import { operationPlot } from '../harness/report/operation-plot.ts';
+import type { PeersReport } from '../harness/report/peers-report.ts';
 
 /** Draws the plots, by the names of their files. */
 export function peersPlots({ contenders, cells, extent }: PeersReport): Record<string, string> {

@@ -21,10 +21,10 @@ export type Figure = z.infer<typeof FIGURE>;
 
 export type Operation = 'create' | 'read' | 'batch' | 'race' | 'burst';
 
-/** A program that understands a load: the one of `bench/peers/client/`, or of `bench/service/load/`. */
+/** A program that understands a load: the one of `bench/harness/client/`, or of `bench/service/load/`. */
 export type LoadClient = readonly [program: string, ...args: string[]];
 
-/** The options of a load client: see `bench/peers/client/main.go`, and `bench/service/load/main.ts` for its own. */
+/** The options of a load client: see `bench/harness/client/main.go`, and `bench/service/load/main.ts` for its own. */
 export interface Load {
   readonly system: string;
   readonly servers: readonly string[];

@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
-import { decisionsStreamOf } from '../../../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../../../src/contract/subjects.ts';
-import { memoryBytes } from '../cpu.ts';
-import { median } from '../report/figures.ts';
-import { until } from '../site.ts';
-import { startNatsCluster } from '../systems/nats-cluster.ts';
-import { type Member, type Stele, startStele } from '../systems/stele.ts';
+import { decisionsStreamOf } from '../../src/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
+import { memoryBytes } from '../harness/cpu.ts';
+import { median } from '../harness/report/figures.ts';
+import { until } from '../harness/site.ts';
+import { startNatsCluster } from '../harness/systems/nats-cluster.ts';
+import { type Member, type Stele, startStele } from '../harness/systems/stele.ts';
 import { prefill, type Setting, startCluster } from './clusters.ts';
 import { bytesIn } from './registers.ts';
 import { ERASED_TIMEOUT_MS, isErased, retire } from './retiring.ts';

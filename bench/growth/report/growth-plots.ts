@@ -1,9 +1,9 @@
-import type { Failover } from '../growth/failover.ts';
-import type { Part } from '../growth/shapes.ts';
+import { lineChart } from '../../harness/report/line-chart.ts';
+import { operationPlot } from '../../harness/report/operation-plot.ts';
+import type { Failover } from '../failover.ts';
+import type { Part } from '../shapes.ts';
 import { steadyLoadPlot } from './change-report.ts';
 import type { GrowthReport } from './growth-report.ts';
-import { lineChart } from './line-chart.ts';
-import { operationPlot } from './operation-plot.ts';
 
 const BIN_SECONDS = 0.1;
 

@@ -1,6 +1,6 @@
-import type { Verifying } from '../growth/verifying.ts';
-import { verdict } from './goals.ts';
-import { figure, table, times } from './markdown.ts';
+import { verdict } from '../../harness/report/goals.ts';
+import { figure, table, times } from '../../harness/report/markdown.ts';
+import type { Verifying } from '../verifying.ts';
 
 const TOOK_MAX_SECONDS = 60;
 

@@ -1,11 +1,11 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { gatherStatus } from '../../../src/cli/status/gather.ts';
-import { peakMemoryBytes } from '../cpu.ts';
-import { measureRequests } from '../requests.ts';
-import type { Contender } from '../systems/contender.ts';
-import type { Stele } from '../systems/stele.ts';
-import type { Cell } from '../turns.ts';
+import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { peakMemoryBytes } from '../harness/cpu.ts';
+import { measureRequests } from '../harness/requests.ts';
+import type { Contender } from '../harness/systems/contender.ts';
+import type { Stele } from '../harness/systems/stele.ts';
+import type { Cell } from '../harness/turns.ts';
 import { prefill, type Setting, startCluster } from './clusters.ts';
 
 /** Reads need some registers, even in a store that is otherwise empty. */

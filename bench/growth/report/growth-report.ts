@@ -1,14 +1,14 @@
-import type { AgeCosts, StayingCost } from '../growth/age.ts';
-import type { Laggard, Return } from '../growth/epochs.ts';
-import type { Failover } from '../growth/failover.ts';
-import type { RegistersPart } from '../growth/registers.ts';
-import type { Replacement } from '../growth/replacement.ts';
-import type { Resizing } from '../growth/resizing.ts';
-import type { ErasingRound, ManyRules } from '../growth/retiring.ts';
-import type { Part } from '../growth/shapes.ts';
-import type { Verifying } from '../growth/verifying.ts';
-import type { MovingWindow } from '../growth/window.ts';
-import type { Extent } from '../options.ts';
+import type { Extent } from '../../harness/options.ts';
+import type { AgeCosts, StayingCost } from '../age.ts';
+import type { Laggard, Return } from '../epochs.ts';
+import type { Failover } from '../failover.ts';
+import type { RegistersPart } from '../registers.ts';
+import type { Replacement } from '../replacement.ts';
+import type { Resizing } from '../resizing.ts';
+import type { ErasingRound, ManyRules } from '../retiring.ts';
+import type { Part } from '../shapes.ts';
+import type { Verifying } from '../verifying.ts';
+import type { MovingWindow } from '../window.ts';
 
 /** The figures of each part that was asked for. */
 export interface GrowthReport {

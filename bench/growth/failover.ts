@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { drive, type Figure, LIBRARY_TRIES } from '../client.ts';
-import { freshPrefix } from '../prepare.ts';
+import { drive, type Figure, LIBRARY_TRIES } from '../harness/client.ts';
+import { freshPrefix } from '../harness/prepare.ts';
 import { type Setting, startCluster } from './clusters.ts';
 
 const IN_FLIGHT = 256;

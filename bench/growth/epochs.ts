@@ -1,10 +1,10 @@
-import { gatherStatus } from '../../../src/cli/status/gather.ts';
-import { BEHIND_MS_MAX, type ServiceStatus } from '../../../src/contract/status.ts';
-import { DEFAULT_PREFIX, subjectsOf } from '../../../src/contract/subjects.ts';
-import { CHANGE_ANSWER, type ChangeRequest } from '../../../src/formats/epoch.ts';
-import { drive } from '../client.ts';
-import { until } from '../site.ts';
-import type { Member, Stele } from '../systems/stele.ts';
+import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { BEHIND_MS_MAX, type ServiceStatus } from '../../src/contract/status.ts';
+import { DEFAULT_PREFIX, subjectsOf } from '../../src/contract/subjects.ts';
+import { CHANGE_ANSWER, type ChangeRequest } from '../../src/formats/epoch.ts';
+import { drive } from '../harness/client.ts';
+import { until } from '../harness/site.ts';
+import type { Member, Stele } from '../harness/systems/stele.ts';
 import { prefill, type Setting, startCluster } from './clusters.ts';
 import { slowestBetween, underSteadyLoad } from './steady-load.ts';
 

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { gatherStatus } from '../../../src/cli/status/gather.ts';
-import { type Server, startServer } from '../servers.ts';
-import { until } from '../site.ts';
-import type { Contender } from '../systems/contender.ts';
-import type { Stele } from '../systems/stele.ts';
+import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { type Server, startServer } from '../harness/servers.ts';
+import { until } from '../harness/site.ts';
+import type { Contender } from '../harness/systems/contender.ts';
+import type { Stele } from '../harness/systems/stele.ts';
 import { type Setting, startCluster } from './clusters.ts';
 import { createsAndReads, type Part } from './shapes.ts';
 

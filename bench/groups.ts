@@ -1,18 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { Command } from 'commander';
-import { buildClient } from './client-build.ts';
-import { machineWords } from './machine.ts';
-import { type CommonOptions, commonOptions, extentOf } from './options.ts';
-import { table } from './report/markdown.ts';
-import { counts, failureLines, operationTable, ratios } from './report/tables.ts';
-import { json, save } from './save.ts';
-import { onSite, type Site } from './site.ts';
-import type { Contender } from './systems/contender.ts';
-import { startNatsCluster } from './systems/nats-cluster.ts';
-import { startStele } from './systems/stele.ts';
-import { takeTurns } from './turns.ts';
+import { buildClient } from './harness/client-build.ts';
+import { machineWords } from './harness/machine.ts';
+import { type CommonOptions, commonOptions, extentOf } from './harness/options.ts';
+import { table } from './harness/report/markdown.ts';
+import { counts, failureLines, operationTable, ratios } from './harness/report/tables.ts';
+import { json, save } from './harness/save.ts';
+import { onSite, type Site } from './harness/site.ts';
+import type { Contender } from './harness/systems/contender.ts';
+import { startNatsCluster } from './harness/systems/nats-cluster.ts';
+import { startStele } from './harness/systems/stele.ts';
+import { takeTurns } from './harness/turns.ts';
 
-const MAPPINGS = new URL('../../deploy/groups/mappings.conf', import.meta.url);
+const MAPPINGS = new URL('../deploy/groups/mappings.conf', import.meta.url);
 const GROUPS = [0, 1, 2];
 const FULL = { inFlight: [256, 1_024] };
 

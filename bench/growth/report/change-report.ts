@@ -1,8 +1,8 @@
-import type { Replacement } from '../growth/replacement.ts';
-import type { Resizing } from '../growth/resizing.ts';
-import type { SteadyLoad } from '../growth/steady-load.ts';
-import { lineChart } from './line-chart.ts';
-import { figure, table } from './markdown.ts';
+import { lineChart } from '../../harness/report/line-chart.ts';
+import { figure, table } from '../../harness/report/markdown.ts';
+import type { Replacement } from '../replacement.ts';
+import type { Resizing } from '../resizing.ts';
+import type { SteadyLoad } from '../steady-load.ts';
 
 const BINS_PER_SECOND = 10;
 

@@ -1,6 +1,6 @@
-import { prepareReads } from '../prepare.ts';
-import type { Contender } from '../systems/contender.ts';
-import { type Cell, takeTurns } from '../turns.ts';
+import { prepareReads } from '../harness/prepare.ts';
+import type { Contender } from '../harness/systems/contender.ts';
+import { type Cell, takeTurns } from '../harness/turns.ts';
 import { type Setting, startCluster } from './clusters.ts';
 
 const KIB_BYTES = 1_024;

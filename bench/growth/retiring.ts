@@ -1,11 +1,11 @@
-import { gatherStatus } from '../../../src/cli/status/gather.ts';
-import type { RetireResult } from '../../../src/contract/retirement.ts';
-import { subjectsOf } from '../../../src/contract/subjects.ts';
-import { drive, type Figure } from '../client.ts';
-import { freshPrefix } from '../prepare.ts';
-import { until } from '../site.ts';
-import type { Stele } from '../systems/stele.ts';
-import { type Cell, takeTurns } from '../turns.ts';
+import { gatherStatus } from '../../src/cli/status/gather.ts';
+import type { RetireResult } from '../../src/contract/retirement.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
+import { drive, type Figure } from '../harness/client.ts';
+import { freshPrefix } from '../harness/prepare.ts';
+import { until } from '../harness/site.ts';
+import type { Stele } from '../harness/systems/stele.ts';
+import { type Cell, takeTurns } from '../harness/turns.ts';
 import { prefill, type Setting, startCluster } from './clusters.ts';
 
 const IN_FLIGHT = 1_024;

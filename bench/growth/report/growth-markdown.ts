@@ -1,14 +1,14 @@
-import type { Failover } from '../growth/failover.ts';
-import type { RegistersPart } from '../growth/registers.ts';
-import type { Part } from '../growth/shapes.ts';
+import { cellOf, middleOf, ratioOf } from '../../harness/report/figures.ts';
+import { figure, table, times } from '../../harness/report/markdown.ts';
+import { batchTable, busiestTable, counts, failureLines, operationTable, ratios } from '../../harness/report/tables.ts';
+import type { Failover } from '../failover.ts';
+import type { RegistersPart } from '../registers.ts';
+import type { Part } from '../shapes.ts';
 import { replacementSection, resizingSection } from './change-report.ts';
 import { laggardSection, returnSection } from './epoch-report.ts';
-import { cellOf, middleOf, ratioOf } from './figures.ts';
 import { growthGoals } from './growth-goals.ts';
 import type { GrowthReport } from './growth-report.ts';
-import { figure, table, times } from './markdown.ts';
 import { ageSection, erasingSection, rulesSection, stayingSection, windowSection } from './retire-report.ts';
-import { batchTable, busiestTable, counts, failureLines, operationTable, ratios } from './tables.ts';
 import { verifyingSection } from './verify-report.ts';
 
 const MIB_BYTES = 1_048_576;
