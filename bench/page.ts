@@ -8,13 +8,14 @@ import { WATCH_LEASE_MS } from '../src/formats/trace.ts';
 import { startCluster } from '../test/support/cluster.ts';
 import { MAIN, nodeArguments } from '../test/support/command.ts';
 import { type Measured, measure } from './load.ts';
+import { median } from './harness/median.ts';
 
 const VALUE = Buffer.alloc(64, 'x');
 const WARMUP_MS = 1_000;
 
 const { rounds, seconds, inFlight } = new Command('bench:page')
   .description(
-    'Measures writes while nobody looks at the page, and while somebody does, in alternating turns on one cluster. "stele page" is a process of its own, and its events are read and thrown away: a browser costs more, on whatever machine it runs. The ratio is the middle of those within each round.',
+    'Measures writes while nobody looks at the page, and while somebody does, in alternating turns on one cluster. "stele page" is a process of its own, and its events are read and thrown away: a browser costs more, on whatever machine it runs. The ratio is the median of those within each round.',
   )
   .option('--rounds <n>', 'how often each has its turn', Number, 7)
   .option('--seconds <n>', 'how long each turn is measured, after a second of warm-up', Number, 4)
@@ -68,13 +69,9 @@ function follow(url: string): Promise<IncomingMessage> {
 }
 
 function report(pairs: readonly (readonly [Measured, Measured])[]): void {
-  const perSecond = (index: 0 | 1) => middle(pairs.map((pair) => pair[index].perSecond)).toFixed(0);
-  const ratio = middle(pairs.map(([closed, open]) => open.perSecond / closed.perSecond)).toFixed(3);
+  const perSecond = (index: 0 | 1) => median(pairs.map((pair) => pair[index].perSecond)).toFixed(0);
+  const ratio = median(pairs.map(([closed, open]) => open.perSecond / closed.perSecond)).toFixed(3);
   console.log(
     `${inFlight} writes in flight: ${perSecond(0)} a second with the page closed, ${perSecond(1)} with it open (${ratio} ×)`,
   );
-}
-
-function middle(figures: readonly number[]): number {
-  return [...figures].sort((a, b) => a - b)[figures.length >> 1] ?? Number.NaN;
 }

@@ -6,6 +6,7 @@ import { subjectsOf } from '../src/contract/subjects.ts';
 import { type Cluster, startCluster } from '../test/support/cluster.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../test/support/decisions-stream.ts';
 import { type Measured, measure } from './load.ts';
+import { median } from './harness/median.ts';
 
 const VALUE = Buffer.alloc(64, 'x');
 const IN_FLIGHT = [1, 64, 1_024];
@@ -25,7 +26,7 @@ interface Contender {
 
 const { rounds, seconds } = new Command('bench:stream')
   .description(
-    'Measures writes without a stream of decisions, with one, and with one whose JetStream was stopped: three clusters in alternating turns. Figures are the middle of the rounds, ratios the middle of those within each round.',
+    'Measures writes without a stream of decisions, with one, and with one whose JetStream was stopped: three clusters in alternating turns. Figures are the median of the rounds, ratios the median of those within each round.',
   )
   .option('--rounds <n>', 'how often each cluster has its turn', Number, 5)
   .option('--seconds <n>', 'how long each turn is measured, after a second of warm-up', Number, 3)
@@ -66,18 +67,14 @@ function report(inFlight: number, turns: readonly Measured[][]): void {
   const [base = []] = turns;
   for (const [index, own] of turns.entries()) {
     const ratio = (of: (one: Measured) => number) =>
-      middle(own.map((one, round) => of(one) / of(base[round] as Measured)));
+      median(own.map((one, round) => of(one) / of(base[round] as Measured)));
     const figures = [
-      `${middle(own.map(({ perSecond }) => perSecond)).toFixed(0)} a second (${ratio(({ perSecond }) => perSecond).toFixed(2)} ×)`,
-      `p50 ${middle(own.map(({ p50Ms }) => p50Ms)).toFixed(2)} ms (${ratio(({ p50Ms }) => p50Ms).toFixed(2)} ×)`,
-      `p99 ${middle(own.map(({ p99Ms }) => p99Ms)).toFixed(2)} ms (${ratio(({ p99Ms }) => p99Ms).toFixed(2)} ×)`,
+      `${median(own.map(({ perSecond }) => perSecond)).toFixed(0)} a second (${ratio(({ perSecond }) => perSecond).toFixed(2)} ×)`,
+      `p50 ${median(own.map(({ p50Ms }) => p50Ms)).toFixed(2)} ms (${ratio(({ p50Ms }) => p50Ms).toFixed(2)} ×)`,
+      `p99 ${median(own.map(({ p99Ms }) => p99Ms)).toFixed(2)} ms (${ratio(({ p99Ms }) => p99Ms).toFixed(2)} ×)`,
     ];
     console.log(`${String(inFlight).padStart(5)} in flight, ${contenders[index]?.title}: ${figures.join(', ')}`);
   }
-}
-
-function middle(figures: readonly number[]): number {
-  return [...figures].sort((a, b) => a - b)[figures.length >> 1] ?? Number.NaN;
 }
 
 async function contender(title: string, config: string, settle: (client: NatsConnection) => Promise<void>) {

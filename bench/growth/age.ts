@@ -6,7 +6,7 @@ import { openStore } from '../../src/store/open.ts';
 import { ageStore } from '../../test/store/aging.ts';
 import { listOf } from '../../test/store/retiring.ts';
 import { readBytes } from '../harness/cpu.ts';
-import { median } from '../harness/report/figures.ts';
+import { median } from '../harness/median.ts';
 import { until } from '../harness/site.ts';
 import type { Member, Stele } from '../harness/systems/stele.ts';
 import { type Setting, startCluster } from './clusters.ts';

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { decisionsStreamOf } from '../../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { memoryBytes } from '../harness/cpu.ts';
-import { median } from '../harness/report/figures.ts';
+import { median } from '../harness/median.ts';
 import { until } from '../harness/site.ts';
 import { startNatsCluster } from '../harness/systems/nats-cluster.ts';
 import { type Member, type Stele, startStele } from '../harness/systems/stele.ts';

@@ -8,6 +8,7 @@ import { onSite, type Site } from '../harness/site.ts';
 import { startEtcd } from '../harness/systems/etcd.ts';
 import { fillStores, MATCHES, measureIndex, nameOf, untilIndexed, VALUE } from './stores.ts';
 import { measureWrites } from './writes.ts';
+import { median } from '../harness/median.ts';
 
 const LISTS = 15;
 /** The most operations in a transaction of etcd, and the transactions in flight. */
@@ -110,10 +111,6 @@ async function medianMs(lists: readonly ((round: number) => Promise<number>)[], 
     }
   }
   return times.map(median);
-}
-
-function median(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
 }
 
 async function filledEtcd(site: Site, size: number): Promise<Count> {

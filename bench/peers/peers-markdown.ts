@@ -1,4 +1,4 @@
-import { cellOf, median, middleOf } from '../harness/report/figures.ts';
+import { cellOf, middleOf } from '../harness/report/figures.ts';
 import { goalsTable } from '../harness/report/goals.ts';
 import { figure, table } from '../harness/report/markdown.ts';
 import { ECHO, type PeersReport } from '../harness/report/peers-report.ts';
@@ -10,6 +10,7 @@ import {
   processorTable,
   ratioTables,
 } from '../harness/report/tables.ts';
+import { median } from '../harness/median.ts';
 
 /** Writes the report in words and tables. */
 export function peersMarkdown(report: PeersReport): string {

@@ -1,6 +1,7 @@
 import { verdict } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { Laggard, Return } from '../epochs.ts';
+import { median } from '../../harness/median.ts';
 
 const RETURN_MAX = 1.3;
 const PAUSE_MAX_MS = 1_000;
@@ -27,8 +28,4 @@ export function laggardSection(builds: readonly Laggard[]): string[] {
   ]);
   const head = ['build', 'behind by', 'writes a second', 'slowest write', `≤ ${figure(PAUSE_MAX_MS)} ms`];
   return ['## A change of members while one of five is far behind', '', table(head, rows), ''];
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 }

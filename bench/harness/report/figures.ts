@@ -1,5 +1,6 @@
 import type { Operation } from '../client.ts';
 import type { Cell, Turn } from '../turns.ts';
+import { median } from '../median.ts';
 
 /** The figures of a cell over its rounds: medians, and the largest maximum. */
 export interface Middle {
@@ -37,11 +38,4 @@ export function cellOf(
   return cells.find(
     (cell) => cell.contender === contender && cell.operation === operation && cell.inFlight === inFlight,
   );
-}
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length / 2;
-  const at = (index: number) => sorted[index] ?? Number.NaN;
-  return Number.isInteger(middle) ? (at(middle - 1) + at(middle)) / 2 : at(Math.floor(middle));
 }
