@@ -8,7 +8,7 @@ import { answersOf, reportOf } from '../../src/cli/status/report.ts';
 import type { MemberStatus, ServiceStatus } from '../../src/contract/status.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';
-import { startGate } from '../support/gate.ts';
+import { openWire } from '../support/wire.ts';
 import { undo } from '../support/undo.ts';
 import { natsServer, run, start, until } from './support.ts';
 
@@ -178,9 +178,8 @@ describe('what keeps it from an answer is named, and the service is not called a
 
   test('a connection that is lost meanwhile', async () => {
     const { port } = await natsServer();
-    const gate = await startGate(port);
-    undo.add(() => gate.close());
-    const connection = await connectTo(gate.url);
+    const wire = await openWire(port);
+    const connection = await connectTo(wire.url);
     const listener = await connectTo(`127.0.0.1:${port}`);
     const asked = new Promise<void>((resolve) => {
       listener.subscribe('$SRV.STATS.register', { callback: () => resolve() });
@@ -188,7 +187,7 @@ describe('what keeps it from an answer is named, and the service is not called a
     await listener.flush();
     const gathering = gatherStatus(connection, 30_000);
     await asked;
-    gate.shut();
+    wire.cut();
     await expect(gathering).rejects.toThrow(/connection to NATS was lost/);
   });
 });

@@ -8,7 +8,7 @@ import { connectClient } from '../../src/cli/connect/connection.ts';
 import { diagnose, showFailures } from '../../src/cli/connect/dial.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
 import { Certificates } from '../support/certificates.ts';
-import { openLink } from '../support/link.ts';
+import { openWire } from '../support/wire.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { type RecordingServer, startRecordingServer } from '../support/recording-server.ts';
 import { Undo } from '../support/undo.ts';
@@ -134,8 +134,9 @@ async function tlsFirstServer(): Promise<number> {
 }
 
 test('three servers with TLS are not taken for gone where each way takes a quarter of a second', async () => {
-  const links = [1, 2, 3].map(() => openLink(secure.port, { delayMs: 250 }));
-  const nats = (await Promise.all(links)).map(({ port }) => `tls://alice:top-secret@127.0.0.1:${port}`).join();
+  const wires = await Promise.all([1, 2, 3].map(() => openWire(secure.port)));
+  for (const wire of wires) wire.set({ delayMs: 250 });
+  const nats = wires.map(({ port }) => `tls://alice:top-secret@127.0.0.1:${port}`).join();
   expect(await tryOut({ nats, tlsCa: certificates.authority })).toBe('connected');
 });
 

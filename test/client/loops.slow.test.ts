@@ -4,7 +4,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
-import { openLink } from '../support/link.ts';
+import { openWire } from '../support/wire.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 import { LOOP_KINDS, type Stock } from './loop-kinds.ts';
@@ -166,8 +166,9 @@ describe.each(LOOP_KINDS)('$name', (kind) => {
 
 describe('at 20 Mbit/s', () => {
   async function slowRegisters(): Promise<RegisterClient> {
-    const link = await openLink(world.server.port, { bytesPerSecond: 2_500_000 });
-    const slow = await connect({ servers: link.url });
+    const wire = await openWire(world.server.port);
+    wire.set({ bytesPerSecond: 2_500_000 });
+    const slow = await connect({ servers: wire.url });
     undo.add(() => slow.close());
     return createRegisters(slow);
   }

@@ -7,7 +7,7 @@ import { freePort } from '../cli/support.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { Undo } from '../support/undo.ts';
-import { Wire } from '../torture/wire.ts';
+import { openWire } from '../support/wire.ts';
 
 /** As between two data centres. */
 const ROUTE_DELAY_MS = 40;
@@ -26,10 +26,8 @@ let publisher: NatsConnection;
 beforeEach(async () => {
   undo = new Undo();
   const ports = await Promise.all([freePort(), freePort()]);
-  const late = new Wire(ports[1] ?? 0);
-  await late.open();
-  undo.add(() => late.close());
-  late.set({ delayMs: ROUTE_DELAY_MS }, { delayMs: ROUTE_DELAY_MS });
+  const late = await openWire(ports[1] ?? 0, undo);
+  late.set({ delayMs: ROUTE_DELAY_MS });
   readerServer = await server(ports[0], []);
   const publisherServer = await server(ports[1], []);
   watcherServer = await server(await freePort(), [`nats://127.0.0.1:${ports[0]}`, late.url]);

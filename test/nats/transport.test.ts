@@ -5,7 +5,7 @@ import { type Garbage, NatsTransport } from '../../src/nats/transport.ts';
 import type { PeerMessage, Presence, Received, Respond } from '../../src/ports.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
 import { payloadOf } from '../codec/support.ts';
-import { startGate } from '../support/gate.ts';
+import { openWire } from '../support/wire.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';
 
@@ -447,18 +447,18 @@ describe('the transport', () => {
   });
 
   test('sends nothing that it was given while NATS was away, and goes on once it is back', async () => {
-    const gate = await startGate(server.port);
-    cleanUp.push(() => gate.close());
-    const [n1, n2] = [await startPeer('n1', 'session', gate.url), await startPeer('n2')];
+    const wire = await openWire(server.port);
+    const [n1, n2] = [await startPeer('n1', 'session', wire.url), await startPeer('n2')];
     const lost = next(n1.connection, 'disconnect');
     const back = next(n1.connection, 'reconnect');
-    gate.shut();
+    wire.hold();
+    wire.reset();
     await lost;
     // The library is now in the middle of connecting: what it were given, it would send as soon as it is through.
-    await gate.knocked();
+    await expect.poll(() => wire.connections).toBeGreaterThan(1);
     n1.transport.tell(query('n1', 'stale'));
     n1.transport.askOne('n2', query('n1', 'stale'), ignore, ignore);
-    gate.open();
+    wire.heal();
     await back;
     const answers: PeerMessage[] = [];
     n1.transport.askOne('n2', query('n1', 'fresh'), (answer) => answers.push(answer), ignore);

@@ -7,7 +7,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createNode, initStore, type MemberEvent, type SteleNode } from '../../src/node/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
-import { startGate } from '../support/gate.ts';
+import { openWire } from '../support/wire.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { rawRead, rawWrite, settleRead, settleWrite } from '../support/raw.ts';
 
@@ -125,10 +125,9 @@ describe('two clusters that serve on two NATS servers which come to be joined by
     const route = await freePort();
     const first = await startNatsServer({ config: `cluster { name: c, listen: "127.0.0.1:${route}" }` });
     undo.push(() => first.stop());
-    const gate = await startGate(route);
-    undo.push(() => gate.close());
-    gate.shut();
-    const routes = `routes: ["${gate.url}"], connect_retries: 1000000`;
+    const wire = await openWire(route);
+    wire.cut();
+    const routes = `routes: ["${wire.url}"], connect_retries: 1000000`;
     const second = await startNatsServer({
       config: `cluster { name: c, listen: "127.0.0.1:-1", no_advertise: true, ${routes} }`,
     });
@@ -138,7 +137,7 @@ describe('two clusters that serve on two NATS servers which come to be joined by
     await expect.poll(() => [...ours.states(), ...theirs.states()]).toEqual([...a, ...b].map(() => 'serving'));
     expect(await settleWrite(one, 'x', 'ours', 'a')).toMatchObject({ outcome: 'won' });
     expect(await settleWrite(other, 'x', 'theirs', 'b')).toMatchObject({ outcome: 'won' });
-    gate.open();
+    wire.heal();
     await expect.poll(() => [...ours.clashes(), ...theirs.clashes()].includes(null)).toBe(false);
     for (const connection of [one, other]) {
       for (const answer of [await rawWrite(connection, 'y', 'v'), await rawRead(connection, 'x')]) {

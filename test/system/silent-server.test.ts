@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/store/init.ts';
 import { freePort, type Running, start, temporaryDirectory, until } from '../cli/support.ts';
-import { type Link, openLink } from '../support/link.ts';
+import { openWire } from '../support/wire.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 
@@ -28,17 +28,17 @@ test('the machine of the NATS server that all are on is gone without a word: mem
     config: `${PINGS}, cluster { name: c, listen: "127.0.0.1:${routePort}", no_advertise: true }`,
   });
   undo.add(() => first.stop());
-  const ways: Link[] = [await openLink(first.port), await openLink(routePort)];
-  const servers = [`${ways[0]?.url}`, `nats://127.0.0.1:${secondPort}`];
+  const wires = [await openWire(first.port), await openWire(routePort)];
+  const servers = [`${wires[0]?.url}`, `nats://127.0.0.1:${secondPort}`];
   const members = await startMembers(MEMBERS, servers);
   const client = await connect({ servers, noRandomize: true, timeout: 1_000 });
   undo.add(() => client.close());
-  const routes = `cluster { name: c, listen: "127.0.0.1:-1", no_advertise: true, routes: ["${ways[1]?.url}"] }`;
+  const routes = `cluster { name: c, listen: "127.0.0.1:-1", no_advertise: true, routes: ["${wires[1]?.url}"] }`;
   const second = await startNatsServer({ port: secondPort, config: `${PINGS}, ${routes}` });
   undo.add(() => second.stop());
   const registers = createRegisters(client, { timeoutMs: 60_000 });
   expect(await registers.write('before', 1)).toMatchObject({ outcome: 'won' });
-  for (const way of ways) way.cut();
+  for (const wire of wires) wire.hold();
   expect(await registers.write('after', 1)).toMatchObject({ outcome: 'won' });
   expect(client.getServer()).toBe(`127.0.0.1:${secondPort}`);
   for (const { untilPrinted } of members) {
@@ -49,16 +49,16 @@ test('the machine of the NATS server that all are on is gone without a word: mem
 test('while no server is reached, the probe, the metrics and the log of a member say so', async () => {
   const server = await startNatsServer();
   undo.add(() => server.stop());
-  const way = await openLink(server.port);
+  const wire = await openWire(server.port);
   const http = `127.0.0.1:${await freePort()}`;
   const page = async (path: string) => await (await fetch(`http://${http}${path}`)).text();
-  const [member] = await startMembers(['n1'], [way.url], http);
+  const [member] = await startMembers(['n1'], [wire.url], http);
   expect(await page('/readyz')).toContain('[+] nats: connected');
-  way.cut();
+  wire.hold();
   await until(async () => (await page('/readyz')).includes('[-] nats: not connected'));
   expect(await page('/metrics')).toMatch(/^stele_nats_connected\{.*\} 0$/m);
   await member?.untilPrinted(/silent.*\n.*lost the connection[\s\S]*no connection to NATS.*no answer in time/);
-  way.heal();
+  wire.heal();
   await until(async () => (await page('/readyz')).endsWith('\nok\n'));
   expect(await page('/metrics')).toMatch(/^stele_nats_connected\{.*\} 1$/m);
 });

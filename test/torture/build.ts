@@ -10,7 +10,7 @@ import { type Capabilities, mountTmpfs, unmount } from './capabilities.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import { MEMBER_USER, NatsServers, RIGHT_PASSWORD } from './nats.ts';
-import { Wire } from './wire.ts';
+import { openWire } from '../support/wire.ts';
 import { type Wires, World } from './world.ts';
 
 export interface BuildOptions {
@@ -44,9 +44,7 @@ export async function build(options: BuildOptions, undo: Undo): Promise<Built> {
   const wire = async (owner: string) => {
     const known = wires.find((one) => one.owner === owner);
     if (known !== undefined) return known.lines.map(({ url }) => url);
-    const lines = servers.ports.map((port) => new Wire(port));
-    for (const wire of lines) await wire.open();
-    undo.add(() => Promise.all(lines.map((wire) => wire.close())));
+    const lines = await Promise.all(servers.ports.map((port) => openWire(port, undo)));
     wires.push({ owner, lines });
     return lines.map(({ url }) => url);
   };

@@ -125,7 +125,7 @@ function bringFaults(lastsMs: number, dice: Dice) {
 /** Every wire and server is well, and every member that may run does, and serves. */
 async function heal(world: World): Promise<void> {
   const { wires, servers, hosts } = world.options;
-  for (const { lines } of wires) for (const wire of lines) wire.heal(false);
+  for (const { lines } of wires) for (const wire of lines) wire.heal();
   await servers.setMemberPassword(RIGHT_PASSWORD);
   for (const index of servers.ports.keys()) await servers.start(index);
   world.giveBack(hosts);

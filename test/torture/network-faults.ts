@@ -2,7 +2,7 @@ import { createInbox } from 'nats';
 import { PAYLOAD_BYTES_MIN } from '../../src/nats/connection.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Fault } from './fault.ts';
-import type { Wire } from './wire.ts';
+import type { Wire } from '../support/wire.ts';
 import type { World } from './world.ts';
 
 export const NETWORK_FAULTS: readonly Fault[] = [
@@ -10,7 +10,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   { name: 'NATS server that carries little', weight: 1, strike: (world, dice) => carryLittle(world, dice) },
   { name: 'NATS server stopped (SIGSTOP)', weight: 1, strike: stopServer },
   partition('partition, connections cut', 3, (wire) => wire.cut()),
-  partition('partition, nothing gets through', 3, (wire) => wire.set({ held: true }, { held: true })),
+  partition('partition, nothing gets through', 3, (wire) => wire.hold()),
   partition('partition, one way: unheard', 3, (wire) => wire.set({ held: true }, {})),
   partition('partition, one way: deaf', 3, (wire) => wire.set({}, { held: true })),
   partition('slow network', 3, (wire, dice) =>
@@ -28,7 +28,8 @@ function partition(name: string, weight: number, weather: (wire: Wire, dice: Dic
     for (const wire of lines) weather(wire, dice);
     await world.last(dice.between(200, dice.chance(0.2) ? 8_000 : 3_000));
     const losing = dice.chance(0.5);
-    for (const wire of lines) wire.heal(losing);
+    if (losing) for (const wire of lines) wire.reset();
+    for (const wire of lines) wire.heal();
     world.say(`${struck.map(({ owner }) => owner).join(', ')}: healed${losing ? ', what was under way is lost' : ''}`);
     return true;
   };

@@ -9,7 +9,7 @@ import type { Capabilities } from './capabilities.ts';
 import type { Host } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
-import type { Wire } from './wire.ts';
+import type { Wire } from '../support/wire.ts';
 
 /** One process's wires, one to each NATS server. */
 export interface Wires {

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { createConnection, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createConnection, createServer, type Server, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Wire } from './wire.ts';
+import { openWire, type Wire } from './wire.ts';
 
 let server: Server;
 let wire: Wire;
@@ -12,23 +13,20 @@ beforeEach(async () => {
   server = createServer();
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const address = server.address();
-  wire = new Wire(typeof address === 'object' && address !== null ? address.port : 0);
-  await wire.open();
+  wire = await openWire((server.address() as AddressInfo).port);
   const accepted = once(server, 'connection');
-  near = createConnection({ host: '127.0.0.1', port: Number(new URL(wire.url).port) });
+  near = createConnection({ host: '127.0.0.1', port: wire.port });
   [far] = (await accepted) as [Socket];
 });
 
-afterEach(async () => {
+afterEach(() => {
   near.destroy();
-  await wire.close();
   server.close();
 });
 
-async function heardAt(socket: Socket, text: string): Promise<void> {
+async function heardAt(socket: Socket, wanted: string): Promise<void> {
   let heard = '';
-  while (heard !== text) heard += String((await once(socket, 'data'))[0]);
+  while (heard !== wanted) heard += String((await once(socket, 'data'))[0]);
 }
 
 describe('a wire', () => {
@@ -50,8 +48,25 @@ describe('a wire', () => {
     far.write('in time');
     await heardAt(near, 'in time');
     expect(heard).toBe('');
-    wire.heal(false);
+    wire.heal();
     while (heard !== 'late') await once(far, 'data');
+  });
+
+  test('that is held passes on the end of a connection once it heals, after the last bytes', async () => {
+    wire.hold();
+    const heard = text(far);
+    await once(near.end('last'), 'close');
+    expect(far.readableEnded).toBe(false);
+    wire.heal();
+    expect(await heard).toBe('last');
+  });
+
+  test('that is narrow carries everything, and no sooner than its rate allows', async () => {
+    wire.set({ bytesPerSecond: 5_000_000 });
+    const startMs = performance.now();
+    near.end('x'.repeat(1_000_000));
+    expect(await text(far)).toHaveLength(1_000_000);
+    expect(performance.now() - startMs).toBeGreaterThanOrEqual(199);
   });
 
   test('that is slow keeps the order', async () => {
@@ -67,11 +82,11 @@ describe('a wire', () => {
     near.on('error', () => undefined);
     wire.cut();
     await once(near, 'close');
-    const port = Number(new URL(wire.url).port);
+    const { port } = wire;
     const refused = createConnection({ host: '127.0.0.1', port });
     refused.on('error', () => undefined);
     await once(refused, 'close');
-    wire.heal(false);
+    wire.heal();
     const accepted = once(server, 'connection');
     near = createConnection({ host: '127.0.0.1', port });
     [far] = (await accepted) as [Socket];
