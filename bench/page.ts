@@ -7,8 +7,8 @@ import { connect, headers } from 'nats';
 import { WATCH_LEASE_MS } from '../src/formats/trace.ts';
 import { startCluster } from '../test/support/cluster.ts';
 import { MAIN, nodeArguments } from '../test/support/command.ts';
-import { type Measured, measure } from './load.ts';
 import { median } from './harness/median.ts';
+import { type Measured, measure } from './load.ts';
 
 const VALUE = Buffer.alloc(64, 'x');
 const WARMUP_MS = 1_000;

@@ -5,8 +5,8 @@ import { decisionsStreamSettings } from '../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../src/contract/subjects.ts';
 import { type Cluster, startCluster } from '../test/support/cluster.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../test/support/decisions-stream.ts';
-import { type Measured, measure } from './load.ts';
 import { median } from './harness/median.ts';
+import { type Measured, measure } from './load.ts';
 
 const VALUE = Buffer.alloc(64, 'x');
 const IN_FLIGHT = [1, 64, 1_024];

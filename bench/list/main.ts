@@ -4,11 +4,11 @@ import { wholeNumber } from '../../src/cli/options.ts';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
 import { exitOf, startCluster } from '../../test/support/cluster.ts';
 import { Undo } from '../../test/support/undo.ts';
+import { median } from '../harness/median.ts';
 import { onSite, type Site } from '../harness/site.ts';
 import { startEtcd } from '../harness/systems/etcd.ts';
 import { fillStores, MATCHES, measureIndex, nameOf, untilIndexed, VALUE } from './stores.ts';
 import { measureWrites } from './writes.ts';
-import { median } from '../harness/median.ts';
 
 const LISTS = 15;
 /** The most operations in a transaction of etcd, and the transactions in flight. */

@@ -1,3 +1,4 @@
+import { median } from '../harness/median.ts';
 import { cellOf, middleOf } from '../harness/report/figures.ts';
 import { goalsTable } from '../harness/report/goals.ts';
 import { figure, table } from '../harness/report/markdown.ts';
@@ -10,7 +11,6 @@ import {
   processorTable,
   ratioTables,
 } from '../harness/report/tables.ts';
-import { median } from '../harness/median.ts';
 
 /** Writes the report in words and tables. */
 export function peersMarkdown(report: PeersReport): string {

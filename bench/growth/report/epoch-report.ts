@@ -1,7 +1,7 @@
+import { median } from '../../harness/median.ts';
 import { verdict } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { Laggard, Return } from '../epochs.ts';
-import { median } from '../../harness/median.ts';
 
 const RETURN_MAX = 1.3;
 const PAUSE_MAX_MS = 1_000;

@@ -1,10 +1,10 @@
+import { median } from '../../harness/median.ts';
 import { middleOf, ratioOf } from '../../harness/report/figures.ts';
 import { verdict } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { AgeCosts, StayingCost } from '../age.ts';
 import type { ErasingRound, ManyRules } from '../retiring.ts';
 import type { MovingWindow, WindowSizes } from '../window.ts';
-import { median } from '../../harness/median.ts';
 
 const MIB_BYTES = 1_048_576;
 

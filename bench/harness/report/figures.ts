@@ -1,6 +1,6 @@
 import type { Operation } from '../client.ts';
-import type { Cell, Turn } from '../turns.ts';
 import { median } from '../median.ts';
+import type { Cell, Turn } from '../turns.ts';
 
 /** The figures of a cell over its rounds: medians, and the largest maximum. */
 export interface Middle {

@@ -1,9 +1,9 @@
 import type { Operation } from '../client.ts';
+import { median } from '../median.ts';
 import type { Cell, Turn } from '../turns.ts';
 import { cellOf, middleOf, ratioOf } from './figures.ts';
 import { figure, table, times } from './markdown.ts';
 import type { Figures, Row } from './peers-report.ts';
-import { median } from '../median.ts';
 
 export function counts(inFlight: readonly number[]): string[] {
   return inFlight.map((count) => count.toLocaleString('en'));
