@@ -1,24 +1,12 @@
-import { cp, symlink, writeFile } from 'node:fs/promises';
+import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { initStore } from '../../src/store/init.ts';
-import { openStore } from '../../src/store/open.ts';
+import { killedStore } from '../store/world.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { FAST_CLOCK, run, start, temporaryDirectory } from './support.ts';
 
 /** The flags for an address where nothing listens. */
 const NOWHERE = ['--nats', 'nats://127.0.0.1:1', '--log-format', 'json'];
-
-/** Makes a store as a killed process leaves it: with a log. */
-async function killedStore(): Promise<string> {
-  const dataDir = join(await temporaryDirectory(), 'n1');
-  const killed = join(await temporaryDirectory(), 'n1');
-  await initStore({ dataDir, member: 'n1', members: ['n1'] });
-  const store = await openStore({ dataDir });
-  await cp(dataDir, killed, { recursive: true });
-  await store.close();
-  return killed;
-}
 
 test('a member that waits for NATS, and is asked to leave, has not touched its store', async () => {
   const dataDir = await killedStore();

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ConnectionOptions, connect, type NatsConnection } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { explained } from '../../src/cli/failure.ts';
@@ -7,9 +6,10 @@ import { gatherStatus } from '../../src/cli/status/gather.ts';
 import { answersOf, reportOf } from '../../src/cli/status/report.ts';
 import type { MemberStatus, ServiceStatus } from '../../src/contract/status.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
+import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
-import { openWire } from '../support/wire.ts';
 import { undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 import { natsServer, run, start, until } from './support.ts';
 
 class Saying extends FakeMember {
@@ -23,12 +23,6 @@ class Saying extends FakeMember {
   override status(): MemberStatus {
     return { ...super.status(), ...this.#given };
   }
-}
-
-async function connectTo(url: string, options: ConnectionOptions = {}): Promise<NatsConnection> {
-  const connection = await connect({ servers: url, ...options });
-  undo.add(() => connection.close());
-  return connection;
 }
 
 /** Starts the members of a cluster, each with a connection of its own, as separate processes have. */

@@ -8,10 +8,10 @@ import { connectClient } from '../../src/cli/connect/connection.ts';
 import { diagnose, showFailures } from '../../src/cli/connect/dial.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
 import { Certificates } from '../support/certificates.ts';
-import { openWire } from '../support/wire.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { type RecordingServer, startRecordingServer } from '../support/recording-server.ts';
 import { Undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 import { freePort, temporaryDirectory } from './support.ts';
 
 const undo = new Undo();

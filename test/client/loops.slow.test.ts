@@ -4,9 +4,9 @@ import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
-import { openWire } from '../support/wire.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 import { LOOP_KINDS, type Stock } from './loop-kinds.ts';
 
 /* The section "Loops" of docs/GUIDE.md, over everything that iterates. */

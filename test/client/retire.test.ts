@@ -1,5 +1,4 @@
-import { connect } from 'nats';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 import {
   BadInputError,
   createRegisters,
@@ -9,8 +8,9 @@ import {
 } from '../../src/index.ts';
 import { runIdempotent } from '../../src/recipes/index.ts';
 import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
+import { connectTo } from '../support/connect.ts';
 import { startNatsServer } from '../support/nats-server.ts';
-import { Undo } from '../support/undo.ts';
+import { undoAfterFile } from '../support/undo.ts';
 
 const PATIENT = { timeoutMs: 30_000, tryTimeoutMs: 10_000 };
 const USERS = `authorization: { users: [
@@ -18,26 +18,18 @@ const USERS = `authorization: { users: [
   { user: service, password: p, permissions: { publish: { deny: ["$RETIRE.>"] } } }
 ] }`;
 
-const undo = new Undo();
 let cluster: TestCluster;
 let registers: RegisterClient;
 /** A server with users, and without members. */
 let bareUrl: string;
 beforeAll(async () => {
   cluster = await startTestCluster({ members: 1 });
-  undo.add(() => cluster.stop());
-  registers = createRegisters(await connectTo(cluster.url), PATIENT);
+  undoAfterFile.add(() => cluster.stop());
+  registers = createRegisters(await connectTo(cluster.url, {}, undoAfterFile), PATIENT);
   const bare = await startNatsServer({ config: USERS });
-  undo.add(() => bare.stop());
+  undoAfterFile.add(() => bare.stop());
   bareUrl = bare.url;
 });
-afterAll(() => undo.all());
-
-async function connectTo(servers: string, user?: string) {
-  const connection = await connect({ servers, ...(user && { user, pass: 'p' }) });
-  undo.add(() => connection.close());
-  return connection;
-}
 
 test('nothing that may have been meant as a mark retires the whole name', async () => {
   await registers.write('kept.1', 1);
@@ -136,7 +128,7 @@ test.each([
   ['service', 403, 30_000],
   ['operator', 503, 1_500],
 ])('a refusal by NATS names both permissions (%s: %i)', async (user, status, timeoutMs) => {
-  const client = createRegisters(await connectTo(bareUrl, user), { tryTimeoutMs: 30_000 });
+  const client = createRegisters(await connectTo(bareUrl, { user, pass: 'p' }), { tryTimeoutMs: 30_000 });
   const message = expect.stringMatching(
     /publish on \$RETIRE\.register\.@\.a,.*0\.2\.0.*subscribe to \$RETIRE\.register\.@\.>/,
   );
@@ -146,7 +138,7 @@ test.each([
 });
 
 test('a request is repeated while the members are busy or unsure, and a lasting refusal ends it', async () => {
-  const operator = await connectTo(bareUrl, 'operator');
+  const operator = await connectTo(bareUrl, { user: 'operator', pass: 'p' });
   const refused = (code: number) => ({ outcome: 'refused', code, error: 'Not now.' });
   const answers = [
     refused(409),
@@ -163,7 +155,7 @@ test('a request is repeated while the members are busy or unsure, and a lasting 
 });
 
 test('a service that may not retire keeps idempotency keys once an operator has set the rule', async () => {
-  const denied = createRegisters(await connectTo(bareUrl, 'service'), PATIENT);
+  const denied = createRegisters(await connectTo(bareUrl, { user: 'service', pass: 'p' }), PATIENT);
   const service = createRegisters(await connectTo(cluster.url), PATIENT);
   Object.assign(service, { retire: denied.retire.bind(denied) });
   const call = () => runIdempotent(service, { scope: 'pay', caller: '', key: 'k', payload: 1, keep: '7d' }, () => 1);

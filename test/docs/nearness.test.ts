@@ -1,10 +1,9 @@
-import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { freePort, natsServer } from '../cli/support.ts';
+import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { settleRead } from '../support/raw.ts';
-import { undo } from '../support/undo.ts';
 import { readPage } from './page.ts';
 
 /** A fair choice between two members misses one of them once in 2^63 runs. */
@@ -22,12 +21,6 @@ const LINKS = {
     `gateway { name: near, listen: "127.0.0.1:-1", gateways: [{ name: far, url: "nats://${at}" }] }`,
   ],
 };
-
-async function connectTo(url: string) {
-  const connection = await connect({ servers: url });
-  undo.add(() => connection.close());
-  return connection;
-}
 
 /** Starts a member that answers reads of `side` with this value. */
 async function serve(url: string, side: string): Promise<void> {

@@ -3,9 +3,9 @@ import { connect as connectCore } from '@nats-io/transport-node';
 import { type ConnectionOptions, connect, type NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type Beating, Pulse } from '../../src/nats-libraries/pulse.ts';
-import { openWire, type Wire } from '../support/wire.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
+import { openWire, type Wire } from '../support/wire.ts';
 
 /** Longer than a silence that ends a connection. */
 const LONG_MS = 8_000;

@@ -99,17 +99,17 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
 
   test('a delete overwrites the message in the blocks of every replica, but not in a Raft log', async () => {
     const { ask, publish } = await newStream();
-    const placesOf = async (text: string) =>
-      (await filesWith(jetStream.directory, text)).map((path) => (path.includes('/_js_/') ? 'raft' : 'block'));
+    const placesOf = (text: string) =>
+      filesWith(jetStream.directory, text).map((path) => (path.includes('/_js_/') ? 'raft' : 'block'));
     for (const register of ['first', 'overwritten', 'unlinked', 'last'])
       await publish(register, `value of ${register}`);
-    const blocks = async (text: string) => (await placesOf(text)).filter((place) => place === 'block').length;
+    const blocks = (text: string) => placesOf(text).filter((place) => place === 'block').length;
     await expect.poll(() => blocks('value of last'), PATIENT).toBe(replicas);
     await ask('STREAM.MSG.DELETE', { seq: 3, no_erase: true });
     await ask('STREAM.MSG.DELETE', { seq: 2 });
     await expect.poll(() => blocks('value of overwritten'), PATIENT).toBe(0);
-    expect((await placesOf('value of overwritten')).includes('raft')).toBe(replicas > 1);
-    expect(await blocks('value of unlinked')).toBe(replicas);
+    expect(placesOf('value of overwritten').includes('raft')).toBe(replicas > 1);
+    expect(blocks('value of unlinked')).toBe(replicas);
   });
 
   test('a mirror answers direct gets under its own name, and never for the leader', async () => {

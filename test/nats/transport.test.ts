@@ -5,9 +5,9 @@ import { type Garbage, NatsTransport } from '../../src/nats/transport.ts';
 import type { PeerMessage, Presence, Received, Respond } from '../../src/ports.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
 import { payloadOf } from '../codec/support.ts';
-import { openWire } from '../support/wire.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';
+import { openWire } from '../support/wire.ts';
 
 let server: NatsServer;
 let cleanUp: (() => Promise<void>)[];

@@ -1,6 +1,7 @@
 import type { Store } from '../../src/ports.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
-import { below, entryOf, erased, filesWith, listOf } from '../store/retiring.ts';
+import { below, entryOf, erased, listOf } from '../store/retiring.ts';
+import { filesWith } from '../support/files-with.ts';
 import type { Said } from './operations.ts';
 import type { Promises } from './promises.ts';
 

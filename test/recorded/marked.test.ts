@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verifyStore } from '../../src/store/verify.ts';
-import { erased, filesWith } from '../store/retiring.ts';
+import { erased } from '../store/retiring.ts';
 import { freshDirectory, peek, withStore } from '../store/world.ts';
+import { filesWith } from '../support/files-with.ts';
 import { showStates } from './states.ts';
 
 const FLOOR = { promised: '1/n2/1', accepted: null, opId: null, base64: null, decided: false };

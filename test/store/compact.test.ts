@@ -5,8 +5,9 @@ import { Pace } from '../../src/store/background/pace.ts';
 import { compactStore } from '../../src/store/compact.ts';
 import * as files from '../../src/store/files.ts';
 import { verifyStore } from '../../src/store/verify.ts';
+import { filesWith } from '../support/files-with.ts';
 import { codeOf } from './code-of.ts';
-import { entryOf, filesWith, listOf, retire, whole } from './retiring.ts';
+import { entryOf, listOf, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';
 import {
   accepted,

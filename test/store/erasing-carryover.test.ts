@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import { openStore } from '../../src/store/open.ts';
 import { verifyStore } from '../../src/store/verify.ts';
-import { filesWith, retire, whole } from './retiring.ts';
+import { filesWith } from '../support/files-with.ts';
+import { retire, whole } from './retiring.ts';
 import { accepted, change, freshStore } from './world.ts';
 
 const savePart = (store: Store, epoch: number) =>

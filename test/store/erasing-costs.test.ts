@@ -5,9 +5,10 @@ import { Witnesses } from '../../src/store/erase/witnesses.ts';
 import { IndexFile } from '../../src/store/index/saved-index.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { verifyStore } from '../../src/store/verify.ts';
+import { filesWith } from '../support/files-with.ts';
 import { AGED, ageStore } from './aging.ts';
 import { codeOf } from './code-of.ts';
-import { below, erased, filesWith, listOf, retire, whole } from './retiring.ts';
+import { below, erased, listOf, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';
 import { accepted, change, edit, freshStore, killedCopyOf, withStore } from './world.ts';
 

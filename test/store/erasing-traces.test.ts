@@ -8,7 +8,8 @@ import { nextIncarnation } from '../../src/protocol/ballot.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { readIdentity, writeIdentity } from '../../src/store/sqlite/identity.ts';
 import { Dice } from '../simulation/dice.ts';
-import { filesWith, listOf, pagesWithRemains, retire, whole } from './retiring.ts';
+import { filesWith } from '../support/files-with.ts';
+import { listOf, pagesWithRemains, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';
 import { accepted, change, edit, fileOf, freshStore, indexOf, killedCopyOf, peek, withStore } from './world.ts';
 

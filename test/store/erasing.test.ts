@@ -15,9 +15,10 @@ import { Journal } from '../../src/store/journal/journal.ts';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf, verifyStore } from '../../src/store/verify.ts';
 import { Dice } from '../simulation/dice.ts';
+import { filesWith } from '../support/files-with.ts';
 import { state } from '../support/paxos.ts';
 import { codeOf } from './code-of.ts';
-import { below, entryOf, erased, filesWith, listOf, retire, whole } from './retiring.ts';
+import { below, entryOf, erased, listOf, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';
 import {
   accepted,

@@ -6,20 +6,19 @@ import { beginFreshLog, verifyLog } from '../../src/store/log/verify-log.ts';
 import { openStore } from '../../src/store/open.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { codeOf } from './code-of.ts';
-import { accepted, change, fileOf, freshDirectory, freshStore, newDatabase, withStore } from './world.ts';
+import { accepted, change, fileOf, freshDirectory, freshStore, killedCopyOf, newDatabase, withStore } from './world.ts';
 
 const HEADER_BYTES = 32;
 const FRAME_BYTES = 24 + 4_096;
 
 /** A store as kill -9 leaves it: its log begins with a transaction of several frames. */
-async function killedStore(): Promise<{ dataDir: string; log: Buffer }> {
+async function storeWithLongCommit(): Promise<{ dataDir: string; log: Buffer }> {
   const source = await freshStore();
-  const dataDir = await freshDirectory();
   await withStore(source, (store) => store.save([change('a', accepted('1'))]));
   const database = await Database.open(fileOf(source));
   await database.exec("PRAGMA locking_mode = EXCLUSIVE; UPDATE identity SET cluster = cluster || ''");
   await database.exec('BEGIN; CREATE TABLE x (a); INSERT INTO x VALUES (randomblob(9000)); DROP TABLE x; COMMIT');
-  await cp(source, dataDir, { recursive: true });
+  const dataDir = await killedCopyOf(source);
   await database.close();
   return { dataDir, log: await readFile(`${fileOf(dataDir)}-wal`) };
 }
@@ -161,7 +160,7 @@ describe('a fresh log is not begun', () => {
 
 describe('a log whose header is not whole', () => {
   test('is of no use, and no damage, where nothing is behind it', async () => {
-    const { dataDir, log } = await killedStore();
+    const { dataDir, log } = await storeWithLongCommit();
     const before = await freshDirectory();
     await withStore(dataDir, async () => undefined);
     await cp(dataDir, before, { recursive: true });
@@ -196,7 +195,7 @@ describe('a log whose header is not whole', () => {
   );
 
   test('is damage beside a file that is too short to tell', async () => {
-    const { dataDir, log } = await killedStore();
+    const { dataDir, log } = await storeWithLongCommit();
     await writeFile(`${fileOf(dataDir)}-wal`, log.fill(7, 20, HEADER_BYTES));
     await truncate(fileOf(dataDir), 10);
     expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_CORRUPT');

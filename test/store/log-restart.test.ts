@@ -2,9 +2,10 @@ import { statSync } from 'node:fs';
 import { cp, open, readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import type { OpenProgress } from '../../src/contract/status.ts';
+import type { Store } from '../../src/ports.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
-import { accepted, change, edit, fileOf, freshDirectory, freshStore, peek, withStore } from './world.ts';
+import { accepted, change, edit, fileOf, freshDirectory, freshStore, killedStore, peek, withStore } from './world.ts';
 
 const HEADER_BYTES = 32;
 const FRAME_BYTES = 24 + 4_096;
@@ -14,20 +15,13 @@ function logOf(dataDir: string): string {
   return `${fileOf(dataDir)}-wal`;
 }
 
-/** What a process leaves that is killed after so many commits. */
-async function killedStore(commits: number): Promise<string> {
-  const source = await freshStore();
-  const killed = await freshDirectory();
-  await withStore(source, async (store) => {
-    for (let at = 0; at < commits; at += 1) await store.save([change(`r.${at}`, accepted(Buffer.alloc(9_000, at)))]);
-    await cp(source, killed, { recursive: true });
-  });
-  return killed;
+async function commit(store: Store, times: number): Promise<void> {
+  for (let at = 0; at < times; at += 1) await store.save([change(`r.${at}`, accepted(Buffer.alloc(9_000, at)))]);
 }
 
 describe('a start after a kill', () => {
   test('puts all of the log into the file, and begins another, before it writes anything', async () => {
-    const dataDir = await killedStore(4);
+    const dataDir = await killedStore((store) => commit(store, 4));
     const before = await readFile(logOf(dataDir));
     const after = await freshDirectory();
     await withStore(dataDir, async (store) => {
@@ -43,7 +37,7 @@ describe('a start after a kill', () => {
   });
 
   test('has done so before it goes through what was saved, of which some may fold away', async () => {
-    const dataDir = await killedStore(4);
+    const dataDir = await killedStore((store) => commit(store, 4));
     const logBytes: number[] = [];
     const onProgress = ({ step }: OpenProgress) => {
       if (step === 'index') logBytes.push(statSync(logOf(dataDir)).size);
@@ -71,7 +65,7 @@ describe('a start after a kill', () => {
 describe('a header of the log that is not whole', () => {
   /** The log of a store whose file has all of it, as it is when it is about to be used again from its beginning. */
   async function storeWithOldLog(): Promise<string> {
-    const dataDir = await killedStore(6);
+    const dataDir = await killedStore((store) => commit(store, 6));
     const log = await readFile(logOf(dataDir));
     // SQLite puts the log into the file when it closes it.
     await edit(dataDir, 'SELECT count(*) FROM journal');
@@ -89,7 +83,7 @@ describe('a header of the log that is not whole', () => {
   });
 
   test('is damage where the file lacks a page of the log, be it the last', async () => {
-    const dataDir = await killedStore(6);
+    const dataDir = await killedStore((store) => commit(store, 6));
     await tear(logOf(dataDir), 20);
     expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_CORRUPT');
   });

@@ -39,11 +39,6 @@ export async function erased(store: Store): Promise<void> {
   }
 }
 
-/** Lists the files of a directory whose bytes match. */
-export function filesWith(dataDir: string, pattern: RegExp): string[] {
-  return readdirSync(dataDir).filter((name) => pattern.test(readFileSync(join(dataDir, name), 'latin1')));
-}
-
 /** Lists the pages in the databases of a directory whose unused parts are not all zeros. */
 export function pagesWithRemains(dataDir: string): string[] {
   const databases = readdirSync(dataDir).filter((name) => name.endsWith('.sqlite'));

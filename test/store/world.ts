@@ -38,6 +38,15 @@ export async function killedCopyOf(dataDir: string): Promise<string> {
   return copy;
 }
 
+/** Makes a store as a kill leaves it after `use`: with its commits in the log. */
+export async function killedStore(use?: (store: SqliteStore) => Promise<unknown>): Promise<string> {
+  const dataDir = await freshStore();
+  return await withStore(dataDir, async (store) => {
+    await use?.(store);
+    return await killedCopyOf(dataDir);
+  });
+}
+
 export function fileOf(dataDir: string): string {
   return join(dataDir, 'stele.sqlite');
 }

@@ -1,14 +1,24 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** Lists the files below a directory that contain a text, by their relative paths. */
-export async function filesWith(directory: string, text: string): Promise<string[]> {
-  const found: string[] = [];
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath, entry.name);
+/** Lists the files below a directory whose bytes contain a text or match a pattern, by their relative paths. */
+export function filesWith(directory: string, wanted: string | RegExp): string[] {
+  const isIn = (bytes: Buffer) =>
+    typeof wanted === 'string' ? bytes.includes(wanted) : wanted.test(bytes.toString('latin1'));
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .filter((path) => isIn(bytesOf(path)))
+    .map((path) => relative(directory, path))
+    .sort();
+}
+
+function bytesOf(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
     // A running process may have removed the file meanwhile.
-    const bytes = entry.isFile() ? await readFile(path).catch(() => undefined) : undefined;
-    if (bytes?.includes(text)) found.push(relative(directory, path));
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return Buffer.alloc(0);
+    throw error;
   }
-  return found.sort();
 }

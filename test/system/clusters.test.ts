@@ -3,28 +3,23 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, type NatsConnection } from 'nats';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { NatsConnection } from 'nats';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { createNode, initStore, type MemberEvent, type SteleNode } from '../../src/node/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
-import { openWire } from '../support/wire.ts';
+import { connectTo } from '../support/connect.ts';
+import { LASTING } from '../support/embedding.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { rawRead, rawWrite, settleRead, settleWrite } from '../support/raw.ts';
+import { undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 
 const EXIT_STORE_REFUSED = 4;
 const TIMEOUT_MS = 180_000;
 
-let undo: (() => Promise<unknown>)[];
-beforeEach(() => {
-  undo = [];
-});
-afterEach(async () => {
-  for (const step of undo.reverse()) await step();
-});
-
 async function freshDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'stele-clusters-'));
-  undo.push(() => rm(directory, { recursive: true, force: true }));
+  undo.add(() => rm(directory, { recursive: true, force: true }));
   return directory;
 }
 
@@ -40,16 +35,10 @@ async function startMembers(nats: NatsConnection, members: readonly string[], id
     node.subscribe((event) => events.push(event));
     node.done.catch(() => undefined);
     nodes.push(node);
-    undo.push(() => node.drain().catch(() => undefined));
+    undo.add(() => node.drain().catch(() => undefined));
   }
   const states = () => nodes.map((node) => node.status().state);
   return { nodes, events, states, clashes: () => nodes.map((node) => node.status().clash) };
-}
-
-async function connectTo(url: string): Promise<NatsConnection> {
-  const connection = await connect({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
-  undo.push(() => connection.close());
-  return connection;
 }
 
 /** A port that nothing listens on, as of now. */
@@ -67,7 +56,7 @@ describe('beside a cluster that serves', () => {
   let cluster: Cluster;
   beforeEach(async () => {
     cluster = await startCluster();
-    undo.push(() => cluster.stop());
+    undo.add(() => cluster.stop());
     await cluster.ready();
   }, TIMEOUT_MS);
 
@@ -124,15 +113,15 @@ describe('two clusters that serve on two NATS servers which come to be joined by
   ])('with %s: both refuse, until one is gone; none of the members ends', { timeout: TIMEOUT_MS }, async (_, a, b) => {
     const route = await freePort();
     const first = await startNatsServer({ config: `cluster { name: c, listen: "127.0.0.1:${route}" }` });
-    undo.push(() => first.stop());
+    undo.add(() => first.stop());
     const wire = await openWire(route);
     wire.cut();
     const routes = `routes: ["${wire.url}"], connect_retries: 1000000`;
     const second = await startNatsServer({
       config: `cluster { name: c, listen: "127.0.0.1:-1", no_advertise: true, ${routes} }`,
     });
-    undo.push(() => second.stop());
-    const [one, other] = [await connectTo(first.url), await connectTo(second.url)];
+    undo.add(() => second.stop());
+    const [one, other] = [await connectTo(first.url, LASTING), await connectTo(second.url, LASTING)];
     const [ours, theirs] = [await startMembers(one, a), await startMembers(other, b)];
     await expect.poll(() => [...ours.states(), ...theirs.states()]).toEqual([...a, ...b].map(() => 'serving'));
     expect(await settleWrite(one, 'x', 'ours', 'a')).toMatchObject({ outcome: 'won' });

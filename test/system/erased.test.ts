@@ -35,9 +35,9 @@ test('once a name counts as erased, no file of the stores, of JetStream or of th
   await createDecisionsStream(cluster.connection);
   const registers = await writeUsers(cluster.connection);
   const stores = dirname(cluster.dataDir('n1'));
-  const placesOf = async (text: string) => [
-    ...(await filesWith(stores, text)),
-    ...(await filesWith(directory, text)),
+  const placesOf = (text: string) => [
+    ...filesWith(stores, text),
+    ...filesWith(directory, text),
     ...cluster.members.filter((member) => cluster.process(member).log().includes(text)),
   ];
   const everywhere = ['n1/', 'n2/', 'n3/', '.blk'].map((part) => expect.stringContaining(part));
@@ -45,12 +45,12 @@ test('once a name counts as erased, no file of the stores, of JetStream or of th
 
   await registers.retire('users.17');
   await expect.poll(retiredAt(cluster.url), PATIENT).toContain('erased: yes');
-  expect(await placesOf(ADDRESS)).toEqual([]);
+  expect(placesOf(ADDRESS)).toEqual([]);
   await cluster.restartNats();
   await cluster.ready();
   await expect.poll(retiredAt(cluster.url), PATIENT).toContain('erased: yes');
-  expect(await placesOf(ADDRESS)).toEqual([]);
-  expect(await placesOf('bob@example.com')).toEqual(expect.arrayContaining(everywhere));
+  expect(placesOf(ADDRESS)).toEqual([]);
+  expect(placesOf('bob@example.com')).toEqual(expect.arrayContaining(everywhere));
 });
 
 test('with three replicas the Raft logs are named, until the stream is created again', async () => {
@@ -64,7 +64,7 @@ test('with three replicas the Raft logs are named, until the stream is created a
   const node = await createNode({ nats: ofMember, dataDir });
   undo.add(() => node.drain());
   const registers = await writeUsers(nats);
-  const blocks = async () => (await filesWith(directory, ADDRESS)).filter((path) => !path.includes('/_js_/'));
+  const blocks = () => filesWith(directory, ADDRESS).filter((path) => !path.includes('/_js_/'));
   await expect.poll(blocks, PATIENT).toHaveLength(3);
 
   await registers.retire('users.17');

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/store/init.ts';
 import { freePort, type Running, start, temporaryDirectory, until } from '../cli/support.ts';
-import { openWire } from '../support/wire.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 
 /** So that the servers soon forget each other, and what was subscribed to there. */
 const PINGS = 'ping_interval: "1s", ping_max: 2';

@@ -6,11 +6,11 @@ import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
 import { Recorder } from '../simulation/service/clients/recorder.ts';
 import type { Undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 import { type Capabilities, mountTmpfs, unmount } from './capabilities.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import { MEMBER_USER, NatsServers, RIGHT_PASSWORD } from './nats.ts';
-import { openWire } from '../support/wire.ts';
 import { type Wires, World } from './world.ts';
 
 export interface BuildOptions {

@@ -1,8 +1,8 @@
 import { createInbox } from 'nats';
 import { PAYLOAD_BYTES_MIN } from '../../src/nats/connection.ts';
 import type { Dice } from '../simulation/dice.ts';
-import type { Fault } from './fault.ts';
 import type { Wire } from '../support/wire.ts';
+import type { Fault } from './fault.ts';
 import type { World } from './world.ts';
 
 export const NETWORK_FAULTS: readonly Fault[] = [

@@ -5,11 +5,11 @@ import { gatherStatus } from '../../src/cli/status/gather.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
 import type { Recorder } from '../simulation/service/clients/recorder.ts';
+import type { Wire } from '../support/wire.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { Host } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
-import type { Wire } from '../support/wire.ts';
 
 /** One process's wires, one to each NATS server. */
 export interface Wires {

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import type { openStore } from '../../src/store/open.ts';
-import { filesWith, listOf, retire, whole } from '../store/retiring.ts';
+import { listOf, retire, whole } from '../store/retiring.ts';
 import { accepted, change, freshStore, withStore } from '../store/world.ts';
+import { filesWith } from '../support/files-with.ts';
 import { buildRelease, commitIn } from './release.ts';
 
 /** The last release without an index of names, and without retirement. */

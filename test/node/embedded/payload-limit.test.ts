@@ -1,11 +1,13 @@
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, type NatsConnection } from 'nats';
+import type { NatsConnection } from 'nats';
 import { expect, test, vi } from 'vitest';
 import type { MemberEvent } from '../../../src/events.ts';
 import { PAYLOAD_BYTES_MIN, VALUE_BYTES_MIN } from '../../../src/nats/connection.ts';
 import { createNode, initStore, type SteleNode } from '../../../src/node/index.ts';
+import { connectTo } from '../../support/connect.ts';
+import { LASTING } from '../../support/embedding.ts';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
 import { settleWrite } from '../../support/raw.ts';
 import { answerOf } from '../../support/service-world.ts';
@@ -25,17 +27,6 @@ async function serverOf(maxPayload: number, port?: number): Promise<NatsServer> 
   return server;
 }
 
-async function connectTo({ url }: NatsServer): Promise<NatsConnection> {
-  const connection = await connect({
-    servers: url,
-    maxReconnectAttempts: -1,
-    ignoreAuthErrorAbort: true,
-    reconnectTimeWait: 50,
-  });
-  undo.add(() => connection.close());
-  return connection;
-}
-
 async function directoryOf(member: string, members: readonly string[]): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'stele-payload-'));
   undo.add(() => rm(directory, { recursive: true, force: true }));
@@ -44,7 +35,7 @@ async function directoryOf(member: string, members: readonly string[]): Promise<
 }
 
 async function run(server: NatsServer, dataDir: string): Promise<Running> {
-  const node = await createNode({ nats: await connectTo(server), dataDir });
+  const node = await createNode({ nats: await connectTo(server.url, LASTING), dataDir });
   undo.add(() => node.drain());
   const events: MemberEvent[] = [];
   node.subscribe((event) => events.push(event));
@@ -69,7 +60,7 @@ test.each([2_048, 4_096, PAYLOAD_BYTES_MIN - 1])(
   async (bytesMax) => {
     const directory = await directoryOf('n1', ['n1']);
     const before = await contentsOf(directory);
-    const nats = await connectTo(await serverOf(bytesMax));
+    const nats = await connectTo((await serverOf(bytesMax)).url, LASTING);
     await expect(createNode({ nats, dataDir: directory })).rejects.toMatchObject({
       code: 'STELE_NATS_UNFIT',
       message: expect.stringMatching(
@@ -86,7 +77,7 @@ test('three members that start at the least carry the least value, and say how t
   const server = await serverOf(PAYLOAD_BYTES_MIN);
   const members = ['n1', 'n2', 'n3'];
   const running = await Promise.all(members.map(async (one) => await run(server, await directoryOf(one, members))));
-  const client = await connectTo(server);
+  const client = await connectTo(server.url, LASTING);
   const value = 'v'.repeat(VALUE_BYTES_MIN);
   for (let written = 0; written < 20; written += 1) {
     const answer = await settleWrite(client, `least.${written}`, value, `op-${written}`);
@@ -105,7 +96,7 @@ test('three members outlive a server that carries less than before, and say what
   const first = await serverOf(1_048_576);
   const members = ['n1', 'n2', 'n3'];
   const running = await Promise.all(members.map(async (one) => await run(first, await directoryOf(one, members))));
-  const client = await connectTo(first);
+  const client = await connectTo(first.url, LASTING);
   const large = 'v'.repeat(60_000);
   expect(await settleWrite(client, 'large', large, 'op-1')).toMatchObject({ outcome: 'won' });
   expect(await settleWrite(client, 'small', 'v', 'op-2')).toMatchObject({ outcome: 'won' });
