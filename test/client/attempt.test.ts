@@ -2,6 +2,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, UnknownOutcomeError } from '../../src/index.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
+import { PATIENT } from '../support/patient.ts';
 import { headersOf } from '../support/service-world.ts';
 
 let server: NatsServer;
@@ -42,7 +43,7 @@ describe('a write is unknown where what answered', () => {
 });
 
 test('a write that came before anybody served is tried again', async () => {
-  const write = createRegisters(connection).write('a', 1);
+  const write = createRegisters(connection, PATIENT).write('a', 1);
   // Behind the first try on its way to the server, which has said by then that nobody is there.
   answer(WON);
   expect(await write).toMatchObject({ outcome: 'won' });
@@ -50,5 +51,5 @@ test('a write that came before anybody served is tried again', async () => {
 
 test('a write that something else answers before the service, with headers of its own, has the outcome of the service', async () => {
   answer({ 'Nats-Stream': 'orders' }, WON);
-  expect(await createRegisters(connection).write('a', 1)).toMatchObject({ outcome: 'won' });
+  expect(await createRegisters(connection, PATIENT).write('a', 1)).toMatchObject({ outcome: 'won' });
 });

@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
 beforeEach(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client, { cacheBytesMax: 100_000 });
+  registers = createRegisters(world.client, { ...PATIENT, cacheBytesMax: 100_000 });
 });
 afterEach(() => world.close());
 
@@ -62,11 +63,11 @@ test('an event, which anybody may publish, is not kept', async () => {
 });
 
 test('no more is kept than there is room for, and nothing unless it is asked for', async () => {
-  const small = createRegisters(world.client, { cacheBytesMax: 10_000 });
+  const small = createRegisters(world.client, { ...PATIENT, cacheBytesMax: 10_000 });
   for (const name of ['a', 'b', 'c']) world.member.hold(name, 'x'.repeat(4_000));
   for (const name of ['a', 'b', 'c', 'a', 'c']) await small.read(name);
   expect(world.member.reads).toEqual(['a', 'b', 'c', 'a']);
-  const none = createRegisters(world.client);
+  const none = createRegisters(world.client, PATIENT);
   await none.read('a');
   await none.read('a');
   expect(world.member.reads).toHaveLength(6);

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, type Decisions } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { PATIENT } from '../support/patient.ts';
 import { undo } from '../support/undo.ts';
 
 let nats: NatsConnection;
@@ -33,12 +34,12 @@ function intercepted(answer: (subject: string, ask: () => Promise<unknown>) => P
 
 describe('a loop without a durable name leaves no consumer', () => {
   test.each(['start', 2] as const)('after a break (from: %s)', async (from) => {
-    for (let loops = 0; loops < 5; loops += 1) await first(createRegisters(nats).decisions({ from }));
+    for (let loops = 0; loops < 5; loops += 1) await first(createRegisters(nats, PATIENT).decisions({ from }));
     await expect.poll(consumers).toBe(0);
   });
 
   test('after it was stopped while it was busy with a decision', async () => {
-    const decisions = createRegisters(nats).decisions();
+    const decisions = createRegisters(nats, PATIENT).decisions();
     await decisions[Symbol.asyncIterator]().next();
     decisions.stop();
     await expect.poll(consumers).toBe(0);
@@ -58,7 +59,7 @@ describe('a loop without a durable name leaves no consumer', () => {
   });
 
   test('after a mirror was disposed', async () => {
-    const mirror = await createRegisters(nats).mirror();
+    const mirror = await createRegisters(nats, PATIENT).mirror();
     expect(await consumers()).toBe(1);
     await mirror[Symbol.asyncDispose]();
     await expect.poll(consumers).toBe(0);
@@ -66,7 +67,7 @@ describe('a loop without a durable name leaves no consumer', () => {
 });
 
 test('a durable consumer outlasts its loop', async () => {
-  await first(createRegisters(nats).decisions({ durable: 'billing' }));
+  await first(createRegisters(nats, PATIENT).decisions({ durable: 'billing' }));
   expect(await consumers()).toBe(1);
 });
 
@@ -79,7 +80,7 @@ test.each([
   const offline = { data: Buffer.from(JSON.stringify({ error: { code: 500, err_code, description } })) };
   const connection = intercepted(async (_, ask) => (refusals-- > 0 ? offline : await ask()));
   const names = new Set<string>();
-  for await (const { name } of createRegisters(connection).decisions({ durable: 'billing' })) {
+  for await (const { name } of createRegisters(connection, PATIENT).decisions({ durable: 'billing' })) {
     const isNew = !names.has(name);
     if (names.add(name).size === 3) break;
     if (name !== 'b' || !isNew) continue;

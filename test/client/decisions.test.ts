@@ -7,6 +7,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { createRegisters, type Decisions, type KeptDecision, type Registers } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 
@@ -19,7 +20,7 @@ beforeEach(async () => {
   ({ config } = jetStream);
   world = await startServiceWorld({ config });
   undo.add(() => world.close());
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
   await createDecisionsStream(world.client);
 });
 
@@ -67,7 +68,7 @@ describe('decisions', () => {
     const connection = await connect({ servers: world.server.url });
     undo.add(() => connection.close());
     await publishDecisions(world.client, numbered(600), '');
-    expect(await take(createRegisters(connection).decisions({ durable: 'a' }), 600)).toEqual(numbered(600));
+    expect(await take(createRegisters(connection, PATIENT).decisions({ durable: 'a' }), 600)).toEqual(numbered(600));
   });
 
   test.each([
@@ -95,7 +96,10 @@ describe('decisions', () => {
     // The loop was left at b, which may not have been dealt with.
     const other = await connect({ servers: world.server.url });
     undo.add(() => other.close());
-    expect((await take(createRegisters(other).decisions({ durable: 'billing' }), 2)).sort()).toEqual(['b', 'c']);
+    expect((await take(createRegisters(other, PATIENT).decisions({ durable: 'billing' }), 2)).sort()).toEqual([
+      'b',
+      'c',
+    ]);
   });
 
   test('are shared by loops that use one durable name, and those of a loop that is left go to the others', async () => {

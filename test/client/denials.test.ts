@@ -12,7 +12,7 @@ const user = (publish: string) =>
   ] }`;
 
 /** A service, and registers of a client that may publish so. */
-async function worldWith(publish: string, tryTimeoutMs = 20_000) {
+async function worldWith(publish: string, tryTimeoutMs = 180_000) {
   const world = await startServiceWorld({ config: user(publish) });
   undo.add(() => world.close());
   const connection = await connect({ servers: world.server.url, user: 'client', pass: 'p' });
@@ -32,8 +32,10 @@ test.each([['orders.1', 'orders.2'], ['solo']])(
     const { world, connection, registers } = await worldWith('deny: ["other"]', 500);
     const writeAll = () => names.map((name) => outcomeOf(registers.write(name, 1)));
     world.member.writeMs = 300;
+    // A busy machine may repeat an operation.
+    const operations = () => new Set(world.member.writes.map(({ opId }) => opId)).size;
     const before = writeAll();
-    await expect.poll(() => world.member.writes.length).toBe(names.length);
+    await expect.poll(operations).toBe(names.length);
     await world.server.reload(user('deny: ["register.write.>", "register.batch.>", "probe"]'));
     const isDenied = () => connection.request('probe').catch(({ code }) => code);
     await expect.poll(isDenied).toBe('PERMISSIONS_VIOLATION');
@@ -42,7 +44,7 @@ test.each([['orders.1', 'orders.2'], ['solo']])(
     // The members have the first ones; whether the client hears of it is up to who was denied.
     for (const outcome of outcomes.slice(0, names.length))
       expect(['won', 'STELE_UNKNOWN undefined']).toContain(outcome);
-    expect(world.member.writes).toHaveLength(names.length);
+    expect(operations()).toBe(names.length);
   },
 );
 

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createRegisters, type Watch } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
@@ -55,8 +55,12 @@ test('leaving the block of a watch ends its subscription, and so does its time',
     left = watch;
   }
   expect(await typesOf(left)).toEqual([]);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
   const short = registers.watch('>', { timeoutMs: 50 });
   publish('a');
+  await world.client.flush();
+  vi.advanceTimersByTime(50);
   expect(await typesOf(short)).toEqual(['decided']);
 });
 

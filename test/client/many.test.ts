@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { eachOf } from '../../src/client/many.ts';
 import { createRegisters, type Registers } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
 beforeEach(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 });
 afterEach(() => world.close());
 

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 
@@ -11,7 +12,7 @@ beforeEach(async () => {
   undo.add(remove);
   world = await startServiceWorld({ config });
   undo.add(() => world.close());
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
   await createDecisionsStream(world.client);
 });
 

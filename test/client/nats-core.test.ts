@@ -2,6 +2,7 @@ import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { PATIENT, unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
@@ -10,7 +11,7 @@ let registers: Registers;
 beforeEach(async () => {
   world = await startServiceWorld();
   connection = await connect({ servers: world.server.url, reconnectTimeWait: 50, maxReconnectAttempts: -1 });
-  registers = createRegisters(connection, { timeoutMs: 1_500, tryTimeoutMs: 300 });
+  registers = createRegisters(connection, PATIENT);
 });
 afterEach(async () => {
   await connection.close();
@@ -34,16 +35,17 @@ describe('over a connection of @nats-io/nats-core 3', () => {
   });
 
   test('a write that nobody answers is tried again, and one that stays so is unknown', async () => {
+    const impatient = createRegisters(connection, { ...PATIENT, tryTimeoutMs: 300 });
     world.member.nextWrites.push(never);
-    expect(await registers.write('a', 1)).toMatchObject({ outcome: 'won' });
+    expect(await impatient.write('a', 1)).toMatchObject({ outcome: 'won' });
     world.member.nextWrites.push(...Array(10).fill(never));
-    expect(await caught(registers.write('b', 1))).toMatchObject({ code: 'STELE_UNKNOWN' });
+    expect(await caught(impatient.write('b', 1, { timeoutMs: 1_500 }))).toMatchObject({ code: 'STELE_UNKNOWN' });
   });
 
   test('what NATS refuses is told apart: nobody serves, too large, closed', async () => {
     expect(await caught(registers.write('a', new Uint8Array(2_000_000)))).toMatchObject({ status: 413 });
     await world.stopService();
-    expect(await caught(registers.write('a', 1))).toMatchObject({
+    expect(await caught(createRegisters(unhurried(connection), { timeoutMs: 300 }).write('a', 1))).toMatchObject({
       status: 503,
       message: expect.stringMatching(/No member serves registers/),
     });
@@ -58,7 +60,7 @@ describe('over a connection of @nats-io/nats-core 3', () => {
     const server = await startNatsServer({ config: `authorization: { users: [${user}] }` });
     const limited = await connect({ servers: server.url, user: 'u', pass: 'p' });
     try {
-      const forbidden = createRegisters(limited);
+      const forbidden = createRegisters(limited, PATIENT);
       expect(await caught(forbidden.write('a', 1))).toMatchObject({ code: 'STELE_REFUSED', status: 403 });
       const loop = async () => {
         for await (const _ of forbidden.watch());

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { AnswerTooLargeError, createRegisters, type Registers } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
-import { PATIENT } from '../support/patient.ts';
+import { PATIENT, unhurried } from '../support/patient.ts';
 import { headersOf, type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { Undo } from '../support/undo.ts';
 
@@ -136,7 +136,7 @@ describe('a reply', () => {
 
   test('without room for the outcomes of a batch tells nothing about its registers', async () => {
     answer('', { 'Register-Outcome': 'unavailable', 'Nats-Service-Error-Code': '413' });
-    const hasty = createRegisters(connection, { timeoutMs: 700 });
+    const hasty = createRegisters(unhurried(connection), { timeoutMs: 700 });
     const reads = ['orders.1', 'orders.2', 'alone'].map((name) => caught(hasty.read(name)));
     expect(await Promise.all(reads)).toMatchObject(Array(3).fill({ code: 'STELE_UNAVAILABLE' }));
   });

@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
@@ -8,7 +9,7 @@ let registers: Registers;
 let controller: AbortController;
 beforeEach(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
   controller = new AbortController();
 });
 afterEach(() => world.close());
@@ -81,11 +82,11 @@ test('10,000 calls on one signal leave no listener on it', async () => {
 
 test('a call has the time that it is given, in place of that of all', async () => {
   world.member.nextWrites.push(...Array(100).fill(() => ({ outcome: 'unknown' })));
-  const beforeMs = performance.now();
+  const request = vi.spyOn(world.client, 'request');
   expect(await caught(registers.write('a', 1, { timeoutMs: 200 }))).toMatchObject({ code: 'STELE_UNKNOWN' });
-  expect(performance.now() - beforeMs).toBeLessThan(2_000);
   world.member.nextReads.push(...Array(100).fill(never));
   expect(await caught(registers.read('a', { timeoutMs: 200 }))).toMatchObject({ code: 'STELE_UNAVAILABLE' });
+  expect(Math.max(...request.mock.calls.map(([, , options]) => Number(options?.timeout)))).toBeLessThanOrEqual(200);
   for (const timeoutMs of [0, 1.5, 1e12]) {
     const wrong = { code: 'STELE_BAD_INPUT', message: expect.stringMatching(/timeoutMs/) };
     expect(await caught(registers.write('a', 1, { timeoutMs }))).toMatchObject(wrong);

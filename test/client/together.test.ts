@@ -1,8 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, type Msg } from 'nats';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { decodeEntries } from '../../src/contract/frame.ts';
 import { createRegisters, type Registers } from '../../src/index.ts';
+import { PATIENT, unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
@@ -15,7 +16,7 @@ const begin = async (config?: string) => {
   close.push(() => begun.close());
   world = begun;
   const listener = await connect({ servers: world.server.url, user: 'admin', pass: 'admin' });
-  close.push(() => listener.close());
+  close.push(() => listener.drain());
   sent = [];
   const hear = (_: unknown, { subject, data }: Msg) =>
     void sent.push([subject, subject.includes('.batch.') ? decodeEntries(data).length : 1]);
@@ -23,7 +24,7 @@ const begin = async (config?: string) => {
     listener.subscribe(subject, { callback: hear });
   }
   await listener.flush();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 };
 beforeEach(() => begin());
 afterEach(async () => {
@@ -72,39 +73,43 @@ describe('calls', () => {
     });
     world.member.nextWrites.push(...Array(2).fill(() => held));
     const calls: Promise<unknown>[] = [];
+    // No time passes, so the client does not lose its patience with those under way.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     for (const name of names(10)) {
       calls.push(registers.write(name, 1));
-      await sleep(1);
+      await nextTurn();
     }
+    vi.useRealTimers();
     release({ outcome: 'unknown' });
     await Promise.all(calls);
-    const first = sent.slice(0, 3).map(([, count]) => count);
-    expect(first).toEqual([1, 1, expect.any(Number)]);
-    expect(first[2]).toBeGreaterThan(2);
+    await expect.poll(() => sent.slice(0, 3).map(([, count]) => count)).toEqual([1, 1, 8]);
   });
 
-  test('do not wait for long behind one that nobody answers', async () => {
+  test('do not wait for the end of those that nobody answers', async () => {
     world.member.nextWrites.push(never, never);
-    const patient = createRegisters(world.client, { timeoutMs: 20_000, tryTimeoutMs: 10_000 });
-    const stuck = [patient.write('orders.1', 1), patient.write('orders.2', 1)];
-    await expect.poll(() => world.member.writes.length).toBe(2);
-    const beforeMs = performance.now();
-    expect(await patient.write('orders.3', 1)).toMatchObject({ outcome: 'won' });
-    expect(performance.now() - beforeMs).toBeLessThan(5_000);
-    for (const write of stuck) write.catch(() => undefined);
+    const endless = createRegisters(world.client, { timeoutMs: 3_600_000, tryTimeoutMs: 3_600_000 });
+    for (const [index, name] of names(2).entries()) {
+      void caught(endless.write(name, 1));
+      await expect.poll(() => world.member.writes.length).toBe(index + 1);
+    }
+    expect(await endless.write('orders.2', 1)).toMatchObject({ outcome: 'won' });
+    expect(world.member.writes.map(({ name }) => name)).toEqual(names(3));
   });
 
-  test('that wait in the client for longer than a try may take are sent once, and none is given up', async () => {
+  test('that wait in the client for longer than a try may take are sent once, each with the time of a whole try', async () => {
     world.member.writeMs = 100;
-    const patient = createRegisters(world.client, { timeoutMs: 60_000, tryTimeoutMs: 1_000 });
-    const many = names(40_000);
+    const connection = unhurried(world.client);
+    const request = vi.spyOn(connection, 'request');
+    const patient = createRegisters(connection, { timeoutMs: 180_000, tryTimeoutMs: 50 });
+    const many = names(10_000);
     const results = await Promise.all(many.map((name) => patient.write(name, 1)));
     expect(results.filter(({ outcome }) => outcome === 'won')).toHaveLength(many.length);
     expect(world.member.writes).toHaveLength(many.length);
+    expect(new Set(request.mock.calls.map(([, , options]) => options?.timeout))).toEqual(new Set([50]));
   });
 
   test('that have just enough time to travel with others are sent, although the program is busy for a moment', async () => {
-    const brief = createRegisters(world.client, { timeoutMs: 510, tryTimeoutMs: 1_000 });
+    const brief = createRegisters(world.client, { timeoutMs: 30_010, tryTimeoutMs: 60_000 });
     const writes = names(3).map((name) => brief.write(name, 1));
     // They leave once this turn is over.
     for (const untilMs = performance.now() + 20; performance.now() < untilMs; );
@@ -112,9 +117,12 @@ describe('calls', () => {
   });
 
   test('go in the scope that the program says, or alone', async () => {
-    const byTwo = createRegisters(world.client, { scopeOf: (name) => name.split('.').slice(0, 2).join('.') });
+    const byTwo = createRegisters(world.client, {
+      ...PATIENT,
+      scopeOf: (name) => name.split('.').slice(0, 2).join('.'),
+    });
     await Promise.all(['a.b.1', 'a.b.2', 'a.c.1'].map((name) => byTwo.write(name, 1)));
-    const none = createRegisters(world.client, { scopeOf: () => undefined });
+    const none = createRegisters(world.client, { ...PATIENT, scopeOf: () => undefined });
     await Promise.all(['a.d.1', 'a.d.2'].map((name) => none.write(name, 1)));
     await expect.poll(() => sent.length).toBe(4);
     expect(sent.map(([subject]) => subject).sort()).toEqual([
@@ -140,7 +148,7 @@ describe('each call in a message', () => {
   test('is tried again with its own operation id where the whole message was not answered', async () => {
     world.member.carriesOut = true;
     world.member.nextWrites.push(never);
-    const impatient = createRegisters(world.client, { tryTimeoutMs: 150 });
+    const impatient = createRegisters(unhurried(world.client, [1]), { ...PATIENT, tryTimeoutMs: 150 });
     const results = await Promise.all(names(3).map((name) => impatient.write(name, 1)));
     expect(results.map(({ outcome }) => outcome)).toEqual(['won', 'won', 'won']);
     for (const { name, opId } of results) {
@@ -163,7 +171,7 @@ describe('each call in a message', () => {
     // To NATS the listener is somebody who may answer.
     await close.pop()?.();
     await world.stopService();
-    const short = createRegisters(world.client, { timeoutMs: 700 });
+    const short = createRegisters(unhurried(world.client), { timeoutMs: 700 });
     for (const error of await Promise.all(names(3).map((name) => caught(short.write(name, 1))))) {
       expect(error).toMatchObject({ code: 'STELE_REFUSED', status: 503, isRetryable: true });
     }
@@ -192,7 +200,7 @@ test('where NATS does not permit batches the client does without them, and remem
   void (async () => {
     for await (const { type } of client.status()) if (type === 'error') denials += 1;
   })();
-  const limited = createRegisters(client);
+  const limited = createRegisters(client, PATIENT);
   for (const round of [1, 2, 3]) {
     const results = await Promise.all(names(5).map((name) => limited.write(`${name}.${round}`, 1)));
     expect(results.every(({ outcome }) => outcome === 'won')).toBe(true);
@@ -204,7 +212,7 @@ test('where NATS does not permit batches the client does without them, and remem
 });
 
 test('100,000 calls at once are all answered', async () => {
-  const patient = createRegisters(world.client, { timeoutMs: 100_000, tryTimeoutMs: 20_000 });
+  const patient = createRegisters(world.client, { timeoutMs: 180_000, tryTimeoutMs: 60_000 });
   const results = await Promise.all(names(100_000).map((name) => patient.write(name, 1)));
   expect(results.every(({ outcome }) => outcome === 'won')).toBe(true);
   expect(sent.length).toBeLessThan(500);

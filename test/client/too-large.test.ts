@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 const HELD = 'v'.repeat(10_000);
@@ -12,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => world.close());
 
 test('a read whose value no reply can carry fails at once, and says why: it is not empty, and has no empty value', async () => {
-  await expect(createRegisters(world.client).read('held')).rejects.toMatchObject({
+  await expect(createRegisters(world.client, PATIENT).read('held')).rejects.toMatchObject({
     code: 'STELE_ANSWER_TOO_LARGE',
     outcome: 'decided',
     winner: 'op-1',
@@ -22,7 +23,7 @@ test('a read whose value no reply can carry fails at once, and says why: it is n
 });
 
 test('a write that lost to such a value says that it lost, and is not tried again', async () => {
-  await expect(createRegisters(world.client).write('held', 'mine')).rejects.toMatchObject({
+  await expect(createRegisters(world.client, PATIENT).write('held', 'mine')).rejects.toMatchObject({
     code: 'STELE_ANSWER_TOO_LARGE',
     outcome: 'lost',
     winner: 'op-1',
@@ -35,6 +36,6 @@ test('a write that won has the value that it was given, whether or not the reply
   const decision = world.member.decisions.get('held');
   if (decision === undefined) throw new Error('the register is empty');
   world.member.nextWrites.push(() => ({ outcome: 'won', decision }));
-  const result = await createRegisters(world.client).write('held', Buffer.from('mine'));
+  const result = await createRegisters(world.client, PATIENT).write('held', Buffer.from('mine'));
   expect(result).toMatchObject({ outcome: 'won', value: new TextEncoder().encode('mine') });
 });

@@ -1,6 +1,7 @@
 import { connect, type NatsConnection } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { startServiceWorld } from '../support/service-world.ts';
 import { runTraced, SPAN } from '../support/traced.ts';
 
@@ -14,7 +15,7 @@ async function startWorld(config?: string) {
   world.client.subscribe('register.>', { callback: (_, { headers }) => heard.push(headers?.get('traceparent')) });
   const connection = await connect({ servers: world.server.url });
   onTestFinished(() => connection.close());
-  return { world, heard, connection, registers: createRegisters(connection) };
+  return { world, heard, connection, registers: createRegisters(connection, PATIENT) };
 }
 
 test('what an agent appends to a lone write, a retry of it, a read and a batch is sent, once with each', async () => {

@@ -4,13 +4,14 @@ import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, test }
 import { z } from 'zod';
 import { createRegisters, type Registers, ValueError } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
 beforeAll(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 });
 afterAll(() => world.close());
 beforeEach(() => {

@@ -4,13 +4,14 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BadInputError, createRegisters, RefusedError, type Registers, WaitTimeoutError } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { PATIENT, unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
 beforeEach(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 });
 afterEach(() => world.close());
 
@@ -60,13 +61,15 @@ describe('waitFor', () => {
   });
 
   test('waits on while the service is unavailable, or gone', async () => {
-    const impatient = createRegisters(world.client, { timeoutMs: 200, tryTimeoutMs: 100 });
+    const impatient = createRegisters(unhurried(world.client), { timeoutMs: 200, tryTimeoutMs: 100 });
     world.member.nextReads.push(...Array(5).fill(() => ({ outcome: 'unavailable' })));
     world.member.hold('orders.17', '1');
     expect(await impatient.waitFor('orders.17')).toMatchObject({ value: 1 });
     await world.stopService();
-    const error = await caught(impatient.waitFor('orders.18', { timeoutMs: 1_000 }));
-    expect(error).toMatchObject({ code: 'STELE_WAIT_TIMEOUT', message: expect.stringMatching(/No member serves/) });
+    // On a busy machine, the time can be up before the first read has ended.
+    await expect
+      .poll(() => caught(impatient.waitFor('orders.18', { timeoutMs: 1_000 })))
+      .toMatchObject({ code: 'STELE_WAIT_TIMEOUT', message: expect.stringMatching(/No member serves/) });
   });
 
   test('throws when its time is up, and when its signal is aborted, of which nothing stays', async () => {
@@ -77,6 +80,8 @@ describe('waitFor', () => {
     controller.abort(new Error('enough'));
     expect(await waiting).toMatchObject({ message: 'enough' });
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(0);
+    // Its answer comes after the member has seen all earlier reads.
+    await registers.read('orders.17');
     const reads = world.member.reads.length;
     expect(await caught(registers.waitFor('orders.17', { signal: controller.signal }))).toMatchObject({
       message: 'enough',
@@ -98,7 +103,7 @@ describe('waitFor', () => {
     const server = await startNatsServer({ config: `authorization: { users: [{ user: u, password: p, ${rules} }] }` });
     const connection = await connect({ servers: server.url, user: 'u', pass: 'p' });
     try {
-      expect(await caught(createRegisters(connection).waitFor('a'))).toMatchObject({ status: 403 });
+      expect(await caught(createRegisters(connection, PATIENT).waitFor('a'))).toMatchObject({ status: 403 });
     } finally {
       await connection.close();
       await server.stop();

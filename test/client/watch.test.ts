@@ -11,6 +11,7 @@ import {
 } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 
@@ -18,7 +19,7 @@ let world: ServiceWorld;
 let registers: Registers;
 beforeEach(async () => {
   world = await startServiceWorld();
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 });
 afterEach(() => world.close());
 
@@ -137,8 +138,14 @@ describe('watch', () => {
   test('throws with the cause where NATS turns the connection away, as after a changed password', async () => {
     const users = (pass: string) => `authorization: { users: [{ user: u, password: ${pass} }] }`;
     const server = await startNatsServer({ config: users('before') });
-    const connection = await connect({ servers: server.url, user: 'u', pass: 'before', reconnectTimeWait: 20 });
-    const seen = caught(names(createRegisters(connection).watch(), 1));
+    const connection = await connect({
+      servers: server.url,
+      user: 'u',
+      pass: 'before',
+      reconnectTimeWait: 20,
+      maxReconnectAttempts: -1,
+    });
+    const seen = caught(names(createRegisters(connection, PATIENT).watch(), 1));
     await server.kill();
     const after = await startNatsServer({ port: server.port, config: users('after') });
     try {
@@ -348,7 +355,7 @@ describe('NATS permissions', () => {
     const server = await startNatsServer({ config: allow(rules) });
     const connection = await connect({ servers: server.url, user: 'u', pass: 'p' });
     try {
-      return await use(createRegisters(connection, { timeoutMs: 5_000 }));
+      return await use(createRegisters(connection, PATIENT));
     } finally {
       await connection.close();
       await server.stop();
@@ -382,7 +389,7 @@ describe('NATS permissions', () => {
     const server = await startNatsServer({ config: config('subscribe: { allow: [">"] }') });
     const connection = await connect({ servers: server.url, user: 'u', pass: 'p' });
     try {
-      const seen = caught(names(createRegisters(connection).watch('orders.>'), 1));
+      const seen = caught(names(createRegisters(connection, PATIENT).watch('orders.>'), 1));
       await connection.flush();
       await server.reload(config('subscribe: { deny: ["register.>"] }'));
       expect(await seen).toMatchObject({ code: 'STELE_REFUSED', status: 403 });

@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { BadInputError, createRegisters, RefusedError, type Registers } from '../../src/index.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
 beforeAll(async () => {
   world = await startServiceWorld({ valueBytesMax: 1_000 });
-  registers = createRegisters(world.client);
+  registers = createRegisters(world.client, PATIENT);
 });
 afterAll(() => world.close());
 beforeEach(() => {

@@ -2,6 +2,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters, UnknownOutcomeError } from '../../src/index.ts';
 import { type Groups, startGroups } from '../support/groups.ts';
+import { PATIENT } from '../support/patient.ts';
 import { Undo } from '../support/undo.ts';
 import { readPage } from './page.ts';
 
@@ -22,7 +23,7 @@ async function connectAs(user: string) {
 }
 
 test('the permissions of the page are all that a service and the members need', async () => {
-  const registers = createRegisters(await connectAs('service'));
+  const registers = createRegisters(await connectAs('service'), PATIENT);
   const decided = registers.waitFor('orders.2');
   const written = await Promise.all(['orders.1', 'orders.2'].map((name) => registers.write(name, 'alice')));
   expect(written.map(({ outcome }) => outcome)).toEqual(['won', 'won']);

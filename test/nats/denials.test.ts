@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { denialOf, permissionsOf } from '../../src/nats/denials.ts';
 import { Embedding, LASTING, troublesIn } from '../support/embedding.ts';
+import { unhurried } from '../support/patient.ts';
 import { rawRead, settleWrite } from '../support/raw.ts';
 
 let embedding: Embedding | undefined;
@@ -26,24 +27,22 @@ async function begin(permissions: string, members = ['n1']) {
   embedding = await Embedding.begin({ config: configOf(permissions), members });
   const client = await embedding.connect({ ...LASTING, user: 'admin', pass: 'admin' });
   const nats = await embedding.connect({ ...LASTING, user: 'member', pass: 'member' });
-  return { client, ...(await embedding.node(nats)) };
+  return { client: unhurried(client), ...(await embedding.node(nats)) };
 }
 
-test('a member with the permissions that it needs serves, publishes and says nothing', {
-  timeout: 30_000,
-}, async () => {
+test('a member with the permissions that it needs serves, publishes and says nothing', async () => {
   const { client, events } = await begin(needed());
   const published: string[] = [];
   client.subscribe('register.decided.>', { callback: (_, { subject }) => void published.push(subject) });
   expect(await settleWrite(client, 'permitted', 'v', 'op')).toMatchObject({ outcome: 'won' });
   expect(await rawRead(client, 'permitted')).toMatchObject({ outcome: 'decided', value: 'v' });
   const batch = JSON.stringify([{ register: 'permitted.too', value: 1 }]);
-  const written = await client.request('register.batch.write.permitted', batch, { timeout: 5_000 });
+  const written = await client.request('register.batch.write.permitted', batch);
   expect(written.json()).toMatchObject([{ outcome: 'won' }]);
   const read = await client.request('register.batch.read.permitted', batch.replace(',"value":1', ''));
   expect(read.json()).toMatchObject([{ outcome: 'decided', value: 1 }]);
   await expect.poll(() => published).toEqual(['register.decided.permitted', 'register.decided.permitted.too']);
-  const status = await client.request('$SRV.STATS.register', '', { timeout: 5_000 });
+  const status = await client.request('$SRV.STATS.register');
   expect(status.string()).toContain('"state":"serving"');
   expect(troublesIn(events)).toEqual([]);
 });
@@ -92,9 +91,7 @@ test('one that may not be asked by clients stops, and names what it needs', asyn
   expect(troublesIn(events).join()).toContain('Clients cannot reach this member');
 });
 
-test('a subscription between members that is denied is made again once it is permitted', {
-  timeout: 60_000,
-}, async () => {
+test('a subscription between members that is denied is made again once it is permitted', async () => {
   const denied = configOf(`subscribe: ["register.>", "$SRV.>", "_register.n1.status.get"], publish: [">"]`);
   embedding = await Embedding.begin({ config: denied });
   const client = await embedding.connect({ ...LASTING, user: 'admin', pass: 'admin' });
@@ -106,7 +103,7 @@ test('a subscription between members that is denied is made again once it is per
       .request('_register.n1.member.nonsense.n2', 'x', { timeout: 300 })
       .catch((error: { code?: string }) => error.code);
   // Nobody answers nonsense; that it is heard shows in that NATS no longer says that nobody is there.
-  await expect.poll(hello, { timeout: 30_000, interval: 200 }).toBe('TIMEOUT');
+  await expect.poll(hello, { interval: 200 }).toBe('TIMEOUT');
 });
 
 test.each([

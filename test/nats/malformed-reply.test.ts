@@ -1,8 +1,9 @@
 import * as core from '@nats-io/transport-node';
 import * as nats from 'nats';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { ask } from '../../src/nats-libraries/guarded-callbacks.ts';
+import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 /** A name of a header may have no blank, and both libraries throw where they read one. */
@@ -28,7 +29,7 @@ test.each(Object.entries(connectors))(
     world.client.subscribe('register.>', { callback });
     await world.client.flush();
     world.member.writeMs = 100;
-    const registers = createRegisters(connection, { timeoutMs: 4_000, tryTimeoutMs: 1_000 });
+    const registers = createRegisters(connection, PATIENT);
     expect(await registers.write('a', 1)).toMatchObject({ outcome: 'won' });
     expect(await registers.read('a')).toBe(1);
     await connection.close();
@@ -38,12 +39,12 @@ test.each(Object.entries(connectors))(
 test.each([
   [
     'a request that has its inbox for itself',
-    (it: nats.NatsConnection) => it.request('x', '', { timeout: 300, noMux: true }),
+    (it: nats.NatsConnection) => it.request('x', '', { timeout: 60_000, noMux: true }),
   ],
   [
     'a request for many replies with an inbox of its own',
     async (it: nats.NatsConnection) => {
-      const replies = await it.requestMany('x', '', { maxWait: 300, noMux: true });
+      const replies = await it.requestMany('x', '', { maxWait: 60_000, noMux: true });
       for await (const _ of replies) throw new Error('this one counts');
       throw new Error('there was none');
     },
@@ -53,9 +54,13 @@ test.each([
   world.client.subscribe('x', { callback: (_, message) => void message.respond('', { headers: MALFORMED }) });
   await world.client.flush();
   const failures = vi.fn();
-  await expect(ask(connection, () => request(connection), failures)).rejects.toThrow(
-    /not a valid character|there was none/,
-  );
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const ended = ask(connection, () => request(connection), failures).catch(String);
+  // The time of the request is up only after the reply has arrived.
+  await expect.poll(() => failures).toHaveBeenCalled();
+  vi.advanceTimersByTime(60_000);
+  expect(await ended).toMatch(/not a valid character|there was none/);
   expect(failures).toHaveBeenCalledOnce();
   await connection.flush();
   await connection.close();

@@ -33,7 +33,7 @@ async function startEcho() {
 
 test('ready headers are sent as the library would send its own', async () => {
   const { connection } = await startEcho();
-  const reply = await connection.request('echo', 'x');
+  const reply = await connection.request('echo', 'x', { timeout: 60_000 });
   expect(reply.string()).toBe('x');
   expect([...(reply.headers ?? [])]).toEqual([...ownHeaders()]);
 });
@@ -85,7 +85,7 @@ test('ready headers can be read and changed as the library’s own, and are sent
 test('the headers that a service is sent are seen as they came, and only they', async () => {
   suspendTracing();
   const { connection, seen } = await startEcho();
-  await connection.request('echo', 'value', { headers: ownHeaders(), timeout: 5_000 });
+  await connection.request('echo', 'value', { headers: ownHeaders(), timeout: 60_000 });
   const [message] = seen;
   if (message === undefined) throw new Error('the service was sent nothing');
   expect(Buffer.from(headerBytesOf(message) ?? []).toString()).toBe(`NATS/1.0\r\n${LINES}\r\n`);
@@ -94,7 +94,7 @@ test('the headers that a service is sent are seen as they came, and only they', 
 test('a message without headers shows none', async () => {
   suspendTracing();
   const { connection, seen } = await startEcho();
-  await connection.request('echo', 'value');
+  await connection.request('echo', 'value', { timeout: 60_000 });
   expect(seen.map(headerBytesOf)).toEqual([undefined]);
 });
 

@@ -94,7 +94,7 @@ test('the inboxes of this library have two tokens or more, with a prefix of thei
   expect(problemWithReplySubject(createInbox('own'))).toBeUndefined();
   for (const options of [{}, { noMux: true }]) {
     const own = await connect({ servers: world.server.url, inboxPrefix: 'own' });
-    const reply = await own.request('register.write.n', 'x', { timeout: 5_000, ...options });
+    const reply = await own.request('register.write.n', 'x', { timeout: 60_000, ...options });
     expect(reply.headers?.get('Register-Outcome')).toMatch(/won|lost/);
     await own.close();
   }

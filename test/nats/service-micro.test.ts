@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { startNatsServer } from '../support/nats-server.ts';
+import { unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;
@@ -100,7 +101,7 @@ describe('the NATS service', () => {
     service.open();
     await stopped;
     service.open();
-    await expect(connection.request('register.read.orders.17')).rejects.toMatchObject({ code: '503' });
+    await expect(unhurried(connection).request('register.read.orders.17')).rejects.toMatchObject({ code: '503' });
     await connection.close();
     await server.stop();
   });
@@ -109,15 +110,17 @@ describe('the NATS service', () => {
     const server = await startNatsServer();
     const connection = await connect({ servers: server.url });
     const service = await startOn(connection, new FakeMember());
-    const stats = await connection.request('$SRV.STATS.register');
+    const stats = await unhurried(connection).request('$SRV.STATS.register');
     expect(stats.json()).toMatchObject({ endpoints: [{ data: { member: 'n1' } }] });
-    expect((await connection.request('_register.n1.status.get')).json()).toMatchObject({
+    expect((await unhurried(connection).request('_register.n1.status.get')).json()).toMatchObject({
       member: 'n1',
       incarnation: 7,
     });
-    await expect(connection.request('register.read.orders.17')).rejects.toMatchObject({ code: '503' });
+    await expect(unhurried(connection).request('register.read.orders.17')).rejects.toMatchObject({ code: '503' });
     service.open();
-    expect((await connection.request('register.read.orders.17')).headers?.get('Register-Outcome')).toBe('empty');
+    expect((await unhurried(connection).request('register.read.orders.17')).headers?.get('Register-Outcome')).toBe(
+      'empty',
+    );
     await service.stop();
     await connection.close();
     await server.stop();

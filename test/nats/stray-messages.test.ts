@@ -135,7 +135,7 @@ const message = (subject: string) =>
 
 /** Asks a member for its status, whoever else listens. */
 const statusOf = async (member: string) => {
-  const answer: Msg = await client.request(`_register.${member}.status.get`, undefined, { timeout: 5_000 });
+  const answer: Msg = await client.request(`_register.${member}.status.get`, undefined, { timeout: 60_000 });
   return answer.json<{ state: string }>().state;
 };
 

@@ -18,6 +18,7 @@ beforeEach(() => {
   registers = createMemoryRegisters({ timeoutMs: 30_000 });
 });
 afterEach(async () => {
+  vi.useRealTimers();
   vi.restoreAllMocks();
   await registers[Symbol.asyncDispose]();
 });
@@ -178,10 +179,11 @@ function shiftClock(byMs: number): void {
   vi.spyOn(Date, 'now').mockImplementation(() => Math.round(performance.timeOrigin + performance.now() + byMs));
 }
 
-// The runner has one second of real time for its answer, which a stalled machine can miss.
-test('a clock that is an hour ahead does not take over from a runner within its lease', { retry: 2 }, async () => {
+test('a clock that is an hour ahead does not take over from a runner within its lease', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const { outcome, end } = await startSlow();
-  await sleep(350);
+  // The runner listens from now on. Then the timers stand still, so its answer is never late.
+  await vi.advanceTimersByTimeAsync(350);
   shiftClock(3_600_000);
   await expect(call(mustNotRun, { waitMs: 0 })).rejects.toThrow(InProgressError);
   end('done');

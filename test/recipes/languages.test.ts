@@ -6,6 +6,7 @@ import { createRegisters, type Registers } from '../../src/index.ts';
 import { claim } from '../../src/recipes/index.ts';
 import { temporaryDirectory } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { PATIENT } from '../support/patient.ts';
 import { need, type Program } from '../support/programs.ts';
 
 const execute = promisify(execFile);
@@ -16,7 +17,7 @@ let registers: Registers;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-  registers = createRegisters(cluster.connection);
+  registers = createRegisters(cluster.connection, PATIENT);
 });
 afterAll(() => cluster?.stop());
 

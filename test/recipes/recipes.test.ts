@@ -16,23 +16,24 @@ import {
   withIdempotencyKey,
 } from '../../src/recipes/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { PATIENT, unhurried } from '../support/patient.ts';
 
 let cluster: Cluster;
 let registers: Registers;
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-  registers = createRegisters(cluster.connection);
+  registers = createRegisters(cluster.connection, PATIENT);
 });
 afterAll(() => cluster?.stop());
 
 /** Registers whose first writes are not answered: they are carried out, and the caller does not hear of it. */
-function unansweredFor(writes: number, timeoutMs = 5_000): Registers {
+function unansweredFor(writes: number, timeoutMs: number = PATIENT.timeoutMs): Registers {
   let left = writes;
   const connection: typeof cluster.connection = Object.create(cluster.connection, {
     request: {
       value: async (...request: Parameters<typeof connection.request>) => {
-        const answer = await cluster.connection.request(...request);
+        const answer = await unhurried(cluster.connection).request(...request);
         if (!request[0].includes('.write.') || left === 0) return answer;
         left -= 1;
         throw new NatsError('the answer was lost', ErrorCode.Timeout);
@@ -134,7 +135,7 @@ describe('a result that no register can hold', () => {
       },
       decode: (bytes: Uint8Array) => new TextDecoder().decode(bytes),
     };
-    const texts = createRegisters(cluster.connection, { codec });
+    const texts = createRegisters(cluster.connection, { ...PATIENT, codec });
     const call = (result: string | number) => withIdempotencyKey(texts, 'lost.codec', async () => result);
     expect(await caught(call(17))).toMatchObject({ code: 'STELE_VALUE' });
     expect(await caught(call('17'))).toMatchObject({ code: 'STELE_VALUE' });
@@ -291,14 +292,18 @@ describe('SharedLog', () => {
   });
 
   test('shows nobody an entry before one that they have read, however many append meanwhile', async () => {
+    const readings: unknown[][] = [];
     const appending = Promise.all(
       ['a', 'b', 'c'].map(async (writer) => {
         const log = new SharedLog<string>(registers, 'growing');
-        for (let turn = 0; turn < 8; turn += 1)
+        for (let turn = 0; turn < 8; turn += 1) {
           await log.append([0, 1, 2, 3].map((index) => `${writer}${turn}${index}`));
+          // One writer lets a whole reading pass now and then, so that the readings differ at any speed.
+          if (writer === 'a' && turn % 3 === 0)
+            await expect.poll(() => readings.length).toBeGreaterThan(readings.length + 1);
+        }
       }),
     ).then(() => false);
-    const readings = [];
     while (await Promise.race([appending, sleep(5, true)])) {
       readings.push(await entriesOf(new SharedLog<string>(registers, 'growing')));
     }

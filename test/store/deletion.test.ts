@@ -14,7 +14,7 @@ async function toldAfter(harm: (dataDir: string) => Promise<unknown>): Promise<s
   const store = await openStore({ dataDir });
   const told = new Promise<NoStoreError>((resolve) => watchDeletion(dataDir, resolve));
   // The file is looked at once before anything happens to it.
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await expect.poll(() => process.getActiveResourcesInfo()).not.toContain('FSReqPromise');
   await harm(dataDir);
   const { message } = await told;
   await store.close().catch(() => undefined);

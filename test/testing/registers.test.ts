@@ -4,11 +4,7 @@ import { BadInputError, RefusedError, RetiredError, UnavailableError, UnknownOut
 import { claim, commit, elect, runOnce, SharedLog, withIdempotencyKey } from '../../src/recipes/index.ts';
 import { retirementIn } from '../../src/recipes/retired.ts';
 import { createMemoryRegisters, startTestCluster, type TestRegisters } from '../../src/testing/index.ts';
-
-/** Patient, for a busy machine. Calls that are meant to fail bring their own time. */
-const OPTIONS = { timeoutMs: 60_000 };
-/** For answers that are certain only if no attempt times out. */
-const OPTIONS_OF_POLL = { timeout: 60_000 };
+import { PATIENT } from '../support/patient.ts';
 
 async function take<Item>(items: AsyncIterable<Item>, count = Number.POSITIVE_INFINITY): Promise<Item[]> {
   const taken: Item[] = [];
@@ -22,13 +18,13 @@ const errorOf = (promise: Promise<unknown>) => promise.catch((error: unknown) =>
 const retirementOf = (promise: Promise<unknown>) => promise.catch(retirementIn);
 
 async function inMemory() {
-  const registers = createMemoryRegisters(OPTIONS);
+  const registers = createMemoryRegisters(PATIENT);
   return { registers, stop: async () => await registers[Symbol.asyncDispose]() };
 }
 
 describe.each([
   ['registers in memory', inMemory],
-  ['a real cluster', () => startTestCluster(OPTIONS)],
+  ['a real cluster', () => startTestCluster(PATIENT)],
 ])('%s', (_, start) => {
   let registers: TestRegisters;
   let stop: () => Promise<void>;
@@ -163,7 +159,7 @@ describe.each([
     expect(await registers.read('gone.1')).toBe(1);
     const waited = errorOf(registers.waitFor('gone.2'));
     expect(await registers.retire('gone')).toEqual({ isNew: true });
-    await expect.poll(() => registers.retire('gone'), OPTIONS_OF_POLL).toEqual({ isNew: false });
+    await expect.poll(() => registers.retire('gone')).toEqual({ isNew: false });
     const typed = registers.typed('gone', z.number());
     const calls = [registers.write('gone.2', 2), typed.write('gone.2', 2), registers.read('gone.2'), waited];
     for (const error of await Promise.all(calls.map(retirementOf))) expect(error).toEqual(new RetiredError('gone.2'));
@@ -181,7 +177,7 @@ describe.each([
       for await (const { name } of registers.decisions({ pattern: 'kept.>' })) return name;
       return undefined;
     };
-    await expect.poll(first, OPTIONS_OF_POLL).toBe('kept.3');
+    await expect.poll(first).toBe('kept.3');
   });
 
   test('marks retire numbers and times before them, and none may be in the future', async () => {
@@ -194,7 +190,7 @@ describe.each([
       examples: ['marks.2020-01-02', 'marks.2021-01-01'],
     });
     const refusal = () => errorOf(registers.retire('marks', { before: '2999-01-01' }));
-    await expect.poll(refusal, OPTIONS_OF_POLL).toMatchObject({ status: 400 });
+    await expect.poll(refusal).toMatchObject({ status: 400 });
     await registers.retire('marks', { keep: '7d' });
     expect(await retirementOf(registers.write('marks.2022-01-01', 1))).toBeInstanceOf(RetiredError);
     expect(namesOf(await take(registers.list('marks.>')))).toEqual(['marks.2', 'marks.other']);
@@ -215,7 +211,8 @@ describe.each([
 
   test('a thousand names are retired at once', async () => {
     const names = Array.from({ length: 1_000 }, (_, index) => `people.${index}`);
-    await Promise.all(names.map((name) => registers.retire(name)));
+    // All wait for each other, so the last one needs the time of the whole test.
+    await Promise.all(names.map((name) => registers.retire(name, { timeoutMs: 180_000 })));
     const outcomes = await take(registers.readMany([...names, 'people.1000']));
     expect(outcomes.filter((one) => one.outcome === 'failed' && RetiredError.is(one.error))).toHaveLength(1_000);
     expect(outcomes.at(-1)).toMatchObject({ outcome: 'empty' });

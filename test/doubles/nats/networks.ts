@@ -16,7 +16,8 @@ export type Network = <Result>(work: (connect: Connect) => Promise<Result>) => P
 const HOUR_MS = 3_600_000;
 
 export function realNetwork(url: string): Network {
-  return (work) => work(() => connect({ servers: url, reconnectTimeWait: 1, reconnectJitter: 0 }));
+  return (work) =>
+    work(() => connect({ servers: url, reconnectTimeWait: 1, reconnectJitter: 0, maxReconnectAttempts: -1 }));
 }
 
 export function memoryNetwork(broker = new Broker(inLaterTurn)): Network {

@@ -8,12 +8,14 @@ import { PeerCodec } from '../../../src/nats/peer-codec.ts';
 import { createNode, initStore, type SteleNode } from '../../../src/node/index.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
+import { unhurried } from '../../support/patient.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
-import { rawRead, rawWrite, settleWrite } from '../../support/raw.ts';
+import { rawRead, rawWrite, settleRead, settleWrite } from '../../support/raw.ts';
 
 let directory: string;
 let server: NatsServer;
 let connection: NatsConnection;
+let client: NatsConnection;
 let node: SteleNode;
 let events: MemberEvent[];
 
@@ -23,6 +25,7 @@ beforeEach(async () => {
   await initStore({ dataDir: directory, member: 'n1', members: ['n1'] });
   server = await startNatsServer();
   connection = await connect({ servers: server.url });
+  client = unhurried(connection);
   node = await createNode({ nats: connection, dataDir: directory });
   events = [];
   node.subscribe((event) => events.push(event));
@@ -36,20 +39,20 @@ afterEach(async () => {
 });
 
 test('an embedded member serves over the connection that it was given, and leaves it open', async () => {
-  expect(await settleWrite(connection, 'embedded.1', 'v', 'op')).toMatchObject({ outcome: 'won' });
+  expect(await settleWrite(client, 'embedded.1', 'v', 'op')).toMatchObject({ outcome: 'won' });
   await node.drain();
   expect(connection.isClosed()).toBe(false);
   expect(await rawRead(connection, 'embedded.1')).toMatchObject({ outcome: 'silence' });
 });
 
 test('a retry whose first try won, and whose answer was lost, is told that it won (libkv #186)', async () => {
-  expect(await settleWrite(connection, 'embedded.2', 'v', 'op')).toMatchObject({ outcome: 'won' });
-  expect(await rawWrite(connection, 'embedded.2', 'v', 'op')).toMatchObject({ outcome: 'won', value: 'v' });
+  expect(await settleWrite(client, 'embedded.2', 'v', 'op')).toMatchObject({ outcome: 'won' });
+  expect(await rawWrite(client, 'embedded.2', 'v', 'op')).toMatchObject({ outcome: 'won', value: 'v' });
 });
 
 test('an operation id that comes back with another value is another operation, and loses', async () => {
-  await settleWrite(connection, 'embedded.3', 'v', 'op');
-  expect(await rawWrite(connection, 'embedded.3', 'w', 'op')).toMatchObject({
+  await settleWrite(client, 'embedded.3', 'v', 'op');
+  expect(await rawWrite(client, 'embedded.3', 'w', 'op')).toMatchObject({
     outcome: 'lost',
     value: 'v',
     code: '422',
@@ -67,7 +70,7 @@ test('garbage on the members’ own subjects is dropped and told of; the next go
     }
   }
   await connection.flush();
-  expect(await settleWrite(connection, 'embedded.4', 'v', 'op')).toMatchObject({ outcome: 'won' });
+  expect(await settleWrite(client, 'embedded.4', 'v', 'op')).toMatchObject({ outcome: 'won' });
   expect(events.filter(({ type }) => type === 'trouble').length).toBeGreaterThan(0);
 });
 
@@ -87,7 +90,7 @@ test('a hello and votes of a process that is not in the membership count for not
   send({ type: 'open', sender, opening: { ballot: ballotOf(0, 'n9'), number: 1, writes, chosen: [] }, awaited: [] });
   await connection.flush();
   await expect.poll(() => events).toContainEqual({ type: 'peer-refused', member: 'n9', refusal: 'not-a-member' });
-  expect(await settleWrite(connection, 'embedded.5', 'v', 'op')).toMatchObject({ outcome: 'won' });
+  expect(await settleWrite(client, 'embedded.5', 'v', 'op')).toMatchObject({ outcome: 'won' });
 });
 
 test('a setting that is no setting, or no number above 0, is refused before anything is opened', async () => {
@@ -103,40 +106,43 @@ test('a setting that is no setting, or no number above 0, is refused before anyt
 test('past its bound it refuses with 429, nothing was started, and the next request works', async () => {
   await node.drain();
   node = await createNode({ nats: connection, dataDir: directory, settings: { pendingOperationsMax: 2 } });
-  await settleWrite(connection, 'warm-up', 'v', 'op');
+  await settleWrite(client, 'warm-up', 'v', 'op');
   const names = Array.from({ length: 20 }, (_, index) => `crowd.${index}`);
-  const answers = await Promise.all(names.map((name) => rawWrite(connection, name, 'v')));
+  const answers = await Promise.all(names.map((name) => rawWrite(client, name, 'v')));
   expect(answers.filter(({ outcome }) => outcome === 'won').length).toBeGreaterThan(0);
   const refused = names.filter((_, index) => answers[index]?.outcome === 'refused');
   expect(refused.length).toBeGreaterThan(0);
   for (const [index, name] of names.entries()) {
     if (!refused.includes(name)) continue;
     expect(answers[index]?.code).toBe('429');
-    expect(await rawRead(connection, name)).toMatchObject({ outcome: 'empty' });
+    expect(await rawRead(client, name)).toMatchObject({ outcome: 'empty' });
   }
-  expect(await rawWrite(connection, 'crowd.after', 'v')).toMatchObject({ outcome: 'won' });
+  expect(await rawWrite(client, 'crowd.after', 'v')).toMatchObject({ outcome: 'won' });
 });
 
 test('a write that is still waiting for its turn when its time is up is refused with 429: nothing was started', async () => {
   await node.drain();
   const settings = { batchRegistersMax: 1, fullBatchesInFlightMax: 1, operationTimeoutMs: 40 };
   node = await createNode({ nats: connection, dataDir: directory, settings });
-  await settleWrite(connection, 'warm-up', 'v', 'op');
+  await settleWrite(client, 'warm-up', 'v', 'op');
   const names = Array.from({ length: 2_000 }, (_, index) => `late.${index}`);
-  const answers = await Promise.all(names.map((name) => rawWrite(connection, name, 'v')));
+  const answers = await Promise.all(names.map((name) => rawWrite(client, name, 'v')));
   const refused = names.filter((_, index) => answers[index]?.outcome === 'refused');
   expect(refused.length).toBeGreaterThan(0);
+  // A read may need more time than this member gives it.
+  await node.drain();
+  node = await createNode({ nats: connection, dataDir: directory });
   for (const name of refused.slice(-100)) {
     expect(answers[names.indexOf(name)]).toMatchObject({ code: '429' });
-    expect(await rawRead(connection, name)).toMatchObject({ outcome: 'empty' });
+    expect(await settleRead(client, name)).toMatchObject({ outcome: 'empty' });
   }
 });
 
 test('many writers of one register are each an operation of their own: they too are bounded', async () => {
   await node.drain();
   node = await createNode({ nats: connection, dataDir: directory, settings: { pendingOperationsMax: 2 } });
-  await settleWrite(connection, 'warm-up', 'v', 'op');
-  const answers = await Promise.all(Array.from({ length: 20 }, () => rawWrite(connection, 'crowded', 'v')));
+  await settleWrite(client, 'warm-up', 'v', 'op');
+  const answers = await Promise.all(Array.from({ length: 20 }, () => rawWrite(client, 'crowded', 'v')));
   expect(answers.filter(({ outcome }) => outcome === 'won')).toHaveLength(1);
   expect(answers.some(({ code }) => code === '429')).toBe(true);
 });

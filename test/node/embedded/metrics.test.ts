@@ -6,6 +6,7 @@ import { createRegisters } from '../../../src/index.ts';
 import type { SteleNode } from '../../../src/node/index.ts';
 import { namesIn, seriesIn } from '../../observe/series.ts';
 import { Embedding } from '../../support/embedding.ts';
+import { PATIENT } from '../../support/patient.ts';
 import { need } from '../../support/programs.ts';
 
 let embedding: Embedding;
@@ -15,7 +16,7 @@ beforeAll(async () => {
   embedding = await Embedding.begin();
   const connection = await embedding.connect();
   ({ node } = await embedding.node(connection));
-  const registers = createRegisters(await embedding.connect());
+  const registers = createRegisters(await embedding.connect(), PATIENT);
   // One alone is sent in a message of its own, and those together in a batch.
   await registers.write('metrics.alone', 1);
   await registers.write('metrics.alone', 2);

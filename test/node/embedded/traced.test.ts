@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../../src/index.ts';
 import { createDecisionsStream, jetStreamConfig } from '../../support/decisions-stream.ts';
 import { Embedding } from '../../support/embedding.ts';
+import { PATIENT } from '../../support/patient.ts';
 import { runTraced, SPAN } from '../../support/traced.ts';
 
 await runTraced('node/embedded/create-node.test.ts');
@@ -14,7 +15,7 @@ test('the stream of decisions has what a member publishes, with what an agent ap
   const client = await embedding.connect();
   await createDecisionsStream(client);
   await embedding.node(await embedding.connect());
-  const registers = createRegisters(client);
+  const registers = createRegisters(client, PATIENT);
   const names = ['orders.1', 'orders.2', 'orders.3'];
   await Promise.all(names.map((name) => registers.write(name, name)));
   const seen: unknown[] = [];
