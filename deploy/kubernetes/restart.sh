@@ -1,11 +1,11 @@
 #!/bin/sh
-# Restarts the pods of a StatefulSet with its present template, and never takes down a majority:
+# Restarts the pods of a StatefulSet with its present template, and never takes down a ready majority:
 #
 #   sh restart.sh         # the members
 #   sh restart.sh nats    # the NATS servers of ../nats/kubernetes.yaml
 #
 # It evicts the pods. The disruption budget refuses to evict a ready pod while another one is not ready, so this waits
-# for as long as that lasts. It is safe to interrupt.
+# for as long as that lasts. Pods that are not ready are replaced at once. It is safe to interrupt.
 set -eu
 name=${1:-stele}
 field() { kubectl get "statefulset/$name" --output "jsonpath={$1}"; }

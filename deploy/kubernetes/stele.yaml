@@ -108,6 +108,8 @@ metadata:
   name: stele
 spec:
   maxUnavailable: 1
+  # By default, pods that are not ready cannot be evicted once two are, so a wrong setting could never be corrected.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: stele }
 ---

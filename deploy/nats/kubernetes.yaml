@@ -63,6 +63,8 @@ metadata:
   name: nats
 spec:
   maxUnavailable: 1
+  # As for the members: pods that are not ready can always be replaced.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: nats }
 ---

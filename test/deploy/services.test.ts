@@ -107,7 +107,8 @@ test.each([
     { topologyKey: 'kubernetes.io/hostname', labelSelector },
   ]);
   expect(spec.updateStrategy).toEqual({ type: 'OnDelete' });
-  expect(own.spec).toEqual({ maxUnavailable: 1, selector: labelSelector });
+  // Without that policy, the budget refuses to evict pods that a wrong setting has left unready.
+  expect(own.spec).toEqual({ maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow', selector: labelSelector });
 });
 
 test('JetStream keeps the stream on a volume, one for each server', () => {
