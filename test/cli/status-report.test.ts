@@ -66,6 +66,8 @@ test('a member that does not answer is down, as the one that heard it last tells
     registers: null,
     lag: null,
     pending: null,
+    takesWrites: null,
+    oneRoundTrip: null,
     note: 'last heard by n1 14 s ago: it is down, or has lost NATS',
   });
   expect(tableOf(report)).toContain(
@@ -87,6 +89,18 @@ test('one of three is no quorum, and the last line says how many are needed', ()
 test('a member that takes the writes in place of the home says so', () => {
   const report = reportOf([answer('n2', { takesWrites: true, peers: [heard('n1', 9_000), heard('n3', 100)] })]);
   expect(report.members[1]?.note).toContain('takes the writes for n1, the home');
+});
+
+test('the note that scripts compare leaves the round trips to a field, and the table shows them', () => {
+  const standIn = answer('n2', { takesWrites: true, oneRoundTrip: false, peers: [heard('n1', 9_000)] });
+  const report = reportOf([answer('n1', { oneRoundTrip: true }), standIn, answer('n3')]);
+  expect(report.members).toMatchObject([
+    { note: 'takes the writes', takesWrites: true, oneRoundTrip: true },
+    { note: 'takes the writes for n1, the home; does not hear n1', takesWrites: true, oneRoundTrip: false },
+    { note: '', takesWrites: false, oneRoundTrip: null },
+  ]);
+  expect(tableOf(report)).toContain('takes the writes, in one round trip\n');
+  expect(tableOf(report)).toContain('takes the writes for n1, the home, in two round trips; does not hear n1\n');
 });
 
 test('members that answer and do not serve make no quorum', () => {

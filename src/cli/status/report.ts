@@ -27,9 +27,12 @@ export interface MemberRow {
   readonly pending: number | null;
   /**
    * For a member that answered: whether it takes the writes, and which members it does not hear. Otherwise what the
-   * others report about it.
+   * others report about it. Scripts compare it, so new facts get fields of their own.
    */
   readonly note: string;
+  readonly takesWrites: boolean | null;
+  /** Whether its writes take one round trip. Null unless it takes the writes, and for releases before 0.2.0. */
+  readonly oneRoundTrip: boolean | null;
 }
 
 export interface ClusterReport {
@@ -187,6 +190,8 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     lag,
     pending,
     note: notes.join('; '),
+    takesWrites,
+    oneRoundTrip: takesWrites ? (status.oneRoundTrip ?? null) : null,
   };
 }
 
@@ -198,14 +203,19 @@ function retirementNotes({ retirement }: ServiceStatus): string[] {
   ];
 }
 
-function chargeNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
-  const charge = member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
-  // Releases before 0.2.0 do not say.
-  return oneRoundTrip === undefined ? charge : `${charge}, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
+function chargeNote({ member, members: [home] }: ServiceStatus): string {
+  return member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
+}
+
+/** Returns the note as the table shows it, with the round trips of the member that takes the writes. */
+export function noteInTable({ note, oneRoundTrip }: MemberRow): string {
+  if (oneRoundTrip === null) return note;
+  return note.replace(/takes the writes[^;]*/, `$&, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`);
 }
 
 function rowOfSilent(member: MemberId, answers: readonly ServiceStatus[]): MemberRow {
-  const row = { member, state: 'down', version: null, registers: null, lag: null, pending: null } as const;
+  const unknown = { version: null, registers: null, lag: null, pending: null, takesWrites: null, oneRoundTrip: null };
+  const row = { member, state: 'down', ...unknown } as const;
   const [last] = answers
     .flatMap(({ member: by, peers }) =>
       peers.flatMap(({ silentMs, ...peer }) =>
