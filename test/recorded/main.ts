@@ -1,28 +1,34 @@
 import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { createRegisters } from '../../src/client/index.ts';
-import { openStore } from '../../src/store/open.ts';
-import { SCHEMA_VERSION } from '../../src/store/sqlite/schema.ts';
+import { storeFileOf } from '../../src/store/files.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
-import { MAIN } from '../support/command.ts';
 import { type Recorded, showStates } from './states.ts';
 
 /*
- * Records the stores and a backup of three members of this version, for the versions to come: `npm run build`, and then
- * `node --import tsx test/recorded/main.ts`. It replaces the recording of this schema, and leaves those of earlier ones.
+ * Records the stores and a backup of three members of a built checkout, by default this one, for the versions to come:
+ * `node --import tsx test/recorded/main.ts [checkout]`. It replaces the recording of the schema that these stores have.
  */
 
 const run = promisify(execFile);
-const folder = join(import.meta.dirname, `schema-${SCHEMA_VERSION}`);
 const MEMBERS = ['n1', 'n2', 'n3'];
+/** The place of `PRAGMA user_version` in the header of a file of SQLite. */
+const USER_VERSION_OFFSET = 60;
+const dist = join(resolve(process.argv[2] ?? join(import.meta.dirname, '../..')), 'dist');
+const main = join(dist, 'cli/main.js');
+const load = (file: string) => import(pathToFileURL(join(dist, file)).href);
+const { createRegisters }: typeof import('../../src/index.ts') = await load('index.js');
+const { runIdempotent }: typeof import('../../src/recipes/index.ts') = await load('recipes/index.js');
+const { openStore }: typeof import('../../src/store/open.ts') = await load('store/open.js');
 
-const cluster = await startCluster();
+const cluster = await startCluster({ main });
 try {
   await cluster.ready();
-  const registers = createRegisters(cluster.connection, { timeoutMs: 5_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   await registers.write('orders.17', { owner: 'alice' }, { opId: 'op-1' });
   await registers.write('orders.18', 'bob');
   await registers.write('empty.bytes', new Uint8Array(0));
@@ -30,15 +36,24 @@ try {
     'all.bytes',
     Uint8Array.from({ length: 256 }, (_, byte) => byte),
   );
-  await mkdir(folder, { recursive: true });
-  await rm(join(folder, 'n1.backup'), { force: true });
-  await run(process.execPath, [MAIN, 'backup', join(folder, 'n1.backup'), '--member', 'n1', '--nats', cluster.url]);
+  await runIdempotent(registers, { scope: 'payments', caller: 'ada', key: 'key-1', payload: 5 }, () => 'paid');
+  for (const name of ['people.7.address', 'log.1', 'log.2']) await registers.write(name, `value of ${name}`);
+  await registers.retire('people.7');
+  await registers.retire('log', { before: 2 });
+  await registers.retire('events', { keep: '30d' });
+  const isErased = async () =>
+    (await cluster.ready()).every(
+      ({ retirement }) => retirement?.rules === 3 && retirement.erasedEntries === retirement.entries,
+    );
+  while (!(await isErased())) await sleep(100);
+  const backup = cluster.dataDir('n1.backup');
+  await run(process.execPath, [main, 'backup', backup, '--member', 'n1', '--nats', cluster.url]);
 
   // Only the home accepts this one, and the others choose another value for it.
   await stop(cluster, ['n2', 'n3']);
   await writeInVain(cluster, 'contested', 'of n1');
   await stop(cluster, ['n1']);
-  for (const member of ['n2', 'n3']) cluster.start(member);
+  for (const member of ['n2', 'n3']) cluster.start(member, undefined, [], main);
   await cluster.ready(['n2', 'n3']);
   await registers.write('contested', 'of the others');
   await registers.write('by.a.stand-in', 'carol');
@@ -48,6 +63,10 @@ try {
   await writeInVain(cluster, 'promised', 'never');
   await cluster.kill('n2');
 
+  const schema = (await readFile(storeFileOf(cluster.dataDir('n1')))).readUInt32BE(USER_VERSION_OFFSET);
+  const folder = join(import.meta.dirname, `schema-${schema}`);
+  await mkdir(folder, { recursive: true });
+  await copyFile(backup, join(folder, 'n1.backup'));
   await run('tar', ['-C', join(cluster.dataDir('n1'), '..'), '-czf', join(folder, 'members.tar.gz'), ...MEMBERS]);
   const states: Recorded = {};
   for (const member of MEMBERS) states[member] = await statesOf(cluster.dataDir(member));
@@ -62,7 +81,7 @@ async function stop({ process: processOf }: Cluster, members: readonly string[])
 }
 
 async function writeInVain({ connection }: Cluster, name: string, value: string): Promise<void> {
-  const reply = await connection.request(`register.write.${name}`, value, { timeout: 5_000 });
+  const reply = await connection.request(`register.write.${name}`, value, { timeout: 60_000 });
   if (reply.headers?.get('Register-Outcome') !== 'unknown') throw new Error(`The write of ${name} should end unknown`);
 }
 

@@ -7,10 +7,13 @@ import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { afterEach, describe, expect, test } from 'vitest';
 import { summaryOf } from '../../src/cli/backup/backup-file.ts';
-import { createRegisters } from '../../src/client/index.ts';
+import { createRegisters, RetiredError } from '../../src/index.ts';
 import { createNode } from '../../src/node/index.ts';
+import { runIdempotent } from '../../src/recipes/index.ts';
 import { openStore } from '../../src/store/open.ts';
 import { SCHEMA_VERSION } from '../../src/store/sqlite/schema.ts';
+import { run, temporaryDirectory } from '../cli/support.ts';
+import { withStore } from '../store/world.ts';
 import { LASTING } from '../support/embedding.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { Undo } from '../support/undo.ts';
@@ -20,6 +23,10 @@ import { type Recorded, showStates } from './states.ts';
 const schemas = readdirSync(import.meta.dirname).filter((name) => name.startsWith('schema-'));
 /** These are of releases that could not make a backup. */
 const WITHOUT_BACKUP = ['schema-2', 'schema-3-first'];
+/** These also have rules of retirement, and the result of an idempotent call. */
+const WITH_RULES = ['schema-6', 'schema-7'];
+/** A time mark takes this for a ULID of 1970, unless it is strict. */
+const PADDED = `events.${'17'.padStart(26, '0')}`;
 
 test('each schema that was ever released has its recording', () => {
   for (let schema = 2; schema <= SCHEMA_VERSION; schema += 1) expect(schemas).toContain(`schema-${schema}`);
@@ -71,9 +78,41 @@ describe.each(schemas)('the recorded stores of %s', (schema) => {
     expect((await registers.write('contested', 'again')).outcome).toBe('lost');
     expect((await registers.write('promised', 'now')).outcome).toBe('won');
     expect(await registers.read('promised')).toBe('now');
+    if (!WITH_RULES.includes(schema)) return;
+    for (const name of ['people.7.address', 'log.1', 'events.2020-01-01']) {
+      await expect(registers.read(name)).rejects.toThrow(RetiredError);
+    }
+    expect(await registers.read('log.2')).toBe('value of log.2');
+    expect(await registers.read(PADDED).catch(RetiredError.is.bind(RetiredError))).toBe(
+      schema === 'schema-6' || undefined,
+    );
+    const call = { scope: 'payments', caller: 'ada', key: 'key-1', payload: 5 };
+    expect(await runIdempotent(registers, call, () => 'paid again')).toMatchObject({ result: 'paid' });
   });
 
   test.skipIf(WITHOUT_BACKUP.includes(schema))('have a backup that is read to its last byte', async () => {
-    expect(await summaryOf(join(folder, 'n1.backup'))).toMatchObject({ member: 'n1', states: 4 });
+    const states = WITH_RULES.includes(schema) ? 7 : 4;
+    expect(await summaryOf(join(folder, 'n1.backup'))).toMatchObject({ member: 'n1', states });
+  });
+
+  test.runIf(WITH_RULES.includes(schema))('have a backup that is restored with its rules', async () => {
+    const dataDir = join(await temporaryDirectory(), 'a1');
+    const restored = await run([
+      'restore',
+      join(folder, 'n1.backup'),
+      '--id',
+      'a1',
+      '--members',
+      'a1',
+      '--data',
+      dataDir,
+    ]);
+    expect(restored).toMatchObject({ code: 0 });
+    await withStore(dataDir, async (store) => {
+      const retired = ['people.7.address', 'log.1', 'log.2', PADDED].map((name) => store.retired.covers(name));
+      expect(retired).toEqual([true, true, false, schema === 'schema-6']);
+      expect([...store.retired.keeps]).toEqual([['events', 30 * 86_400_000]]);
+      expect((await showStates(store))['log.2']).toMatchObject({ base64: btoa('"value of log.2"') });
+    });
   });
 });

@@ -17,6 +17,7 @@ const PROGRAMS = [
   'types-60744a5',
   'types-fa7fa9c',
   'types-38a8a40',
+  'service-78b7f9b',
 ];
 
 let project: Project;
