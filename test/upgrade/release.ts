@@ -19,16 +19,25 @@ export async function commitIn(history: string): Promise<string | undefined> {
 }
 
 /**
- * Compiles an earlier release from the history, on the packages of this one.
+ * Compiles an earlier release from the history.
  * @returns its folder, with the command line in `dist/cli/main.js`; the caller removes it.
  */
 export async function buildRelease(commit: string): Promise<string> {
+  const folder = await checkOut(commit);
+  await compile(folder);
+  return folder;
+}
+
+/**
+ * Copies the sources of an earlier release from the history, and gives them the packages of this one.
+ * @returns their folder; the caller removes it.
+ */
+export async function checkOut(commit: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'stele-release-'));
   const archive = join(folder, 'source.tar');
   await run('git', ['archive', '--output', archive, commit, ...SOURCES], { cwd: ROOT });
   await run('tar', ['-xf', archive, '-C', folder]);
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  await compile(folder);
   return folder;
 }
 

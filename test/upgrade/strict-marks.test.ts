@@ -69,6 +69,16 @@ test.skipIf(EARLIER === undefined)(
     expect(await stele(earlier, 'export')).toMatchObject({ stdout: '', stderr: refusal });
     const { stdout: exported } = await stele(MAIN, 'export strict.>');
     expect(await stele(earlier, 'import - --yes', exported)).toMatchObject({ code: 2 });
+    expect(await stele(earlier, 'retired')).toMatchObject({ code: 3, stdout: '', stderr: refusal });
+    const [backup, restored, observer] = [cluster.dataDir('backup'), cluster.dataDir('a1'), cluster.dataDir('o1')];
+    const plain = (main: string, line: string) => startScript(main, line.split(' '), { STELE_NATS: cluster.url }).ended;
+    expect(await plain(earlier, `backup ${backup} --member n1`)).toMatchObject({ code: 0 });
+    const restore = `restore ${backup} --id a1 --members a1 --data ${restored}`;
+    expect(await plain(earlier, restore)).toMatchObject({ code: 1, stderr: refusal });
+    expect(await plain(MAIN, restore)).toMatchObject({ code: 0 });
+    await expect.poll(() => plain(earlier, `init --learner --id o1 --data ${observer}`)).toMatchObject({ code: 0 });
+    const stopped = cluster.start('o1', observer, ['--observer'], earlier);
+    expect([await exitOf(stopped), stopped.log()]).toEqual([1, refusal]);
     await stop('n2');
     const refused = cluster.start('n2', undefined, [], earlier);
     expect(await exitOf(refused)).toBe(4);
