@@ -1,0 +1,27 @@
+/** The commit of the last release. After a release, name it here, and empty the exceptions. */
+export const LAST_RELEASE = 'fe0aa27';
+
+/**
+ * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed under
+ * "Exceptions" in docs/UPGRADES.md. One that no longer occurs fails the test.
+ */
+export const EXCEPTIONS = {
+  types: [],
+  usage: [],
+  output: [
+    // The note has the text of 0.1 again.
+    /^stele status.*\.note was "takes the writes, in one round trip/,
+    // Corrected: a name that is not retired was called erased.
+    /^stele retired logs\.5: lines\.0\.isErased was true/,
+    // Corrected: JetStream's files keep the values that a mark has passed.
+    /^stele retired: lines\.0\.(isErased was true|stream\.state was "erased", is "removed")/,
+  ],
+} satisfies Record<string, readonly RegExp[]>;
+
+/** Returns the breaks that no exception covers, and the exceptions that cover none. */
+export function unexpected(breaks: readonly string[], exceptions: readonly RegExp[]): string[] {
+  return [
+    ...breaks.filter((found) => !exceptions.some((exception) => exception.test(found))),
+    ...exceptions.flatMap((exception) => (breaks.some((found) => exception.test(found)) ? [] : `unused: ${exception}`)),
+  ];
+}
