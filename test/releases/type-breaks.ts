@@ -139,12 +139,13 @@ class Comparison {
     const [sources = [], targets = []] = (use === 'gets' ? [now, old] : [old, now]).map((type) =>
       type.isUnion() ? type.types : [type],
     );
+    const compare = (source: ts.Type, target: ts.Type) =>
+      use === 'gets' ? this.#compare(target, source, use, path) : this.#compare(source, target, use, path);
     return sources.flatMap((source) => {
       if (source.flags & ts.TypeFlags.Never) return [];
       let closest: string[] | undefined;
       for (const target of targets) {
-        const breaks =
-          use === 'gets' ? this.#compare(target, source, use, path) : this.#compare(source, target, use, path);
+        const breaks = compare(source, target);
         if (breaks.length === 0) return [];
         const isComparable = hasMembers(source) && hasMembers(target);
         if (isComparable && breaks.length < (closest?.length ?? Infinity)) closest = breaks;

@@ -19,7 +19,7 @@ export const withoutFloor = (settings: Omit<Settings, 'homeAwayMs'>): Settings =
 const registers = createRegisters(nats, { timeoutMs: 60_000 });
 for (const name of ['log.1', 'log.2', 'users.17.address']) await registers.write(name, name.length);
 const retired: RetireOutcome[] = [await registers.retire('users.17'), await registers.retire('log', { before: 2 })];
-console.log(retired.map(({ outcome }) => outcome));
+console.log(retired.map(({ isNew }) => isNew));
 console.log(await registers.read('log.1').catch((error: unknown) => RetiredError.is(error) && error.register));
 for await (const { name, value } of registers.list('>', { values: true, limit: 5 })) console.log(name, value);
 
