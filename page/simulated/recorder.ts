@@ -29,7 +29,7 @@ const STAGES: Record<MemberState | 'down' | 'paused', MemberStage> = {
 };
 
 /** Writes down what it is told of a simulated run, as the events of a recording. */
-export class Recorder implements Witness {
+export class RunRecorder implements Witness {
   readonly #options: RecorderOptions;
   readonly #wording = new Wording();
   readonly #chosen = new Set<string>();

@@ -4,7 +4,7 @@ import { Timeline } from '../../test/simulation/timeline.ts';
 import type { NewWitness } from '../../test/simulation/witness.ts';
 import type { RecordedEvent, Recording } from '../recording.ts';
 import { MISTAKES, type PlantedMistake } from './mistakes.ts';
-import { Recorder } from './recorder.ts';
+import { RunRecorder } from './recorder.ts';
 import type { Scenario } from './scenario.ts';
 import { SCENARIOS } from './scenarios.ts';
 import { Stage } from './stage.ts';
@@ -70,7 +70,7 @@ class Play {
     this.#scenario = scenario;
     this.#mistake = mistake;
     const onEvent = (event: RecordedEvent) => this.#onEvent(event);
-    const newWitness: NewWitness = ({ votes }) => new Recorder({ votes, now: () => this.#nowMs, onEvent });
+    const newWitness: NewWitness = ({ votes }) => new RunRecorder({ votes, now: () => this.#nowMs, onEvent });
     this.#stage = new Stage(seed, this.#timeline, mistake ?? {}, newWitness);
     this.members = this.#stage.members;
   }

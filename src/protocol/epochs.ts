@@ -7,11 +7,11 @@ import { type Accepted, isOfEpochs, type Proposal, type RegisterState, sameAccep
 
 /*
  * Members change from one epoch to the next. A majority seals the old epoch, which ends its votes. The register of the
- * next epoch chooses the new members, by Paxos among the old ones. A new member takes over what the sealed stores hold,
+ * next epoch chooses the new members, by Paxos among the old ones. A new member copies what the sealed stores hold,
  * as decided, and only then votes in the new epoch. docs/PROTOCOL.md has the proof.
  */
 
-/** The epoch of a learner: a store that has no vote yet, and takes over what the members hold until they name it. */
+/** The epoch of a learner: a store that has no vote yet, and copies what the members hold until they name it. */
 export const NO_EPOCH = -1;
 
 /** Stands for the store of a member that nobody has heard of since it had a vote. No store has this id. */
@@ -81,7 +81,7 @@ const USUAL_LAG_COMMITS = 1_024;
 const AROUND_BYTES = 128;
 const NO_PROPOSAL: Proposal = { opId: '', value: new Uint8Array() };
 
-/** Makes a sealed acceptor take over the state that a member of the next epoch holds. Members never send it. */
+/** Makes a sealed acceptor adopt the state that a member of the next epoch holds. Members never send it. */
 export interface Adopt {
   readonly type: 'adopt';
   readonly name: string;
@@ -220,7 +220,7 @@ export function carryoverParts<One extends { readonly name: string; readonly acc
 
 /**
  * Returns the state with which a store that was not among the sealed ones begins the next epoch. What it accepted
- * before may not have been chosen, so it takes over what a member of that epoch holds. It has voted on nothing there
+ * before may not have been chosen, so it adopts what a member of that epoch holds. It has voted on nothing there
  * yet, so this is as if it received the accept request late. An old promise stays: it can only refuse more.
  */
 export function adopted(own: RegisterState, held: Held): RegisterState {

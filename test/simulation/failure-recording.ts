@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Recorder } from '../../page/simulated/recorder.ts';
+import { RunRecorder } from '../../page/simulated/recorder.ts';
 import { buildPage } from '../../scripts/build-page.ts';
 import { type RecordedEvent, type RecordingHeader, trimmed } from '../../src/formats/recording.ts';
 import type { Violation } from './history/history.ts';
@@ -39,7 +39,7 @@ async function recordFailure({ options, violations }: Run, mistake: Mistake = {}
   const events: RecordedEvent[] = [];
   await simulate(options, mistake, ({ timeline, votes }) => {
     const onEvent = (event: RecordedEvent) => events.push(event);
-    return new Recorder({ votes, now: () => timeline.nowMs, onEvent });
+    return new RunRecorder({ votes, now: () => timeline.nowMs, onEvent });
   });
   const end = events.findIndex((event) => event.type === 'violated' && event.property === first.property);
   const kept = about(first, events.slice(0, end + 1));
