@@ -1,0 +1,24 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from './page.ts';
+
+const page = readFileSync(join(ROOT, 'docs/ARCHITECTURE.md'), 'utf8');
+
+test('each source file that ARCHITECTURE names exists', () => {
+  const paths = Array.from(page.matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g), ([, path = '']) => path);
+  expect(paths).toContain('core/learner.ts');
+  expect(paths.filter((path) => !existsSync(join(ROOT, 'src', path)))).toEqual([]);
+});
+
+test('each mechanism that tunes itself names a benchmark or a test that exists', () => {
+  const [, table = ''] = page.split('| needed by |');
+  const rows = table.split('\n').filter((line) => line.startsWith('| `'));
+  const lacksProof = (row: string) => {
+    const [, file, title = ''] = /`(\S+\.test\.ts)`: "(.+)" \|$/.exec(row) ?? [];
+    if (file === undefined) return !row.includes('| `bench:');
+    return !readFileSync(join(ROOT, 'test', file), 'utf8').includes(title);
+  };
+  expect(rows.length).toBeGreaterThan(0);
+  expect(rows.filter(lacksProof)).toEqual([]);
+});
