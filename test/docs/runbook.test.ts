@@ -64,8 +64,9 @@ test('every entry of the runbook says what to do, step by step, and first of all
     return first.startsWith('**Data at risk.**') ? [heading] : [];
   });
   expect(atRisk.toSorted()).toEqual([
-    'A rule is broken',
+    'A mark is stuck',
     'All members come from snapshots',
+    'An invariant is broken',
     'Members hold different decisions',
     'Most members are lost',
     'Two clusters on one prefix',

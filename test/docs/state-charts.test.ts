@@ -10,6 +10,6 @@ test('every event that the state charts draw is named by code outside the machin
     .filter((path) => /^(core|members|node)\/.*(?<!-machine)\.ts$/.test(path))
     .map((path) => read(`src/${path}`))
     .join('\n');
-  expect(drawn).toContain('MAJORITY_SEALED');
+  expect(drawn).toContain('LATER_EPOCH');
   expect([...drawn].filter((event) => !senders.includes(`'${event}'`))).toEqual([]);
 });

@@ -14,12 +14,20 @@ const YARN_4 = 'npx --yes --package @yarnpkg/cli-dist@4 yarn';
 interface Manager {
   readonly add: string;
   readonly run?: string;
+  /** The NATS library, if it is not `nats`. */
+  readonly library?: string;
   /** The text of `.yarnrc.yml`. */
   readonly settings?: string;
 }
 
 const MANAGERS: Readonly<Record<string, Manager>> = {
   npm: { add: 'npm install ./stele.tgz' },
+  'npm, from a git URL': { add: `npm install git+file://${ROOT} nats` },
+  'npm, without a compiler': {
+    add: 'npm install --omit=optional ./stele.tgz @nats-io/transport-node',
+    run: `${ROOT}/scripts/with-newest.sh node member.mjs`,
+    library: '@nats-io/transport-node',
+  },
   pnpm: { add: 'npx --yes pnpm@latest add --allow-build=sqlite3 ./stele.tgz nats' },
   'yarn 1': { add: 'npx --yes yarn@1 add ./stele.tgz nats' },
   'yarn 4': {
@@ -33,8 +41,8 @@ const MANAGERS: Readonly<Record<string, Manager>> = {
   },
 };
 
-const MEMBER = `
-import { connect } from 'nats';
+const memberOn = (library: string) => `
+import { connect } from '${library}';
 import { createRegisters } from 'stele';
 import { createNode, initStore } from 'stele/node';
 
@@ -53,11 +61,11 @@ const run = (command: string, cwd: string) => spawnSync('sh', ['-c', command], {
 try {
   run(`npm pack --ignore-scripts --pack-destination ${directory}`, ROOT);
   const [tarball = ''] = readdirSync(directory);
-  for (const [name, { add, run: start = 'node member.mjs', settings }] of Object.entries(MANAGERS)) {
+  for (const [name, { add, run: start = 'node member.mjs', library = 'nats', settings }] of Object.entries(MANAGERS)) {
     const project = mkdtempSync(join(directory, 'project-'));
     cpSync(join(directory, tarball), join(project, 'stele.tgz'));
     writeFileSync(join(project, 'package.json'), '{ "name": "project", "version": "1.0.0" }');
-    writeFileSync(join(project, 'member.mjs'), MEMBER);
+    writeFileSync(join(project, 'member.mjs'), memberOn(library));
     if (settings !== undefined) {
       writeFileSync(join(project, '.yarnrc.yml'), settings);
       // Or it takes a project further up for its own.
