@@ -91,16 +91,18 @@ test('a member that takes the writes in place of the home says so', () => {
   expect(report.members[1]?.note).toContain('takes the writes for n1, the home');
 });
 
-test('the note that scripts compare leaves the round trips to a field, and the table shows them', () => {
+test('scripts find who takes the writes in fields, and the note keeps its text', () => {
   const standIn = answer('n2', { takesWrites: true, oneRoundTrip: false, peers: [heard('n1', 9_000)] });
   const report = reportOf([answer('n1', { oneRoundTrip: true }), standIn, answer('n3')]);
   expect(report.members).toMatchObject([
-    { note: 'takes the writes', takesWrites: true, oneRoundTrip: true },
-    { note: 'takes the writes for n1, the home; does not hear n1', takesWrites: true, oneRoundTrip: false },
+    { note: 'takes the writes, in one round trip', takesWrites: true, oneRoundTrip: true },
+    {
+      note: 'takes the writes for n1, the home, in two round trips; does not hear n1',
+      takesWrites: true,
+      oneRoundTrip: false,
+    },
     { note: '', takesWrites: false, oneRoundTrip: null },
   ]);
-  expect(tableOf(report)).toContain('takes the writes, in one round trip\n');
-  expect(tableOf(report)).toContain('takes the writes for n1, the home, in two round trips; does not hear n1\n');
 });
 
 test('members that answer and do not serve make no quorum', () => {

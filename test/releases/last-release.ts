@@ -9,8 +9,6 @@ export const EXCEPTIONS = {
   types: [],
   usage: [],
   output: [
-    // The note has the text of 0.1 again.
-    /^stele status.*\.note was "takes the writes, in one round trip/,
     // Corrected: a name that is not retired was called erased.
     /^stele retired logs\.5: lines\.0\.isErased was true/,
     // Corrected: JetStream's files keep the values that a mark has passed.

@@ -12,7 +12,7 @@ import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type NatsFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
 import type { MemberAnswer } from '../status/gather.ts';
-import { answersOf, type ClusterReport, noteInTable, reportOf, silence } from '../status/report.ts';
+import { answersOf, type ClusterReport, reportOf, silence } from '../status/report.ts';
 import { columnsOf } from '../status/table.ts';
 
 const COLUMNS = ['member', 'state', 'incarnation', 'registers', 'lag', 'pending', 'version', 'note'] as const;
@@ -21,9 +21,7 @@ const WORDS: readonly string[] = ['member', 'state', 'version', 'note'];
 /** Formats a report for people. The last line says whether there is a quorum. */
 export function tableOf(report: ClusterReport): string {
   const { cluster, prefix, floor, clash, members, retirementRules } = report;
-  const rows = members.map((row) =>
-    COLUMNS.map((name) => (name === 'note' ? noteInTable(row) : String(row[name] ?? '-'))),
-  );
+  const rows = members.map((row) => COLUMNS.map((name) => String(row[name] ?? '-')));
   return [
     `cluster ${cluster}, prefix ${prefix}${floor === null ? '' : `, floor ${floor}`}`,
     '',

@@ -203,14 +203,10 @@ function retirementNotes({ retirement }: ServiceStatus): string[] {
   ];
 }
 
-function chargeNote({ member, members: [home] }: ServiceStatus): string {
-  return member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
-}
-
-/** Returns the note as the table shows it, with the round trips of the member that takes the writes. */
-export function noteInTable({ note, oneRoundTrip }: MemberRow): string {
-  if (oneRoundTrip === null) return note;
-  return note.replace(/takes the writes[^;]*/, `$&, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`);
+function chargeNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
+  const charge = member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
+  // Releases before 0.2.0 do not say.
+  return oneRoundTrip === undefined ? charge : `${charge}, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
 }
 
 function rowOfSilent(member: MemberId, answers: readonly ServiceStatus[]): MemberRow {
