@@ -20,6 +20,8 @@ const FIRST = [
   'torture/torture',
   'simulation/controls',
   'power-cut/',
+  'releases/commands',
+  'package/runners',
   'nats-libraries/pulse',
   'explore/epochs',
   'embedded/long-lives',

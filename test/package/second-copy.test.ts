@@ -14,10 +14,12 @@ let project: Project;
 let example: string;
 beforeAll(async () => {
   project = await createProject();
-  [example = ''] = blocksOf('README.md', 'ts');
+  [example = ''] = blocksOf('README.md', 'js');
   await project.write('readme.ts', example);
-  await project.write('guide.ts', blocksOf('docs/GUIDE.md', 'ts').join('\n'));
-  await project.write('member.ts', blocksOf('docs/OPERATIONS.md', 'ts').join('\n'));
+  const guide = blocksOf('docs/GUIDE.md', 'ts');
+  const isMember = (block: string) => block.includes('createNode');
+  await project.write('guide.ts', guide.filter((block) => !isMember(block)).join('\n'));
+  await project.write('member.ts', guide.filter(isMember).join('\n'));
   await project.write('everything.ts', EVERYTHING);
 });
 afterAll(() => project.remove());

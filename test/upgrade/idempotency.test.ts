@@ -69,7 +69,6 @@ describe.skipIf(EARLIER === undefined)('idempotency keys beside release 0.2.1 (n
       ['1h', 'cart 17'],
       ['7d', uuidAt(Date.now())],
       ['15000d', '01J2HW4YRY0000000000000ABC'],
-      ['15000d', '0123456789abcdef0123456789'],
     ])('are replayed, with keep %s and the key %s', async (keep, key) => {
       const { handler, copy } = service();
       await copy(first, { keep })(key);
@@ -93,11 +92,13 @@ describe.skipIf(EARLIER === undefined)('idempotency keys beside release 0.2.1 (n
       expect(handler).toHaveBeenCalledTimes(2);
     });
 
-    test('do not run again if their time is far ahead', async () => {
+    test.each([
+      ['their time is far ahead', '1d', uuidAt(Date.UTC(2090, 0))],
+      ['a strict mark skips them', '15000d', '0123456789abcdef0123456789'],
+    ])('do not run again if %s', async (_, keep, key) => {
       const { handler, copy } = service();
-      const key = uuidAt(Date.UTC(2090, 0));
-      await copy(first, { keep: '1d' })(key);
-      expect(await summaryOf(copy(second, { keep: '1d' })(key))).toBe(second === 'now' ? 'paid' : 409);
+      await copy(first, { keep })(key);
+      expect(await summaryOf(copy(second, { keep })(key))).toBe(second === 'now' ? 'paid' : 409);
       expect(handler).toHaveBeenCalledTimes(1);
     });
   });
