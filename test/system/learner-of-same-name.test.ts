@@ -10,6 +10,7 @@ import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { run, temporaryDirectory } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { pullJournal, pullUntil } from '../support/journal.ts';
+import { PATIENT } from '../support/patient.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {
@@ -97,3 +98,22 @@ test('no learner is created while only a new store answers under the id of a mem
   expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining('No member serves yet') });
   expect(existsSync(dataDir)).toBe(false);
 });
+
+test.each([
+  { members: ['n1', 'n2'], code: 3, sentence: 'No member but n1 answers' },
+  { members: ['n1'], code: 2, sentence: 'n1 is the only member' },
+])(
+  'no learner is created if, of $members, only the member of its name answers',
+  async ({ members, code, sentence }) => {
+    const own = await startCluster({ members });
+    onTestFinished(() => own.stop());
+    await own.ready();
+    await createRegisters(own.connection, PATIENT).write('a', 1);
+    for (const other of members.slice(1)) await own.kill(other);
+    const dataDir = join(await temporaryDirectory(), 'n1');
+    const init = (id: string) => run(['init', '--learner', '--id', id, '--data', dataDir, '--nats', own.url]);
+    await expect.poll(() => init('n1')).toMatchObject({ code, stderr: expect.stringContaining(sentence) });
+    expect(existsSync(dataDir)).toBe(false);
+    await expect.poll(() => init('n3')).toMatchObject({ code: 0 });
+  },
+);

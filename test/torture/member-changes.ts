@@ -14,6 +14,8 @@ const MEMBERS_MAX = 5;
 const MEMBERS_MIN = 3;
 /** Once faults stop, a change that was begun ends within this time, and whoever it takes out leaves. */
 const ENDS_WITHIN_MS = 60_000;
+/** A process that does not start counts as a disturbance, but not for ever. */
+const STARTS_WITHIN_MS = 120_000;
 const NOTHING = 'once faults stop, a change of members ends';
 
 /**
@@ -130,7 +132,8 @@ async function untilChanged(world: World, dice: Dice, change: ChangeKind, id: st
     const present = await lookAt(world.options.observer, { prefix: 'register' }).catch(() => undefined);
     // A command that was killed may have done all there was to do, and the next one then finds nothing to change.
     if (present !== undefined && isDone(present)) return world.say(`${name}: done, in epoch ${present.epoch}`);
-    if (world.undisturbedForMs > ENDS_WITHIN_MS) return world.flag(NOTHING, `${name}: ${JSON.stringify(present)}`);
+    const isOverdue = world.undisturbedForMs > ENDS_WITHIN_MS || world.calmForMs > STARTS_WITHIN_MS + ENDS_WITHIN_MS;
+    if (isOverdue) return world.flag(NOTHING, `${name}: ${JSON.stringify(present)}`);
     const command = startCommand(world, ['members', change, id, '--timeout', '20000']);
     const striking = strikeCoordinator(world, dice.fork(), command.said, present);
     await endOf(world, command, name, dice);

@@ -34,8 +34,8 @@ Exit codes:
   0  the store was created
   1  the disk could not be written: the message has the path and the reason
   2  bad usage or input: nothing was created
-  3  with --learner: no member answered, or NATS cannot be reached or trusted, or rejected this
-     user. Nothing was created
+  3  with --learner: no other member answered, or NATS cannot be reached or trusted, or rejected
+     this user. Nothing was created
   4  the directory already holds a store, which was not changed
   5  SQLite's driver or the package that locks files is missing or does not load: the message
      explains how to get it`;

@@ -1,5 +1,5 @@
 import type { NatsConnection } from 'nats';
-import { RefusedError, UnavailableError } from '../../contract/errors.ts';
+import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { listenForMembers } from '../../nats/discovery.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
@@ -13,12 +13,16 @@ const NONE_SERVES =
 
 interface FoundCluster {
   readonly cluster: string;
+  /** The number of its members. */
+  readonly size: number;
+  /** The members that have answered. */
   readonly replicas: readonly Replica[];
 }
 
 /**
  * Creates the store of a learner, which has to know the members.
- * @throws UnavailableError if no member answers, or only new stores that do not serve.
+ * @throws UnavailableError if no member of another id answers, or only new stores that do not serve.
+ * @throws BadInputError if the cluster has no member of another id.
  * @throws RefusedError if NATS permits this user neither to ask the members nor to listen to them.
  * @throws as `initLearner`.
  */
@@ -27,9 +31,22 @@ export async function makeLearner(
   where: Where,
   store: { readonly member: MemberId; readonly dataDir: string },
 ): Promise<{ cluster: string; storeId: string }> {
-  const { cluster, replicas } = await findMembers(connection, where);
+  const { cluster, size, replicas } = await findMembers(connection, where);
+  // A store has no peer of its own id. Without another one, it would take the members for another cluster.
+  if (replicas.every(({ member }) => member === store.member)) throw noOtherMember(store.member, size);
   const { storeId } = await initLearner({ ...store, cluster, replicas });
   return { cluster, storeId };
+}
+
+function noOtherMember(member: MemberId, size: number): Error {
+  if (size === 1) {
+    return new BadInputError(
+      `${member} is the only member, and a learner copies from members with other ids. Nothing was created. To move it, add a member with another id, and then remove ${member}.`,
+    );
+  }
+  return new UnavailableError(
+    `No member but ${member} answers, and a learner copies from members with other ids. Nothing was created. Try again once "stele status" shows a quorum.`,
+  );
 }
 
 async function findMembers(connection: NatsConnection, where: Where): Promise<FoundCluster> {
@@ -40,7 +57,7 @@ async function findMembers(connection: NatsConnection, where: Where): Promise<Fo
       storeId === null || (state !== 'serving' && registers === 0) ? [] : [{ member, storeId }],
     );
     if (replicas.length === 0) throw new UnavailableError(NONE_SERVES);
-    return { cluster, replicas };
+    return { cluster, size: members.length, replicas };
   } catch (error) {
     if (!isDenied(error)) throw error;
     // An operator may ask the members. The user of a member or an observer may only listen to them.
@@ -53,8 +70,9 @@ async function findMembers(connection: NatsConnection, where: Where): Promise<Fo
 async function hearMembers(connection: NatsConnection, { prefix }: Where): Promise<FoundCluster> {
   const heard = answersOf(await listenForMembers(connection, prefix), prefix);
   const latest = Math.max(...heard.map(({ epoch }) => epoch));
-  const replicas = heard.filter(({ epoch }) => epoch === latest).map(({ member, storeId }) => ({ member, storeId }));
-  return { cluster: heard[0]?.cluster ?? '', replicas };
+  const voters = heard.filter(({ epoch }) => epoch === latest);
+  const replicas = voters.map(({ member, storeId }) => ({ member, storeId }));
+  return { cluster: heard[0]?.cluster ?? '', size: voters[0]?.members.length ?? 0, replicas };
 }
 
 function isDenied(error: unknown): boolean {
