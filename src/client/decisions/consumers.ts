@@ -1,6 +1,7 @@
 import { BadInputError, RefusedError } from '../../contract/errors.ts';
 import { respond } from '../../nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
+import { acknowledgeDeleted } from './deleted-pending.ts';
 import {
   type ConsumerConfig,
   type ConsumerInfo,
@@ -70,6 +71,8 @@ export class DurableConsumer implements Consumer {
   #position: Position;
   #isOpen = false;
   #createdMs = 0;
+  /** How far the consumer had delivered when it was last opened. */
+  #delivered: number | undefined;
   readonly #chosenMax: number | undefined;
   /** The `max_ack_pending` that the consumer was last seen with. It gets the same if it is created again. */
   #knownMax: number | undefined;
@@ -100,6 +103,10 @@ export class DurableConsumer implements Consumer {
     this.#position = this.#isOpen ? Math.max(this.#position ?? 0, floor) : floor;
     this.#isOpen = true;
     this.#createdMs = Date.parse(info.created);
+    const isStuck = info.num_pending > 0 && info.delivered.stream_seq === this.#delivered;
+    this.#delivered = info.delivered.stream_seq;
+    // If that fails, the next opening tries again.
+    if (isStuck) await acknowledgeDeleted(this.#stream, info, this.#subject).catch(() => undefined);
     return info;
   }
 

@@ -200,12 +200,19 @@ export class JetStream {
     return reply?.error?.err_code === MESSAGE_NOT_FOUND ? 0 : reply?.message?.seq;
   }
 
-  /** Returns the first message at or after a sequence, whatever its subject. Undefined if there is none. */
-  async nextFrom(sequence: number): Promise<Stored | undefined> {
-    const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { seq: sequence, next_by_subj: '>' });
+  /** Returns the first message at or after a sequence, by default on any subject. Undefined if there is none. */
+  async nextFrom(sequence: number, subject = '>'): Promise<Stored | undefined> {
+    const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { seq: sequence, next_by_subj: subject });
     if (reply.error?.err_code === MESSAGE_NOT_FOUND) return undefined;
     this.#checked(reply);
     return reply.message && { sequence: reply.message.seq, storedMs: Date.parse(reply.message.time) };
+  }
+
+  /** Acknowledges a message by its sequence alone. JetStream ignores that unless the consumer waits for it. */
+  async acknowledge(consumer: string, sequence: number): Promise<void> {
+    const subject = `$JS.ACK.${this.#stream}.${consumer}.1.${sequence}.1.0.0`;
+    const options = { timeout: ASK_TIMEOUT_MS };
+    await ask(this.#connection, () => this.#connection.request(subject, new TextEncoder().encode('+ACK'), options));
   }
 
   /**
