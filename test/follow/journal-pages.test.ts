@@ -35,6 +35,15 @@ test('pages go on where the last one ended, also within a commit, and fit into w
   expect(page.next).toEqual({ commit: store.commits, skip: 0 });
 });
 
+test('only a page without registers carries the table of rules, and only if that is asked for', async () => {
+  const { pages } = await pagesOf([['a']], 1);
+  const pull = { type: 'pull', after: JOURNAL_START, withProposals: false } as const;
+  const first = await pages.read({ ...pull, table: 0 });
+  expect(first).not.toHaveProperty('table');
+  expect(await pages.read({ ...pull, after: first.next })).not.toHaveProperty('table');
+  expect(await pages.read({ ...pull, after: first.next, table: 0 })).toHaveProperty('table', { rules: '[]' });
+});
+
 test('the largest value that a member takes has a page of its own', async () => {
   const { pull } = await pagesOf([['a', 'b']], PAYLOAD_BYTES_MAX - 4_096);
   const page = await pull();

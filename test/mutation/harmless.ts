@@ -12,6 +12,7 @@ const UNSHARED = 'Reads of one register would not share a query, and each would 
 const EMPTY_ROUND = 'The loop would run once more, without any names.';
 const TYPE_ERROR = 'The compiler rejects it.';
 const NOTHING_TO_DO = 'The check only saves a step that does nothing for an empty list.';
+const CHECKED_AGAIN = 'The keeps would be checked again, with the same result.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
 
 export const HARMLESS: Reasons = {
@@ -84,11 +85,14 @@ export const HARMLESS: Reasons = {
     sameBytes: [['Past their common end, both arrays give undefined.', 'at < a.length ⟶ at <= a.length']],
   },
   'protocol/retirement-log.ts': {
+    encodeEntry: [[NARROWS, "rule.kind !== 'time' ⟶ false"]],
     applyAmong: [[DECIDED_HOLDS, 'next.accepted === null ⟶ false']],
   },
   'protocol/retirement.ts': {
     'Retirements.covers': [[SHORTCUT, 'this.#size === 0 ⟶ false']],
-    isBefore: [['Nothing is less than undefined.', 'time !== undefined ⟶ true']],
+    'Retirements.#areKeepsChecked': [[CHECKED_AGAIN, 'true ⟶ false']],
+    'Retirements.keeps': [[CHECKED_AGAIN, 'this.#areKeepsChecked ⟶ false', 'true ⟶ false']],
+    'Retirements.#add': [[NARROWS, "rule.kind === 'time' ⟶ true"]],
   },
   'protocol/round-zero.ts': {
     isWhole: [[NARROWS, `outcome.phase === 'chosen' ⟶ true`]],
@@ -103,6 +107,9 @@ export const HARMLESS: Reasons = {
       [SHORTCUT, 'only !== undefined && jobs.length === 1 ⟶ false', 'only !== undefined ⟶ only === undefined'],
       [NARROWS, 'only !== undefined ⟶ true'],
     ],
+  },
+  'core/learner.ts': {
+    'Learner.learn': [[TYPE_ERROR, 'this.#awaiting?.reconfiguration ⟶ this.#awaiting.reconfiguration']],
   },
   'core/proposer/proposer.ts': {
     'Proposer.#selectOpenable': [
@@ -160,6 +167,7 @@ export const HARMLESS: Reasons = {
       [
         'It only limits how many registers are checked at a time. The others stay undecided.',
         '[...this.#undecided].slice(0, window?.room ?? UNDECIDED_MAX) ⟶ [...this.#undecided]',
+        'window?.room ?? UNDECIDED_MAX ⟶ window?.room && UNDECIDED_MAX',
       ],
     ],
     'Follower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
@@ -176,6 +184,7 @@ export const HARMLESS: Reasons = {
   'follow/lists/lister.ts': {
     'Lister.#readUnknown': [
       ['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome'],
+      ['The same registers are read. Only the window for other reads changes.', 'unknown.filter(takesRoom) ⟶ unknown'],
     ],
     withUndecided: [
       [SHORTCUT, 'added.size === 0 ⟶ false'],

@@ -28,6 +28,10 @@ test.each([
   expect(timeIn(token, true)).toBe(isGenuine ? timeIn(token, false) : undefined);
 });
 
+test('a token that only ends in a UUIDv7 has no time', () => {
+  expect(timeIn('a01900000-0000-7000-8000-000000000000', false)).toBeUndefined();
+});
+
 test('a month lasts to its end, and dates begin in 1970', () => {
   expect(periodIn('1970-01')).toEqual({ startMs: 0, endMs: 31 * 24 * HOUR_MS });
   expect(periodIn('1969-12')).toBeUndefined();

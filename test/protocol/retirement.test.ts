@@ -120,3 +120,16 @@ describe('the table of rules', () => {
     expect([...tableOf(WHOLE, TIME, KEEP).rules()]).toEqual([WHOLE]);
   });
 });
+
+test('a table tells whether a retired name had marks, and nothing of a name that it does not know', () => {
+  const retired = tableOf(
+    { kind: 'number', name: 'marked', stem: '', before: 3 },
+    { kind: 'name', name: 'marked' },
+    { kind: 'name', name: 'plain' },
+  );
+  expect([...retired.rules()]).toEqual([
+    { kind: 'name', name: 'marked', entry: 1, hadMarks: true },
+    { kind: 'name', name: 'plain', entry: 1 },
+  ]);
+  expect(retired.isStrict('unknown')).toBeUndefined();
+});
