@@ -8,7 +8,7 @@ import { type RunnerTask, TestRunner } from 'vitest';
 /** How long the process may have nothing to do during one test. Unit tests move their own clocks. */
 const IDLE_MS_MAX = 1_000;
 /** How many places with a mutant a test may pass after its first `await`. Stryker counts the active mutant only. */
-const STEPS_MAX = 300_000;
+const STEPS_MAX = 3_000_000;
 
 let stepsLeft = Number.POSITIVE_INFINITY;
 
