@@ -302,6 +302,7 @@ export const HARMLESS: Reasons = {
     'FloorRaiser.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
   },
   'retire/entry-draft.ts': {
+    'EntryDraft.#isStrict': [[NARROWS, "request.kind === 'time' ⟶ true"]],
     'EntryDraft.#rulesOf': [
       [
         'The compiler rejects it, and the added mark would be NaN, which changes nothing.',
@@ -310,6 +311,7 @@ export const HARMLESS: Reasons = {
     ],
   },
   'retire/retirer.ts': {
+    'Retirer.#add': [['A request that was answered is not answered again.', "typeof verdict === 'boolean' ⟶ true"]],
     'Retirer.#decideSome': [
       [
         'It only affects the pause before the next attempt.',
