@@ -11,6 +11,8 @@ import type { Host } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
 
+export const FIRST_IN_CHARGE = 'once faults stop, exactly one member takes the writes: the first that may run';
+
 /** One process's wires, one to each NATS server. */
 export interface Wires {
   readonly owner: string;
@@ -161,10 +163,7 @@ export class World {
       for (const host of missing) this.#giveUpOn(host);
       if (performance.now() > endMs) {
         const names = missing.map(({ id, running }) => `${id} (${running?.lastWords ?? 'never started'})`);
-        if (names.length === 0) {
-          const property = 'once faults stop, exactly one member takes the writes: the first that may run';
-          return this.flag(property, `${inCharge} in place of ${first}`);
-        }
+        if (names.length === 0) return this.flag(FIRST_IN_CHARGE, `${inCharge} in place of ${first}`);
         return this.flag('once faults stop, every member with a good disk serves', names.join('; '));
       }
       await this.wait(50);
