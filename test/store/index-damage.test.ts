@@ -68,7 +68,7 @@ describe('an index that is not as it was written is rebuilt from the journal, an
     ['its state another kind of thing', "UPDATE state SET state = 'nonsense'"],
     [
       'a segment changed',
-      "UPDATE segments SET entries = CAST(substr(entries, 1, 90) || 'x' || substr(entries, 92) AS BLOB) WHERE number = 7",
+      "UPDATE segments SET entries = CAST(substr(entries, 1, 90) || iif(substr(entries, 91, 1) = x'78', 'y', 'x') || substr(entries, 92) AS BLOB) WHERE number = 7",
     ],
     ['a segment cut', 'UPDATE segments SET entries = substr(entries, 1, 64) WHERE number = 255'],
     ['the last segment gone', 'DELETE FROM segments WHERE number = 255'],
