@@ -7,7 +7,8 @@ import type { Ballot, MemberId } from './protocol/ballot.ts';
 import type { Epoch } from './protocol/epochs.ts';
 import type { FloorReport } from './protocol/floor.ts';
 import type { Credentials, Hello, PeerRecord, Refusal } from './protocol/membership.ts';
-import type { Opened, Opening, Reply, Request } from './protocol/messages.ts';
+import type { Opened, Opening, Reply, Request, Write } from './protocol/messages.ts';
+import type { RegionReport } from './protocol/passing.ts';
 import type { Change, Decision, Proposal, RegisterState } from './protocol/register.ts';
 import type { Retired } from './protocol/retirement.ts';
 
@@ -26,8 +27,16 @@ export type PeerMessage =
       readonly sender: Credentials;
       readonly opening: Opening;
       readonly awaited: readonly MemberId[];
+      /** The members that count the votes too, if any: see `protocol/passing.ts`. */
+      readonly learners?: readonly MemberId[] | undefined;
     }
   | { readonly type: 'opened'; readonly sender: Credentials; readonly opened: Opened }
+  /** Asks the member that opens to carry out writes. `replies` answer it: see `takePassedWrites`. */
+  | { readonly type: 'pass'; readonly sender: Credentials; readonly writes: readonly Write[] }
+  /** Gives a learner the sender's answer to the opening with this ballot. It is on disk. */
+  | { readonly type: 'vote'; readonly sender: Credentials; readonly ballot: Ballot; readonly opened: Opened }
+  /** Asks one member about its region, and answers that. */
+  | { readonly type: 'region'; readonly sender: Credentials; readonly report: RegionReport }
   /** Asks the members to raise their floors to a ballot. A `floor` answers it. */
   | { readonly type: 'raise'; readonly sender: Credentials; readonly ballot: Ballot }
   | { readonly type: 'floor'; readonly sender: Credentials; readonly report: FloorReport }
@@ -81,10 +90,12 @@ export interface Transport {
   readonly payloadBytesMax: number;
   /** Whether NATS is known to deny what members send each other. The denial has been reported by then. */
   readonly isDenied?: boolean;
+  /** The name of the NATS cluster that it is connected to at present, if that has one. */
+  readonly region?: string | undefined;
   /** Starts to receive the messages of other members. Called once. */
   serve(handler: (message: Received, respond: Respond) => void): void;
-  /** Sends a message to all other members. They do not answer it. */
-  tell(message: PeerMessage): void;
+  /** Sends a message to one member, or to all others. They do not answer it. */
+  tell(message: PeerMessage, to?: MemberId): void;
   /**
    * Sends a message to all other members. Each may answer with any number of messages.
    * @returns a function that stops listening for answers. Call it when no more are needed.
@@ -279,6 +290,8 @@ export interface Ports {
   readonly passOn?: PassOn | undefined;
   /** Undefined where clients choose their member themselves. */
   readonly readRouting?: ReadRouting | undefined;
+  /** Starts or stops receiving writes, although another member may be in charge: see `Regions`. */
+  readonly takeRegionWrites?: ((takes: boolean) => void) | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */
   readonly reach?: ((point: Point) => void) | undefined;

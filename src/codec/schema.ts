@@ -90,6 +90,16 @@ export function maybe<T>(inner: BinaryCodec<T>, what: string): BinaryCodec<T | n
   };
 }
 
+/** A field that was added to the end of a record. It takes no bytes if it is undefined, as in earlier records. */
+export function added<T>(inner: BinaryCodec<T>): BinaryCodec<T | undefined> {
+  return {
+    put: (out, value) => {
+      if (value !== undefined) inner.put(out, value);
+    },
+    read: (from) => (from.hasMore ? inner.read(from) : undefined),
+  };
+}
+
 /** Narrows another codec to the values that keep a rule. `otherwise` says what is wrong with others. */
 export function where<T>(inner: BinaryCodec<T>, keeps: (value: T) => boolean, otherwise: string): BinaryCodec<T> {
   return {

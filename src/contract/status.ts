@@ -15,6 +15,8 @@ export interface PeerStatus {
   readonly incarnation: number | null;
   /** The time since its last message. Null before the first. */
   readonly silentMs: number | null;
+  /** Its round-trip time without load. Absent if it is down, or if no member has a region. */
+  readonly roundTripMs?: number | undefined;
 }
 
 /** A process without a vote, as a member sees it. */
@@ -54,8 +56,12 @@ export interface MemberStatus {
   /** The epoch in which it votes. It rises by one with each change of members. -1 for a learner. */
   readonly epoch: number;
   readonly state: MemberState;
-  /** Whether it takes the clients' writes. One member at a time does, except while that changes. */
+  /** Whether it is in charge of the clients' writes. One member at a time is, except while that changes. */
   readonly takesWrites: boolean;
+  /** The name of the NATS cluster that it is connected to. Absent if that has none. */
+  readonly region?: string | undefined;
+  /** Set if it takes the writes of its region, while a member in another one is in charge. */
+  readonly takesRegionWrites?: boolean | undefined;
   /** Whether it decides writes in one round trip, as the home or at a floor. Absent unless it takes the writes. */
   readonly oneRoundTrip?: boolean | undefined;
   /** The highest floor that it knows in its epoch, such as `2/n2/1`. Absent if it knows none. */

@@ -16,6 +16,8 @@ const ANSWER_TYPES = {
   seal: 'sealed',
   probe: 'charge',
   charge: 'charge',
+  region: 'region',
+  pass: 'replies',
 } as const;
 
 type Question = Extract<PeerMessage, { readonly type: keyof typeof ANSWER_TYPES }>;

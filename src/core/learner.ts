@@ -1,5 +1,6 @@
+import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
-import type { Decide, Opening, Reply } from '../protocol/messages.ts';
+import type { Decide, Opened, Opening, Reply } from '../protocol/messages.ts';
 import { type Decision, isOfEpochs } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
@@ -66,12 +67,18 @@ export class Learner {
 
   /** Learns from the sender of an opening which of its earlier openings were chosen. */
   onChosenNotice(opening: Opening): void {
-    for (const number of opening.chosen) {
-      const learned = this.#openings.onChosen(opening, number);
-      const { decides, markDecided } = learned;
-      if (this.#context.rules.isHeld(decides.length, markDecided.length)) this.held.add(opening.ballot, number);
-      this.#apply(learned);
-    }
+    for (const number of opening.chosen)
+      this.#onChosen(opening.ballot, number, this.#openings.onChosen(opening, number));
+  }
+
+  /** Counts the saved vote of a member, which may be this one, on an opening that carries writes of this member. */
+  onVote(ballot: Ballot, from: MemberId, opened: Opened): void {
+    this.#onChosen(ballot, opened.number, this.#openings.onVote({ ballot }, from, opened, this.#context.members));
+  }
+
+  #onChosen(ballot: Ballot, number: number, learned: Learned): void {
+    if (this.#context.rules.isHeld(learned.decides.length, learned.markDecided.length)) this.held.add(ballot, number);
+    this.#apply(learned);
   }
 
   /** Records that this member, as the proposer, got all writes of an opening chosen. */

@@ -4,7 +4,6 @@ import type { Ballot } from '../protocol/ballot.ts';
 import type { Opened } from '../protocol/messages.ts';
 import type { Settings } from '../settings.ts';
 import type { BatchLimits } from './flow/batch-queue.ts';
-import type { BatchWindow } from './flow/batch-window.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 
@@ -22,7 +21,11 @@ export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): 
 }
 
 /** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
-export function openingLimits(settings: Settings, room: Room, batchWindow: BatchWindow): BatchLimits {
+export function openingLimits(
+  settings: Settings,
+  room: Room,
+  batchWindow: Pick<BatchLimits, 'batchRegistersMax'>,
+): BatchLimits {
   const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
   return {
     batchesInFlightMax: openingsInFlightMax,

@@ -1,10 +1,11 @@
 import type { MemberId } from '../protocol/ballot.ts';
-import type { Decide, Opened, Opening, Reply, Request } from '../protocol/messages.ts';
+import type { Decide, Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
-import { askPeers } from './ask-peers.ts';
+import { askPeer, askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
 import { LateAnswers, valueBytesIn } from './flow/late-answers.ts';
+import { batchBytesMaxOf, fittingOpened } from './message-limits.ts';
 
 /** Sends requests to all other members, and to this member's own acceptor in memory. */
 export class Messenger {
@@ -12,6 +13,8 @@ export class Messenger {
   readonly #peers: Pick<Hearing, 'trusts'>;
   readonly #acceptor: Acceptor;
   readonly #late: LateAnswers;
+  /** The members that wait for writes that they have passed to this one, with the number of those messages. */
+  readonly #learners = new Map<MemberId, number>();
 
   constructor(context: MemberContext, peers: Pick<Hearing, 'trusts'>, acceptor: Acceptor) {
     this.#context = context;
@@ -60,25 +63,28 @@ export class Messenger {
 
   /**
    * Asks all members at the same time to accept an opening.
-   * @param awaited the members that should answer at once; all members if empty.
+   * @param lastQuorum the members that should answer at once; all members if empty.
    * @param onSaved called once this member's acceptor has saved its vote, even after listening has stopped.
    * @returns a function that stops listening for answers.
    */
   askOpening(
     opening: Opening,
-    awaited: readonly MemberId[],
+    lastQuorum: readonly MemberId[],
     onOpened: (from: MemberId, opened: Opened) => void,
     onSaved: () => void,
   ): () => void {
-    const { self, emit, transport, credentials } = this.#context;
+    const { self, rules, emit, transport, credentials } = this.#context;
     emit({ type: 'opening', opening });
-    const question = { type: 'open', sender: credentials(), opening, awaited } as const;
+    const learners = this.#learners.size === 0 ? undefined : [...this.#learners.keys()];
+    const awaited = rules.awaitedFor(lastQuorum, learners ?? []);
+    const question = { type: 'open', sender: credentials(), opening, awaited, learners } as const;
     const stop = askPeers(transport, this.#peers, question, ({ sender, opened }) => onOpened(sender.member, opened));
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     void Promise.resolve().then(() =>
       this.#acceptor.askOpening(self, opening, (opened) => {
         onSaved();
+        if (learners !== undefined) this.shareVote(opening, opened, learners);
         if (listening) onOpened(self, opened);
       }),
     );
@@ -86,6 +92,47 @@ export class Messenger {
       listening = false;
       stop();
     };
+  }
+
+  /** Sends this member's saved vote on an opening to its other learners, if they need it. */
+  shareVote({ ballot }: Opening, opened: Opened, learners: readonly MemberId[]): void {
+    const { self, rules, members, settings, transport, credentials } = this.#context;
+    if (!rules.sharesVote(self, { ballot }, members)) return;
+    const fitting = fittingOpened(opened, ballot, batchBytesMaxOf(settings, transport));
+    const vote = { type: 'vote', sender: credentials(), ballot, opened: fitting } as const;
+    for (const learner of learners) if (learner !== self) transport.tell(vote, learner);
+  }
+
+  /**
+   * Makes a member a learner of this member's openings.
+   * @returns a function that takes that back.
+   */
+  addLearner(member: MemberId): () => void {
+    const add = (count: number) => {
+      const sum = (this.#learners.get(member) ?? 0) + count;
+      if (sum === 0) this.#learners.delete(member);
+      else this.#learners.set(member, sum);
+    };
+    add(1);
+    return () => add(-1);
+  }
+
+  /**
+   * Passes writes to the member that opens.
+   * @param onReplies gets their decisions, and an empty list if that member declines some or is not there.
+   * @returns a function that stops listening for replies.
+   */
+  pass(to: MemberId, writes: readonly Write[], onReplies: (replies: readonly Reply[]) => void): () => void {
+    const { transport, credentials } = this.#context;
+    const question = { type: 'pass', sender: credentials(), writes } as const;
+    return askPeer(
+      transport,
+      this.#peers,
+      to,
+      question,
+      ({ replies }) => onReplies(replies),
+      () => onReplies([]),
+    );
   }
 
   /** Reports to the other members which openings were chosen. */

@@ -15,6 +15,11 @@ interface Surroundings {
   readonly peers: Pick<Hearing, 'hearsMajority'>;
 }
 
+type OnWritten = (result: WriteResult | undefined) => void;
+type Room = Pick<Backlog, 'hasRoom'>;
+
+const ALWAYS_ROOM: Room = { hasRoom: () => true };
+
 /**
  * Handles the requests of clients. Answers those with a known decision, refuses those that may not start,
  * and passes the rest to the proposer and the reader.
@@ -53,13 +58,22 @@ export class Requests {
    * Writes a register. The name and the proposal must be valid. See `WriteResult` for the outcomes.
    * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
    */
-  write(name: string, proposal: Proposal, done: (result: WriteResult | undefined) => void): void {
+  write(name: string, proposal: Proposal, done: OnWritten): void {
+    this.#write(name, proposal, done, this.#writes);
+  }
+
+  /** Like `write`, for a write that another member has passed on. That member has checked that it can finish in time. */
+  writePassed(name: string, proposal: Proposal, done: OnWritten): void {
+    this.#write(name, proposal, done, ALWAYS_ROOM);
+  }
+
+  #write(name: string, proposal: Proposal, done: OnWritten, room: Room): void {
     if (this.#context.life.hasMoved) {
       done(undefined);
       return;
     }
     const bytes = proposal.value.length;
-    const answer = this.#refusal(this.#writes) ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
+    const answer = this.#refusal(room) ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
     if (answer !== undefined) {
       done(answer);
       return;
@@ -124,7 +138,7 @@ export class Requests {
     if (life.state === 'draining' && this.pending.count === 0) life.send({ type: 'DRAINED' });
   }
 
-  #refusal(backlog: Backlog): Refused | undefined {
+  #refusal(backlog: Room): Refused | undefined {
     const { self, rules, life, settings } = this.#context;
     const { clash } = this.#around.prefix;
     if (life.state !== 'serving') {

@@ -22,6 +22,7 @@ interface WithOptions {
   };
 }
 
+const REGION_LENGTH_MAX = 128;
 const LASTING = '{ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true }';
 
 /**
@@ -58,6 +59,15 @@ export function problemWithLasting(connection: NatsConnection): string | undefin
     problems.push('is given up at the second authentication error (ignoreAuthErrorAbort)');
   if (problems.length === 0) return undefined;
   return `The connection to NATS of this member ${problems.join(', and ')}. The member then stops, and its promise "done" rejects. To prevent both, connect with ${LASTING}.`;
+}
+
+/**
+ * Returns the name of the NATS cluster that a connection leads to, in printable ASCII; undefined if it has none. A name
+ * that the servers made up does not count, because each reports its own until they have met.
+ */
+export function regionOf({ info }: NatsConnection): string | undefined {
+  const { cluster, cluster_dynamic }: { cluster?: string; cluster_dynamic?: boolean } = info ?? {};
+  return cluster && cluster_dynamic !== true ? encodeURI(cluster).slice(0, REGION_LENGTH_MAX) : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 import { ENTRIES_MAX, Malformed, UnknownKind } from '../codec/malformed.ts';
 import {
+  ballot,
   credentials,
   floor,
   hello,
@@ -15,7 +16,19 @@ import {
   token,
 } from '../codec/protocol.ts';
 import { Reader } from '../codec/reader.ts';
-import { type BinaryCodec, flag, list, oneOf, rest, struct, tagged, type Variants, whole } from '../codec/schema.ts';
+import {
+  added,
+  type BinaryCodec,
+  flag,
+  list,
+  maybe,
+  oneOf,
+  rest,
+  struct,
+  tagged,
+  type Variants,
+  whole,
+} from '../codec/schema.ts';
 import { Writer } from '../codec/writer.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
@@ -25,13 +38,15 @@ import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
 import { type FloorReport, isFloor } from '../protocol/floor.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
+import type { RegionReport } from '../protocol/passing.ts';
+import { passedWrite } from './passed-write.ts';
 
 /**
  * The version of the encoding that members begin with. Hellos and presences stay in it, because they go to members of
  * unknown versions.
  */
 export const WIRE_VERSION = 5;
-/** The version that adds floors. */
+/** The version that adds floors. The messages of regions are further kinds in it, which earlier releases skip. */
 const FLOOR_VERSION = 6;
 /** The earlier version whose members are recognized. */
 const PRESENCE_VERSION = 4;
@@ -55,10 +70,21 @@ type Sent = Exclude<PeerMessage, Pulled | Presence> | SentPresence;
 
 const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 
-const KINDS_5: Variants<Exclude<Sent, { type: 'raise' | 'floor' }>> = {
+const learners = added(list(member, 'learners of an opening', MEMBERS_MAX));
+const absent: BinaryCodec<undefined> = { put: () => undefined, read: () => undefined };
+const regionReport = struct<RegionReport>({
+  region: maybe(token('the name of a region'), 'whether a region has a name'),
+  isInCharge: flag('whether a member is in charge'),
+  isOpening: flag('whether a member opens'),
+});
+
+const ADDED_IN_6 = ['raise', 'floor', 'region', 'pass', 'vote'] as const;
+const TYPES_OF_6: ReadonlySet<string> = new Set(ADDED_IN_6);
+
+const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  open: [3, { sender, opening: OPENING_5, awaited }],
+  open: [3, { sender, opening: OPENING_5, awaited, learners: absent }],
   opened: [4, { sender, opened }],
   probe: [5, { sender }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
@@ -76,11 +102,14 @@ const KINDS_5: Variants<Exclude<Sent, { type: 'raise' | 'floor' }>> = {
 
 const message = tagged<Sent>('a message', {
   ...KINDS_5,
-  open: [3, { sender, opening, awaited }],
+  open: [3, { sender, opening, awaited, learners }],
   raise: [14, { sender, ballot: floor }],
   floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
+  region: [16, { sender, report: regionReport }],
+  pass: [17, { sender, writes: rest(passedWrite) }],
+  vote: [18, { sender, ballot, opened }],
 });
-/** `encode` never gives it a message about a floor. */
+/** `encode` never gives it a message that needs version 6. */
 const message5 = tagged('a message', KINDS_5) as typeof message;
 
 /** The schemas of one version of the messages. */
@@ -114,10 +143,10 @@ export class PeerCodec {
   readonly #writer = new Writer();
 
   /**
-   * Encodes a message as one or more payloads. Requests and replies are independent of each other, so they
+   * Encodes a message as one or more payloads. Requests, replies and passed writes are independent of each other, so they
    * are split where a payload would exceed `bytesMax`. A single entry, or a message of another type, makes
    * one payload that may exceed it.
-   * @param wanted one of `VERSIONS`. A message about a floor takes at least the version that has floors.
+   * @param wanted one of `VERSIONS`. A message about a floor or regions takes at least version 6.
    * @throws BadInputError for a batch with more entries than other members would read.
    */
   encode(one: Received, bytesMax: number, wanted = WIRE_VERSION): Uint8Array[] {
@@ -125,7 +154,7 @@ export class PeerCodec {
     if (one.type === 'pulled') return [encodePulled(one)];
     // A failed earlier call may have left bytes behind.
     this.#writer.clear();
-    const version = isAboutFloor(one) ? Math.max(wanted, FLOOR_VERSION) : wanted;
+    const version = needsVersion6(one) ? Math.max(wanted, FLOOR_VERSION) : wanted;
     const { message, request, reply } = encodingOf(version);
     try {
       const putHead = (head: Exclude<PeerMessage, Pulled>) => () => message.put(this.#writer, head);
@@ -133,6 +162,7 @@ export class PeerCodec {
       if (one.type === 'requests')
         return this.#encodeCut(putHead({ ...one, requests: [] }), one.requests, request, cut);
       if (one.type === 'replies') return this.#encodeCut(putHead({ ...one, replies: [] }), one.replies, reply, cut);
+      if (one.type === 'pass') return this.#encodeCut(putHead({ ...one, writes: [] }), one.writes, passedWrite, cut);
       message.put(this.#writer, one);
       return [this.#finish(version)];
     } catch (error) {
@@ -198,8 +228,8 @@ export class PeerCodec {
   }
 }
 
-function isAboutFloor(one: PeerMessage): boolean {
-  return one.type === 'open' ? isFloor(one.opening.ballot) : one.type === 'raise' || one.type === 'floor';
+function needsVersion6(one: PeerMessage): boolean {
+  return one.type === 'open' ? isFloor(one.opening.ballot) || one.learners !== undefined : TYPES_OF_6.has(one.type);
 }
 
 /** Returns the version to answer a message in. */

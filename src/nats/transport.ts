@@ -12,7 +12,7 @@ import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
 import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { after, attempt, type OnFailure } from '../timing/timers.ts';
-import { ADDED_BYTES_MAX, type Connected, followConnected } from './connection.ts';
+import { ADDED_BYTES_MAX, type Connected, followConnected, regionOf } from './connection.ts';
 import { EarlierWatch } from './earlier-releases/earlier-watch.ts';
 import {
   answerVersionTo,
@@ -144,6 +144,10 @@ export class NatsTransport implements Transport {
     return payloadBytesMaxOf(this.#connection);
   }
 
+  get region(): string | undefined {
+    return regionOf(this.#connection);
+  }
+
   get isDenied(): boolean {
     return this.#options.isDenied?.() ?? false;
   }
@@ -172,9 +176,12 @@ export class NatsTransport implements Transport {
     this.#earlier.start();
   }
 
-  tell(message: PeerMessage): void {
-    this.#traceSent(message);
-    if (this.#others.length > 0) this.#publish(this.#subjects.toCluster(kindOf(message.type), this.#member), message);
+  tell(message: PeerMessage, to?: MemberId): void {
+    const { toMember, toCluster } = this.#subjects;
+    const kind = kindOf(message.type);
+    this.#traceSent(message, to);
+    if (to !== undefined) this.#publish(toMember(to, kind, this.#member), message);
+    else if (this.#others.length > 0) this.#publish(toCluster(kind, this.#member), message);
   }
 
   ask(message: PeerMessage, onAnswer: (answer: PeerMessage) => void): () => void {

@@ -125,8 +125,14 @@ export async function assemble(
   const reads = isObserver
     ? { passOn }
     : { readRouting: { passOn, takeReads: (takes: boolean): void => service.takeReads(takes) } };
+  const writes = { inCharge: false, ofRegion: false };
+  const takeWrites = (change: Partial<typeof writes>): void => {
+    const { inCharge, ofRegion } = Object.assign(writes, change);
+    service.takeWrites(inCharge || ofRegion);
+  };
+  const takeRegionWrites = (ofRegion: boolean) => takeWrites({ ofRegion });
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...reads };
-  const member = new Epochs(settings, { newTransport, ...ports });
+  const member = new Epochs(settings, { newTransport, takeRegionWrites, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(asError(error).message, runbook);
@@ -216,7 +222,7 @@ export async function assemble(
     streamLifetime.run(keeper.run());
     streamLifetime.run(eraser.run());
   });
-  member.listeners.on('charge', ({ takesWrites }) => service.takeWrites(takesWrites));
+  member.listeners.on('charge', ({ takesWrites }) => takeWrites({ inCharge: takesWrites }));
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   const { fallback } = sqliteDriver();

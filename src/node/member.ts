@@ -9,6 +9,7 @@ import { DecisionCache } from '../core/decision-cache.ts';
 import { Learner } from '../core/learner.ts';
 import { Life } from '../core/life.ts';
 import { Messenger } from '../core/messenger.ts';
+import { Passer } from '../core/proposer/passer.ts';
 import { Proposer } from '../core/proposer/proposer.ts';
 import { Tasks } from '../core/proposer/tasks.ts';
 import { QuorumReader } from '../core/reader/reader.ts';
@@ -20,6 +21,7 @@ import { Reconfiguration } from '../members/change/reconfiguration.ts';
 import { FloorRaiser } from '../members/charge/floor-raiser.ts';
 import { Homecoming } from '../members/charge/homecoming.ts';
 import { InCharge } from '../members/charge/in-charge.ts';
+import { Regions } from '../members/charge/regions.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { type Load, statusOf } from '../observe/health.ts';
@@ -59,6 +61,7 @@ export class Member {
   readonly #tasks: Tasks;
   readonly #reader: QuorumReader;
   readonly #inCharge: InCharge;
+  readonly #regions: Regions;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
   readonly #floorRaiser: FloorRaiser;
@@ -88,7 +91,7 @@ export class Member {
     const inOrder = ports.store.identity.members;
     const peers = new Peers(context, (epoch, by) => this.#reconfiguration.onMoved(epoch, by));
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
-    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers);
+    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, () => this.#regions.review());
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
     const learner = new Learner(context, decisions);
@@ -99,7 +102,8 @@ export class Member {
     });
     const messenger = new Messenger(context, peers, acceptor);
     const proposer = new Proposer(context, messenger, learner, acceptor);
-    const tasks = new Tasks(context, proposer);
+    const regions = new Regions(context, { peers, inCharge, proposer });
+    const tasks = new Tasks(context, new Passer(context, { proposer, messenger, learner, openers: regions }));
     const reader = new QuorumReader(context, messenger, learner, tasks);
     this.requests = new Requests(context, { prefix: presence, peers }, tasks, reader, decisions);
 
@@ -111,7 +115,8 @@ export class Member {
       before === undefined ? undefined : before.#reconfiguration,
     );
     learner.deliverTo({ tasks, reconfiguration });
-    const parts = { peers, presence, acceptor, learner, inCharge, journal, reconfiguration };
+    const roles = { acceptor, learner, messenger, requests: this.requests };
+    const parts = { ...roles, peers, presence, inCharge, regions, journal, reconfiguration };
     this.#router = new Router(context, parts, inOrder[0]);
 
     this.#floorRaiser = new FloorRaiser(context, { peers, acceptor, proposer, journals: journals.forFloor });
@@ -128,6 +133,7 @@ export class Member {
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;
+    this.#regions = regions;
     this.#acceptor = acceptor;
     this.#proposer = proposer;
     this.#tasks = tasks;
@@ -201,7 +207,19 @@ export class Member {
       peers: this.#peers.statuses(),
       learners: this.#presence.nonVoters,
       ...this.#retirement(),
+      ...(this.#regions.isKnown && this.#region()),
     });
+  }
+
+  #region(): Pick<MemberStatus, 'region' | 'takesRegionWrites' | 'peers'> {
+    const { transport, distance } = this.#context;
+    const { region } = transport;
+    const peers = this.#peers.statuses().map((peer) => {
+      const roundTripMs = distance.roundTripMs(peer.member);
+      return roundTripMs === undefined ? peer : { ...peer, roundTripMs: Math.round(10 * roundTripMs) / 10 };
+    });
+    const takesRegionWrites = this.#regions.takesWrites && !this.#inCharge.takesWrites;
+    return { peers, ...(region !== undefined && { region }), ...(takesRegionWrites && { takesRegionWrites }) };
   }
 
   #retirement(): Pick<MemberStatus, 'retirement'> {
@@ -300,6 +318,7 @@ export class Member {
     this.#reader.start();
     this.#inCharge.start();
     if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
+    this.#regions.start();
     this.#journals.catchUp.start();
   }
 }

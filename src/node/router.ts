@@ -3,9 +3,13 @@ import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
 import { batchBytesMaxOf, fittingOpened } from '../core/message-limits.ts';
+import type { Messenger } from '../core/messenger.ts';
+import { takePassedWrites } from '../core/passed-writes.ts';
+import type { Requests } from '../core/requests.ts';
 import type { JournalPages } from '../follow/journal-pages.ts';
 import type { Reconfiguration } from '../members/change/reconfiguration.ts';
 import type { InCharge } from '../members/charge/in-charge.ts';
+import type { Regions } from '../members/charge/regions.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
 import type { PeerMessage, Received, Respond } from '../ports.ts';
@@ -14,13 +18,18 @@ import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Opened, Request } from '../protocol/messages.ts';
 
+type ForVoter = Extract<PeerMessage, { type: 'requests' | 'open' | 'pass' | 'raise' | 'seal' }>;
+
 /** The parts of a member that receive messages. */
 export interface RouterParts {
   readonly peers: Peers;
   readonly presence: PrefixWatch;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
+  readonly messenger: Messenger;
+  readonly requests: Pick<Requests, 'writePassed'>;
   readonly inCharge: InCharge;
+  readonly regions: Pick<Regions, 'hear' | 'isOpening'>;
   readonly journal: JournalPages;
   readonly reconfiguration: Reconfiguration;
 }
@@ -39,7 +48,7 @@ export class Router {
   }
 
   receive(message: Received, respond: Respond): void {
-    const { peers, presence, inCharge, journal } = this.#parts;
+    const { peers, presence, learner, inCharge, regions, journal } = this.#parts;
     switch (message.type) {
       case 'presence':
         presence.hear(message, respond);
@@ -48,13 +57,17 @@ export class Router {
         peers.onHello(message, respond);
         return;
       case 'requests':
-        if (this.#mayAnswer(message.sender)) this.#onRequests(message.sender.member, message.requests, respond);
-        return;
       case 'open':
-        if (this.#mayAnswer(message.sender)) this.#onOpening(message, respond);
-        return;
+      case 'pass':
       case 'raise':
-        if (this.#mayAnswer(message.sender)) this.#onRaise(message, respond);
+      case 'seal':
+        if (this.#mayAnswer(message.sender)) this.#answerAsVoter(message, respond);
+        return;
+      case 'vote':
+        if (peers.trusts(message.sender)) learner.onVote(message.ballot, message.sender.member, message.opened);
+        return;
+      case 'region':
+        if (peers.trusts(message.sender)) regions.hear(respond);
         return;
       case 'probe':
       case 'charge':
@@ -62,9 +75,6 @@ export class Router {
         return;
       case 'pull':
         journal.pull(message, respond);
-        return;
-      case 'seal':
-        if (this.#mayAnswer(message.sender)) this.#parts.reconfiguration.onSeal(message, respond);
         return;
       case 'floor':
       case 'moved':
@@ -84,6 +94,14 @@ export class Router {
     return this.#parts.peers.trusts(sender) && rules.mayVote(store.enrolled, life.state !== 'joining');
   }
 
+  #answerAsVoter(message: ForVoter, respond: Respond): void {
+    if (message.type === 'open') this.#onOpening(message, respond);
+    else if (message.type === 'requests') this.#onRequests(message.sender.member, message.requests, respond);
+    else if (message.type === 'pass') this.#onPass(message, respond);
+    else if (message.type === 'raise') this.#onRaise(message, respond);
+    else this.#parts.reconfiguration.onSeal(message, respond);
+  }
+
   #onRequests(from: MemberId, requests: readonly Request[], respond: Respond): void {
     const { acceptor, learner } = this.#parts;
     const decides = requests.filter((request) => request.type === 'decide');
@@ -95,6 +113,12 @@ export class Router {
     });
   }
 
+  #onPass({ sender, writes }: Extract<PeerMessage, { type: 'pass' }>, respond: Respond): void {
+    takePassedWrites(this.#parts, sender.member, writes, (replies) =>
+      respond({ type: 'replies', sender: this.#context.credentials(), replies }),
+    );
+  }
+
   #onRaise({ sender, ballot }: Extract<PeerMessage, { type: 'raise' }>, respond: Respond): void {
     const { store, credentials } = this.#context;
     if (store.isSealed) return;
@@ -104,8 +128,8 @@ export class Router {
     });
   }
 
-  #onOpening({ sender, opening, awaited }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
-    const { acceptor, learner } = this.#parts;
+  #onOpening({ sender, opening, awaited, learners }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
+    const { acceptor, learner, messenger } = this.#parts;
     const { self, rules, settings, transport, emit } = this.#context;
     if (!rules.isFromHome(opening, sender, this.#home) && !rules.isAtOwnFloor(opening, sender)) {
       const what = `Member ${sender.member} opened registers, and their home is ${this.#home}. It was not accepted, and nothing was changed: look whether all members run the same version of stele.`;
@@ -117,6 +141,9 @@ export class Router {
     const answer = (opened: Opened) => {
       const fitting = fittingOpened(opened, opening.ballot, batchBytesMaxOf(settings, transport));
       respond({ type: 'opened', sender: this.#context.credentials(), opened: fitting });
+      if (learners === undefined) return;
+      messenger.shareVote(opening, opened, learners);
+      if (learners.includes(self)) learner.onVote(opening.ballot, self, opened);
     };
     acceptor.askOpening(sender.member, opening, answer, awaited.length > 0 && !awaited.includes(self));
   }

@@ -131,6 +131,7 @@ export class Describer {
       case 'open':
         return this.#describeOpening(about.opening);
       case 'opened':
+      case 'vote':
         return this.#describeOpened(about.opened);
       default:
         return [];

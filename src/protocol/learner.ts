@@ -1,7 +1,8 @@
 import { type Ballot, compareBallots, type MemberId, sameBallot } from './ballot.ts';
 import { isFloor } from './floor.ts';
-import type { Decide, Opening, Reply } from './messages.ts';
+import type { Decide, Opened, Opening, Reply } from './messages.ts';
 import type { Change } from './register.ts';
+import { isWhole, type OpeningVote, onOpened, outcomesOf, startOpening } from './round-zero.ts';
 
 /** The number of writes whose openings are remembered for one member until it reports them as chosen. */
 const WRITES_MAX = 16_384;
@@ -12,6 +13,8 @@ interface OpeningRecord {
   /** The registers that the acceptor accepted. Undefined until its vote is on disk. */
   saved: readonly string[] | undefined;
   isChosen: boolean;
+  /** The votes that this member has counted, if it is a learner of the opening: see `passing.ts`. */
+  vote?: OpeningVote;
 }
 
 /** The findings of the learner. They need not be saved, because the member can ask for them again. */
@@ -78,6 +81,23 @@ export class OpeningLearner {
       ({ name, proposal }): Decide => ({ type: 'decide', name, decision: { ballot, proposal } }),
     );
     return { decides, markDecided: releaseChosen(series, record) };
+  }
+
+  /**
+   * Counts the saved vote of one member on an opening, as its sender does. The opening itself is no vote: the sender's own
+   * acceptor may reject a write, or lose it in a crash.
+   */
+  onVote(of: Pick<Opening, 'ballot'>, from: MemberId, opened: Opened, members: number): Learned {
+    const record = this.#seriesOf(of)?.openings.get(opened.number);
+    if (record === undefined) return NOTHING_LEARNED;
+    record.vote = onOpened(record.vote ?? startOpening(record.opening), from, opened);
+    const outcomes = outcomesOf(record.vote, members);
+    if (isWhole(outcomes)) return this.onChosen(of, opened.number);
+    const decides: Decide[] = [];
+    for (const outcome of outcomes) {
+      if (outcome.phase === 'chosen') decides.push({ type: 'decide', name: outcome.name, decision: outcome.decision });
+    }
+    return { decides, markDecided: [] };
   }
 
   /**

@@ -40,6 +40,7 @@ import {
   mayVote,
   mustExit,
 } from './membership.ts';
+import { awaitedFor, sharesVote, takesRegion } from './passing.ts';
 import { acceptOf, onReply, prepareOf, startRound } from './proposer.ts';
 import { findingOf, mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from './reader.ts';
 import { outcomeInVain, outcomeOf } from './register.ts';
@@ -96,6 +97,10 @@ export const RULES = Object.freeze({
   isAtOwnFloor,
   /** Learner. */
   newLearner: () => new OpeningLearner(),
+  /** Regions. */
+  takesRegion,
+  awaitedFor,
+  sharesVote,
   /** Reader. */
   startInquiry,
   onAnswer,

@@ -90,7 +90,15 @@ export const anyBatchMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     opening,
     awaited: fc.array(member, { maxLength: 9 }),
   }),
+  fc.record({
+    type: fc.constant('open' as const),
+    sender: credentials,
+    opening,
+    awaited: fc.constant([]),
+    learners: fc.array(member, { maxLength: 9 }),
+  }),
   fc.record({ type: fc.constant('opened' as const), sender: credentials, opened }),
+  fc.record({ type: fc.constant('vote' as const), sender: credentials, ballot, opened }),
 );
 
 /** Any message that a member may send. */
@@ -105,6 +113,12 @@ export const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   },
   { weight: 8, arbitrary: anyBatchMessage },
   fc.record({ type: fc.constant('probe' as const), sender: credentials }),
+  fc.record({ type: fc.constant('pass' as const), sender: credentials, writes: fc.array(write) }),
+  fc.record({
+    type: fc.constant('region' as const),
+    sender: credentials,
+    report: fc.record({ region: fc.option(token), isInCharge: fc.boolean(), isOpening: fc.boolean() }),
+  }),
   fc.record({
     type: fc.constant('pulled' as const),
     sender: credentials,

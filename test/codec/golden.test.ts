@@ -93,6 +93,29 @@ test('messages about floors are in version 6, also where the members otherwise u
   }
 });
 
+const ABOUT_REGIONS: readonly PeerMessage[] = [
+  { type: 'region', sender, report: { region: 'east', isInCharge: true, isOpening: false } },
+  { type: 'region', sender, report: { region: null, isInCharge: false, isOpening: false } },
+  { type: 'pass', sender, writes: [{ name: 'a', proposal }] },
+  {
+    type: 'open',
+    sender,
+    opening: { ballot: { ...later, round: 0 }, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
+    awaited: [],
+    learners: ['n2', 'n3'],
+  },
+  { type: 'vote', sender, ballot: later, opened: { number: 1, refusals: [{ type: 'retired', name: 'a' }] } },
+];
+
+test('messages about regions are in version 6 too', async () => {
+  const golden = ABOUT_REGIONS.map((message) => shown(message.type, payloadOf(message))).join('\n');
+  await expect(golden).toMatchFileSnapshot('../recorded/wire-6/regions.txt');
+  for (const message of ABOUT_REGIONS) {
+    expect(payloadOf(message)[0]).toBe(0xd6);
+    expect(decode(payloadOf(message))).toEqual(message);
+  }
+});
+
 /** `presence`, and its bytes in hex in the next line. */
 const PRESENCE = /^presence\n {2}([\da-f]+)$/m;
 

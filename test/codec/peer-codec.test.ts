@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ENTRIES_MAX } from '../../src/codec/malformed.ts';
 import { BadInputError } from '../../src/contract/errors.ts';
 import { PeerCodec } from '../../src/nats/peer-codec.ts';
+import { setTrace, traceOf } from '../../src/nats/service/trace-context.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Request, Write } from '../../src/protocol/messages.ts';
 import { anyBatchMessage, anyPeerMessage } from './arbitraries.ts';
@@ -114,6 +115,22 @@ describe('a message between members', () => {
     const writes = writesOf(256);
     const bare = writes.reduce((sum, { name, proposal }) => sum + name.length + proposal.opId.length + 64, 0);
     expect(payloadOf(openingOf(writes)).length - bare).toBeLessThan(4 * 256);
+  });
+});
+
+describe('a passed write', () => {
+  const PARENT = `traceparent: 00-${'a'.repeat(32)}-${'b'.repeat(16)}-01\r\n`;
+
+  test.each([
+    ['no trace', '', ''],
+    ['its trace', `${PARENT}tracestate: a=1\r\n`, `${PARENT}tracestate: a=1\r\n`],
+    ['no other header', `${PARENT}Nats-Msg-Id: other\r\n`, PARENT],
+  ])('arrives with %s', (_, sent, received) => {
+    const writes = writesOf(2);
+    if (writes[1] !== undefined) setTrace(writes[1].proposal, sent);
+    const read = decode(payloadOf({ type: 'pass', sender: SENDER, writes }));
+    expect(read).toMatchObject({ writes });
+    expect(read.type === 'pass' && read.writes.map(({ proposal }) => traceOf(proposal))).toEqual(['', received]);
   });
 });
 

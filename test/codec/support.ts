@@ -37,12 +37,16 @@ export function joined(parts: readonly PeerMessage[]): PeerMessage {
   if (first?.type === 'replies') {
     return { ...first, replies: parts.flatMap((part) => (part.type === 'replies' ? part.replies : [])) };
   }
-  if (first === undefined || parts.length > 1) throw new Error('only requests and replies may be cut');
+  if (first?.type === 'pass') {
+    return { ...first, writes: parts.flatMap((part) => (part.type === 'pass' ? part.writes : [])) };
+  }
+  if (first === undefined || parts.length > 1) throw new Error('only requests, replies and passed writes may be cut');
   return first;
 }
 
 export function entriesOf(message: PeerMessage): readonly unknown[] {
   if (message.type === 'requests') return message.requests;
+  if (message.type === 'pass') return message.writes;
   return message.type === 'replies' ? message.replies : [];
 }
 
@@ -53,6 +57,7 @@ const MINIMA: Readonly<Record<string, number>> = { epoch: -1, incarnation: 1, nu
  * are, names, ids, numbers and values are known by their keys.
  */
 export function problemsIn(value: unknown, key = ''): string[] {
+  if (value === undefined && key === 'learners') return [];
   if (value === null || value instanceof Uint8Array || typeof value === 'boolean') return [];
   if (typeof value === 'number') {
     const min = MINIMA[key] ?? 0;

@@ -11,6 +11,7 @@ import { openingOf } from './messenger-world.ts';
 const sender = processOf('n1');
 const peers = { trusts: ({ session }: Credentials) => session !== 'of-a-stranger' };
 
+const REPORT = { region: null, isInCharge: false, isOpening: false };
 const QUESTIONS = [
   [{ type: 'requests', sender, requests: [] }, 'replies'],
   [{ type: 'open', sender, opening: openingOf('r'), awaited: [] }, 'opened'],
@@ -18,6 +19,8 @@ const QUESTIONS = [
   [{ type: 'seal', sender, epoch: 1 }, 'sealed'],
   [{ type: 'probe', sender }, 'charge'],
   [{ type: 'charge', sender, hasWriter: false }, 'charge'],
+  [{ type: 'region', sender, report: REPORT }, 'region'],
+  [{ type: 'pass', sender, writes: [] }, 'replies'],
 ] as const;
 
 /** Returns answers of all types from n2 and n3, and from a process that only has the id of n2. */
@@ -29,6 +32,7 @@ function allAnswers(): PeerMessage[] {
     { type: 'floor', sender: from, report: { floor: NO_BALLOT, commit: 0 } },
     { type: 'sealed', sender: from, follows: [] },
     { type: 'charge', sender: from, hasWriter: true },
+    { type: 'region', sender: from, report: REPORT },
     { type: 'refusal', sender: from, refusal: 'old-copy' },
   ]);
 }

@@ -1,3 +1,4 @@
+import type { WriteResult } from '../../src/contract/outcomes.ts';
 import { Acceptor } from '../../src/core/acceptor/acceptor.ts';
 import type { Job } from '../../src/core/acceptor/acceptor-inbox.ts';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
@@ -8,7 +9,7 @@ import type { Reconfiguration } from '../../src/members/change/reconfiguration.t
 import { InCharge } from '../../src/members/charge/in-charge.ts';
 import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
-import { Router } from '../../src/node/router.ts';
+import { Router, type RouterParts } from '../../src/node/router.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import type { Opening } from '../../src/protocol/messages.ts';
 import { contextOf } from '../support/member/context.ts';
@@ -24,18 +25,24 @@ export function openingOf(...names: string[]): Opening {
 }
 
 /** The messenger and the router of a member that has met the others. What its acceptor is asked is for the test to answer. */
-export function world({ self = 'n2', isAdmitted = true, enrolled = true, payloadBytesMax = 1_048_576 } = {}) {
+export function world({
+  self = 'n2',
+  members = MEMBERS,
+  isAdmitted = true,
+  enrolled = true,
+  payloadBytesMax = 1_048_576,
+} = {}) {
   const noted: (readonly string[])[] = [];
   const markDecided = (names: readonly string[]) => void (names.length > 0 && noted.push(names));
   const kit = contextOf({
     self,
-    members: MEMBERS,
+    members,
     payloadBytesMax,
     state: isAdmitted ? 'serving' : 'joining',
     store: { enrolled, markDecided },
   });
   const { context, store } = kit;
-  for (const member of MEMBERS) if (member !== self) store.peers.set(member, { ...processOf(member), enrolled: true });
+  for (const member of members) if (member !== self) store.peers.set(member, { ...processOf(member), enrolled: true });
   const peers = new Peers(context, () => undefined);
   const presence = new PrefixWatch(context, peers);
   const learned: string[] = [];
@@ -58,12 +65,28 @@ export function world({ self = 'n2', isAdmitted = true, enrolled = true, payload
     }
   }
   const acceptor = new Asked(context, learner);
-  const inCharge = new Hearing(context, MEMBERS, peers);
+  const inCharge = new Hearing(context, members, peers);
   const journal = new JournalPages(context, acceptor);
   const reconfiguration = undefined as unknown as Reconfiguration;
   const messenger = new Messenger(context, peers, acceptor);
-  const router = new Router(context, { peers, presence, acceptor, learner, inCharge, journal, reconfiguration }, 'n1');
+  /** The writes that other members have passed, each with the function that settles it. */
+  const passed = new Map<string, (result: WriteResult | undefined) => void>();
+  const requests: RouterParts['requests'] = { writePassed: (name, _, done) => void passed.set(name, done) };
+  const regions = { isOpening: true, questions: 0, hear: () => void ++regions.questions };
+  const parts = {
+    peers,
+    presence,
+    acceptor,
+    learner,
+    messenger,
+    requests,
+    inCharge,
+    regions,
+    journal,
+    reconfiguration,
+  };
+  const router = new Router(context, parts, 'n1');
   const answers: PeerMessage[] = [];
   const receive = (message: PeerMessage) => router.receive(message, (answer) => answers.push(answer));
-  return { ...kit, messenger, jobs, charges, learned, noted, answers, receive };
+  return { ...kit, messenger, jobs, charges, learned, noted, answers, passed, regions, receive };
 }

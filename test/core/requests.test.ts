@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
+import { Backlog } from '../../src/core/flow/backlog.ts';
 import type { TaskResult } from '../../src/core/proposer/task.ts';
 import type { Tasks } from '../../src/core/proposer/tasks.ts';
 import type { QuorumReader } from '../../src/core/reader/reader.ts';
@@ -18,7 +19,7 @@ function world(result: TaskResult, hearsMajority = true) {
   const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
   const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
   const read = () => new Promise((done) => requests.read('a', done));
-  return { store, write, read };
+  return { store, requests, write, read };
 }
 
 test('a write wins only if the decision is its own proposal', async () => {
@@ -34,6 +35,14 @@ test('a retired name is refused even if its decision is in memory', async () => 
   await write('w');
   store.retired.apply([{ kind: 'name', name: 'a' }]);
   expect([await write(), await read()]).toMatchObject([RETIRED, RETIRED]);
+});
+
+test('a passed write is not refused for a queue that persists, as the write of a client is', async () => {
+  const { requests, write } = world({ type: 'decided', decision: DECISION });
+  const hasRoom = vi.spyOn(Backlog.prototype, 'hasRoom').mockReturnValue(false);
+  onTestFinished(() => hasRoom.mockRestore());
+  expect(await write()).toMatchObject({ code: 429 });
+  expect(await new Promise((done) => requests.writePassed('a', proposal('v'), done))).toMatchObject({ outcome: 'won' });
 });
 
 describe('a write without a decision', () => {

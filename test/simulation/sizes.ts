@@ -15,6 +15,7 @@ function sizesOf(message: Received): readonly number[] {
     case 'open':
       return message.opening.writes.map(({ name, proposal }) => name.length + bytesOf(proposal));
     case 'opened':
+    case 'vote':
       return message.opened.refusals.map(
         (refusal) => refusal.name.length + (refusal.type === 'decided' ? bytesOf(refusal.decision.proposal) : 0),
       );

@@ -67,6 +67,19 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
       const answer = { text: `opened ${number}${refusals.length === 0 ? '' : ' but for'}` };
       return [answer, ...refusals.map((refusal) => ({ name: refusal.name, text: formatReply(refusal) }))];
     }
+    case 'vote': {
+      const { number, refusals } = subject.opened;
+      const vote = {
+        text: `vote on ${number} ${formatBallot(subject.ballot)}${refusals.length === 0 ? '' : ' but for'}`,
+      };
+      return [vote, ...refusals.map((refusal) => ({ name: refusal.name, text: formatReply(refusal) }))];
+    }
+    case 'pass':
+      return subject.writes.map((write) => entryOf(write, 'pass'));
+    case 'region': {
+      const { region, isInCharge, isOpening } = subject.report;
+      return [{ text: `region ${region}${isInCharge ? ', in charge' : ''}${isOpening ? ', opening' : ''}` }];
+    }
     case 'pull':
       return [{ text: `pull after commit ${subject.after.commit}` }];
     case 'pulled':

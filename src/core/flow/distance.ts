@@ -109,6 +109,11 @@ export class Distance {
     return timesMs.toSorted((a, b) => a - b)[majority(this.#members) - 2] ?? 0;
   }
 
+  /** Returns the round-trip time of a member without load; undefined unless it has answered lately. */
+  roundTripMs(member: MemberId): number | undefined {
+    return this.#minRttMs.get(member);
+  }
+
   /** Returns the part of a duration that was work, without the round trips of consecutive requests. */
   workMs(tookMs: number, member: MemberId, questions: number): number {
     const rttMs = this.#minRttMs.get(member) ?? 0;

@@ -43,6 +43,8 @@ export class Task {
   isProposed = false;
   /** Set while its rounds take turns: see `PacedRounds`. This waiter keeps the task going after its readers have given up. */
   keeper: Waiter | undefined;
+  /** Called when the task is done: see `Passer`. */
+  onDone: ((isDecided: boolean) => void) | undefined;
   readonly #onUndecided: (task: Task, outcome: Undecided) => void;
 
   /** @param onUndecided continues the task after a round that left it undecided. */

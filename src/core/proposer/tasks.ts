@@ -9,7 +9,7 @@ import { Task, type TaskResult, type Undecided, type Waiter } from './task.ts';
 const PACED_TASK_MS = 60_000;
 
 /** Gets the registers of tasks decided: see `Proposer`. */
-interface Proposing {
+export interface Proposing {
   open(task: Task): void;
   propose(task: Task): void;
 }
@@ -114,6 +114,7 @@ export class Tasks {
       task.isDone = true;
       this.#tasks.delete(task.name);
       if (task.keeper !== undefined) this.#paced.remove(task);
+      task.onDone?.(result.type === 'decided');
     }
     waiter.settle(result);
   }

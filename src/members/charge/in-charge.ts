@@ -59,8 +59,11 @@ export class InCharge {
   #isReturning = false;
   #cancelNextWatch: Cancel | undefined;
 
-  /** @param succession see `protocol/round-zero.ts`. */
-  constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing) {
+  /**
+   * @param succession see `protocol/round-zero.ts`.
+   * @param onChange called when the machine has entered a state.
+   */
+  constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing, onChange?: () => void) {
     this.#context = context;
     this.#peers = peers;
     const openMax = Math.max(PROBES_MIN, Math.ceil(PROBE_LISTEN_MS / context.settings.probeDelayMs));
@@ -76,7 +79,10 @@ export class InCharge {
         patience: new RecentPeak(context.clock, PATIENCE_HALF_LIFE_MS),
         probes: new OpenRequests(openMax),
       }));
-    const onEnter = (state: InChargeState) => this.#onEnter(state);
+    const onEnter = (state: InChargeState) => {
+      this.#onEnter(state);
+      onChange?.();
+    };
     this.child = new Child('inCharge', inChargeMachine, { isHome: place === 0, onEnter });
     let resolveLeft: () => void = () => undefined;
     this.#left = new Promise((resolve) => {
@@ -87,6 +93,11 @@ export class InCharge {
 
   get takesWrites(): boolean {
     return TAKING_WRITES.has(this.#state);
+  }
+
+  /** Whether this member takes the writes, or would if it were its turn. */
+  get isAvailable(): boolean {
+    return this.takesWrites || this.#state === 'following';
   }
 
   /** Whether another member stands in for this one, because it is a returning home or has been copying for a while. */

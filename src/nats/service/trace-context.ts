@@ -22,7 +22,11 @@ const linesOfTraces = new WeakMap<Proposal, string>();
 export function traceIn(request: ServiceMsg): string | undefined {
   const bytes = headerBytesOf(request);
   if (bytes === undefined || bytes.length < HEADER_BYTES_MIN) return undefined;
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  return traceAmong(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
+}
+
+/** Returns the lines of the trace among header lines. A line break precedes and ends each of those. */
+export function traceAmong(text: string): string | undefined {
   const parent = PARENT.exec(text)?.[1];
   if (parent === undefined || !PARENT_VALUE.test(parent)) return undefined;
   const state = STATE.exec(text)?.[1];

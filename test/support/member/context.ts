@@ -40,6 +40,8 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
   const clock = new ManualClock();
   const memory = new MemoryStore(self, members);
   const told: PeerMessage[] = [];
+  /** The recipient of each; undefined for all members. */
+  const toldTo: (string | undefined)[] = [];
   const asked: Asked[] = [];
   const events: MemberEvent[] = [];
   const failures: unknown[] = [];
@@ -59,7 +61,10 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
   const transport: Transport = {
     payloadBytesMax: around.payloadBytesMax ?? 1_048_576,
     serve: () => undefined,
-    tell: (message) => told.push(message),
+    tell: (message, to) => {
+      told.push(message);
+      toldTo.push(to);
+    },
     ask: (message, answer) => ask(undefined, message, answer),
     askOne: ask,
     announce: () => () => undefined,
@@ -88,7 +93,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
     emit: (event) => events.push(event),
     fail: (cause) => failures.push(cause),
   };
-  return { context, clock, store: memory, told, asked, events, failures, steps };
+  return { context, clock, store: memory, told, toldTo, asked, events, failures, steps };
 }
 
 /** Starts machines as a member does. @returns the states that they are in, by their ids. */

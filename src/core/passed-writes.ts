@@ -1,0 +1,43 @@
+import type { MemberId } from '../protocol/ballot.ts';
+import type { DecidedReply, Write } from '../protocol/messages.ts';
+import type { Messenger } from './messenger.ts';
+import type { Requests } from './requests.ts';
+
+export interface PassedWritesParts {
+  readonly requests: Pick<Requests, 'writePassed'>;
+  readonly messenger: Pick<Messenger, 'addLearner'>;
+  readonly regions: { readonly isOpening: boolean };
+}
+
+/**
+ * Carries out the writes that another member has passed to this one: see `Passer`. That member is a learner of all
+ * openings meanwhile.
+ * @param respond gets the decisions, once all writes are over. If some are undecided it also gets an empty list, which
+ * tells the sender to propose them itself.
+ */
+export function takePassedWrites(
+  { requests, messenger, regions }: PassedWritesParts,
+  from: MemberId,
+  writes: readonly Write[],
+  respond: (replies: readonly DecidedReply[]) => void,
+): void {
+  if (!regions.isOpening || writes.length === 0) {
+    respond([]);
+    return;
+  }
+  const removeLearner = messenger.addLearner(from);
+  const decided: DecidedReply[] = [];
+  let left = writes.length;
+  for (const { name, proposal } of writes) {
+    requests.writePassed(name, proposal, (result) => {
+      if (result !== undefined && 'decision' in result) {
+        decided.push({ type: 'decided', name, decision: result.decision });
+      }
+      left -= 1;
+      if (left > 0) return;
+      removeLearner();
+      if (decided.length > 0) respond(decided);
+      if (decided.length < writes.length) respond([]);
+    });
+  }
+}

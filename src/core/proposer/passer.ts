@@ -1,0 +1,117 @@
+import type { MemberId } from '../../protocol/ballot.ts';
+import type { Decide, Reply, Write } from '../../protocol/messages.ts';
+import { isOfSystem } from '../../protocol/register.ts';
+import type { MemberContext } from '../context.ts';
+import { BatchQueue } from '../flow/batch-queue.ts';
+import type { Learner } from '../learner.ts';
+import { openingLimits } from '../message-limits.ts';
+import type { Messenger } from '../messenger.ts';
+import type { Proposer } from './proposer.ts';
+import type { Task } from './task.ts';
+import type { Proposing } from './tasks.ts';
+
+/** Knows the member to pass writes to. */
+export interface Openers {
+  /** The member that opens; undefined if none is known, or if all members are in one region. */
+  readonly opener: MemberId | undefined;
+  /** Passes nothing more to a member, until it says again that it opens. */
+  giveUp(member: MemberId): void;
+}
+
+export interface PasserParts {
+  readonly proposer: Pick<Proposer, 'open' | 'propose' | 'isOpening'>;
+  readonly messenger: Pick<Messenger, 'pass' | 'recordDecided'>;
+  readonly learner: Pick<Learner, 'learn'>;
+  readonly openers: Openers;
+}
+
+/**
+ * Passes writes to the member that opens, if the members are in several regions: see `protocol/passing.ts`. The learner
+ * settles them when it has counted the votes, usually a round trip before that member answers. All other writes, and
+ * those that the opener declines or leaves unanswered, go to this member's own proposer.
+ */
+export class Passer implements Proposing {
+  readonly #context: MemberContext;
+  readonly #parts: PasserParts;
+  readonly #queue: BatchQueue<Task>;
+  /** When a passed write was last decided. */
+  #decidedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: MemberContext, parts: PasserParts) {
+    const { settings, transport, fail } = context;
+    this.#context = context;
+    this.#parts = parts;
+    this.#queue = new BatchQueue(
+      openingLimits(settings, transport, settings),
+      (task) => task.bytes,
+      (tasks) => this.#runBatch(tasks).catch(fail),
+      context,
+    );
+  }
+
+  open(task: Task): void {
+    const { proposer, openers } = this.#parts;
+    if (openers.opener === undefined || proposer.isOpening || isOfSystem(task.name)) proposer.open(task);
+    else this.#queue.add(task);
+  }
+
+  propose(task: Task): void {
+    this.#parts.proposer.propose(task);
+  }
+
+  async #runBatch(tasks: readonly Task[]): Promise<void> {
+    const { store } = this.#context;
+    const names = tasks.map(({ name }) => name);
+    const states = store.find(names) ?? (await store.load(names));
+    const { opener } = this.#parts.openers;
+    const passed: Task[] = [];
+    const writes: Write[] = [];
+    for (const task of tasks) {
+      const { name, proposal } = task;
+      const state = states.get(name);
+      if (state?.decided && state.accepted !== null) {
+        this.#parts.learner.learn([{ type: 'decide', name, decision: state.accepted }]);
+      } else if (opener === undefined || proposal === null || store.isSealed) this.propose(task);
+      else {
+        task.isProposed = true;
+        passed.push(task);
+        writes.push({ name, proposal });
+      }
+    }
+    if (opener === undefined || passed.length === 0 || (await this.#pass(opener, passed, writes))) return;
+    this.#parts.openers.giveUp(opener);
+    for (const task of passed) this.propose(task);
+  }
+
+  /** @returns whether all tasks are done. Otherwise the opener has declined, or is silent. */
+  #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<boolean> {
+    const { clock, settings, lifetime } = this.#context;
+    const pass = lifetime.child();
+    let left = tasks.length;
+    const onDone = (isDecided: boolean) => {
+      if (pass.hasEnded) return;
+      if (isDecided) this.#decidedMs = clock.now();
+      left -= 1;
+      if (left === 0) pass.end();
+    };
+    for (const task of tasks) task.onDone = onDone;
+    // An opener that decides other writes is only busy. Rounds with both phases would add to its load.
+    const watch = () =>
+      pass.after(settings.phaseTimeoutMs, () => {
+        if (clock.now() - this.#decidedMs < settings.phaseTimeoutMs) watch();
+        else pass.end();
+      });
+    watch();
+    const onReplies = (replies: readonly Reply[]) => (replies.length === 0 ? pass.end() : this.#learn(replies));
+    pass.onEnd(this.#parts.messenger.pass(opener, writes, onReplies));
+    return new Promise((resolve) => pass.onEnd(() => resolve(left === 0)));
+  }
+
+  #learn(replies: readonly Reply[]): void {
+    const found = replies.flatMap((reply): Decide[] =>
+      reply.type === 'decided' ? [{ ...reply, type: 'decide' }] : [],
+    );
+    this.#parts.learner.learn(found);
+    this.#parts.messenger.recordDecided(found);
+  }
+}

@@ -1,0 +1,55 @@
+import type { MemberId } from './ballot.ts';
+import type { Opening } from './messages.ts';
+import { majority } from './quorum.ts';
+import { STRICT_SESSION_MARK } from './retirement-log.ts';
+
+/*
+ * One round trip from another region. A member passes its writes to the member that opens, and is a **learner** of the
+ * openings that carry them: acceptors send it their saved votes, and it counts a quorum as their sender does (Paxos Made
+ * Simple §2.3). `OpeningLearner.onVote` counts. No rule of acceptors changes.
+ *
+ * A write that was passed may be chosen at any later time. So it counts as proposed, and is never refused.
+ */
+
+/** What a member tells the others about its region. It affects speed only. */
+export interface RegionReport {
+  /** The name of its NATS cluster; null if that has none. */
+  readonly region: string | null;
+  readonly isInCharge: boolean;
+  /** Whether it is in charge, and decides new registers in one round trip. */
+  readonly isOpening: boolean;
+}
+
+/** Returns whether the members are in several regions. */
+export function isSpread(region: string | null, others: readonly RegionReport[]): boolean {
+  return others.some((other) => other.region !== region);
+}
+
+/**
+ * Returns whether a member takes the writes of its region. Without a majority it leaves them to the other regions.
+ * @param others the members that have answered it lately.
+ */
+export function takesRegion(region: string | null, others: readonly RegionReport[], members: number): boolean {
+  const isTaken = others.some((other) => other.isInCharge && other.region === region);
+  return 1 + others.length >= majority(members) && isSpread(region, others) && !isTaken;
+}
+
+/**
+ * Returns the members that an opening asks to answer at once; all members if empty. A learner needs its own vote, and in
+ * a large cluster that of a member near it.
+ */
+export function awaitedFor(lastQuorum: readonly MemberId[], learners: readonly MemberId[]): readonly MemberId[] {
+  return learners.length === 0 ? lastQuorum : [];
+}
+
+/** Returns whether a member sends its vote to the learners. Of three members, a learner and the sender are a quorum. */
+export function sharesVote(member: MemberId, { ballot }: Pick<Opening, 'ballot'>, members: number): boolean {
+  return member === ballot.member || majority(members) > 2;
+}
+
+/** Starts the session of every process that knows regions. */
+export const REGION_SESSION_MARK = `${STRICT_SESSION_MARK}r`;
+
+export function knowsRegions(session: string): boolean {
+  return session.startsWith(REGION_SESSION_MARK);
+}
