@@ -22,7 +22,7 @@ then shows that the search catches each of a list of mistakes.
   --states-max      how many states any world may have; 60 to 100 bytes each
   --traces          print the way to each mistake, step by step
   --epochs          search only the worlds in which the members change
-  --floors          search only the worlds with floors or retirement
+  --floors          search only the worlds with floors, retirement or a write that is passed on
   --copies          search only the worlds in which journals are followed, compared and copied`;
 
 const LEGEND = `The network keeps every message from the moment that it is sent: any may come at any later time, any number of times,

@@ -1,4 +1,4 @@
-import { MEMBERS, type Rules, type State, type Vote } from './world.ts';
+import { MEMBERS, PASSED, type Rules, type State, type Vote } from './world.ts';
 
 /** Names the ballot of a vote in its epoch. The judge shares no rule with the code under search. */
 function keyOf({ epoch, ballot: { round, member, incarnation } }: Vote): string {
@@ -23,7 +23,11 @@ export function violationIn(state: State, rules: Rules): string | undefined {
   if (chosen.length > 1) return `Agreement is broken: ${chosen.join(' and ')} are chosen.`;
   const keys = state.openers.flatMap(({ openings }) => openings.map(keyOf));
   if (new Set(keys).size < keys.length) return 'One ballot carries two proposals.';
-  const { read } = state.others;
+  const { read, told } = state.others;
+  if (told === 'refused' && chosen.includes(PASSED)) return 'A write that was refused is chosen.';
+  const flagged = state.stores.flatMap(({ state }) => (state.decided ? [state.accepted?.proposal.opId ?? ''] : []));
+  const known = told === null || told === 'refused' ? flagged : [...flagged, told.value];
+  if (known.some((value) => !chosen.includes(value))) return 'A member learns a value that is not chosen.';
   if (read === null) return undefined;
   const finding = rules.findingOf(read.inquiry, MEMBERS.length);
   if (finding.type === 'empty' && read.isLate)

@@ -18,6 +18,11 @@ export interface Report extends Found<Step[1]> {
   readonly story: readonly string[];
 }
 
+function stallIn(spec: WorldSpec, rules: Rules, state: State): string | undefined {
+  const isStalled = spec.hasNoClock && state.others.told === null && new Steps(spec, rules, state).all.length === 0;
+  return isStalled ? 'The member that passed a write waits for a timer.' : undefined;
+}
+
 /** Searches a world with floors. A state is the numbers of its parts. */
 export function search(spec: WorldSpec, limits: Limits, rules: Rules = SHIPPED): Report {
   const parts = new Interner<object>((part) => JSON.stringify(part));
@@ -48,7 +53,7 @@ export function search(spec: WorldSpec, limits: Limits, rules: Rules = SHIPPED):
       return all.length;
     },
     arrange: () => undefined,
-    violationIn: (packed) => violationIn(unpack(packed), rules),
+    violationIn: (packed) => violationIn(unpack(packed), rules) ?? stallIn(spec, rules, unpack(packed)),
   };
   const found = breadthFirst(world, limits);
   const events = found.violation === undefined ? [] : eventsOf(world, found.violation);

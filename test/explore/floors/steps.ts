@@ -1,15 +1,18 @@
 import { type Ballot, formatBallot, higherBallot, NO_BALLOT, sameBallot } from '../../../src/protocol/ballot.ts';
 import { isFloor } from '../../../src/protocol/floor.ts';
-import type { Request } from '../../../src/protocol/messages.ts';
+import type { Reply, Request } from '../../../src/protocol/messages.ts';
 import type { Round } from '../../../src/protocol/proposer.ts';
 import { floorRegisterOf, type Proposal, UNTOUCHED } from '../../../src/protocol/register.ts';
 import { chosenIn, violationIn } from './judge.ts';
+import { conclusions, lingers } from './learning.ts';
 import {
+  type Answer,
   HOMES,
   MEMBERS,
   REGISTER as name,
   type Opener,
   type Others,
+  PASSED,
   type Rules,
   rulesAfter,
   type State,
@@ -39,6 +42,7 @@ export function initialState({ budgets }: WorldSpec, rules: Rules): State {
     reported: [],
     promise: null,
     votes: [],
+    answers: [],
   };
   const openers = MEMBERS.map((member) => ({
     left: { floors: 0, writes: 0, restarts: 0, ...budgets[member] },
@@ -46,7 +50,7 @@ export function initialState({ budgets }: WorldSpec, rules: Rules): State {
     ballot: member === HOMES[0] ? rules.openingBallot(member, 1) : null,
     ...{ read: [], unsaved: null, raises: [], openings: [] },
   }));
-  return { stores: MEMBERS.map(() => store), openers, others: { rival: null, read: null, choice: null } };
+  return { stores: MEMBERS.map(() => store), openers, others: { told: null, rival: null, read: null, choice: null } };
 }
 
 /** Lists everything that can happen next. */
@@ -70,6 +74,7 @@ export class Steps {
       if (spec.hasReader) this.#query(at);
       if (spec.hasSecondEpoch) this.#changeEpoch(at);
     }
+    this.#answerClient();
     for (const majority of MAJORITIES) {
       if (spec.rival !== undefined) this.#bindRival(spec.rival, majority);
       if (spec.hasSecondEpoch) this.#chooseEpoch(majority);
@@ -161,9 +166,30 @@ export class Steps {
     );
     if (isFloor(ballot) && counted.length < rules.journalsToOpen(MEMBERS.length)) return;
     if (!rules.mayOpen(state === UNTOUCHED ? undefined : state, unsaved !== null)) return;
-    const vote = { epoch, ballot, proposal: proposalOf(`${MEMBERS[at]}${openings.length + 1}`) };
-    const opener = { left: { ...left, writes: left.writes - 1 }, unsaved: vote, openings: [...openings, vote] };
-    this.#add(at, { opener }, () => `opens ${describe(vote)}`);
+    for (const value of [`${MEMBERS[at]}${openings.length + 1}`, ...(this.#spec.passer ? [PASSED] : [])]) {
+      const vote = { epoch, ballot, proposal: proposalOf(value) };
+      const opener = { left: { ...left, writes: left.writes - 1 }, unsaved: vote, openings: [...openings, vote] };
+      this.#add(at, { opener }, () => `opens ${describe(vote)}`);
+    }
+  }
+
+  /** Lets the passer count votes, or give its write up. */
+  #answerClient(): void {
+    const rules = this.#rules;
+    const { told, rival } = this.#state.others;
+    const at = MEMBERS.indexOf(this.#spec.passer as 'a');
+    if (at < 0 || told !== null) return;
+    const { state } = this.#store(at);
+    for (const { decides, markDecided } of conclusions(this.#spec, rules, this.#state)) {
+      const value = decides[0]?.decision.proposal.opId ?? '';
+      const store = markDecided.length > 0 && state.accepted !== null ? { state: { ...state, decided: true } } : {};
+      this.#add(at, { store, others: { told: { value } } }, () => `counts a quorum for "${value}"`);
+    }
+    const others = { told: 'refused' } as const;
+    if (rules.outcomeInVain(rules.passingIsProposing || rival !== null) === 'refused') {
+      this.#add(at, { others }, () => 'refuses its write, whose time is up');
+    }
+    if (!rules.hidesRefusals && rival !== null) this.#add(at, { others }, () => 'refuses its write, as the opener did');
   }
 
   #restart(at: number): void {
@@ -191,9 +217,9 @@ export class Steps {
     const { rival } = this.#state.others;
     for (const [from, { raises, openings }] of this.#state.openers.entries()) {
       for (const { epoch, ballot } of raises) if (epoch === store.epoch) this.#onRaise(at, ballot);
-      for (const vote of from === at ? [] : openings) this.#onAccept(at, vote);
+      for (const vote of from === at ? [] : openings) this.#onOpening(at, vote);
     }
-    if (unsaved !== null) this.#onAccept(at, unsaved, { unsaved: null });
+    if (unsaved !== null) this.#onOpening(at, unsaved, { unsaved: null });
     if (rival !== null) this.#onAccept(at, rival);
     else if (this.#spec.rival !== undefined && store.epoch === 0) this.#onPrepare(at, this.#spec.rival);
   }
@@ -222,13 +248,27 @@ export class Steps {
     this.#add(at, { store: { floor, reported } }, () => `raises its floor to ${formatBallot(floor.promised)}`);
   }
 
-  #onAccept(at: number, vote: Vote, opener?: Partial<Opener>): void {
+  /** @param opener set for the opening of the acceptor's own member. */
+  #onOpening(at: number, vote: Vote, opener?: Partial<Opener>): void {
+    const { hasNoClock, passer } = this.#spec;
+    if (hasNoClock && opener === undefined && lingers(this.#spec, this.#rules, MEMBERS[at] as string, vote)) return;
+    this.#onAccept(at, vote, opener, passer !== undefined);
+  }
+
+  #onAccept(at: number, vote: Vote, opener?: Partial<Opener>, keepsAnswer = false): void {
     const store = this.#store(at);
     if (vote.epoch !== store.epoch) return;
-    const { state } = this.#answer(store, { type: 'accept', name, ballot: vote.ballot, proposal: vote.proposal });
+    const { state, reply } = this.#answer(store, {
+      type: 'accept',
+      name,
+      ballot: vote.ballot,
+      proposal: vote.proposal,
+    });
     const isAccepted = state !== store.state;
-    if (!isAccepted && opener === undefined) return;
-    const changed = { store: isAccepted ? { state, votes: [...store.votes, vote] } : {}, ...(opener && { opener }) };
+    const answers = keepsAnswer && reply !== null ? including(store.answers, vote, reply) : store.answers;
+    if (!isAccepted && opener === undefined && answers === store.answers) return;
+    const votes = isAccepted ? [...store.votes, vote] : store.votes;
+    const changed = { store: { state, votes, answers }, ...(opener && { opener }) };
     this.#add(at, changed, () => `${isAccepted ? 'accepts' : 'rejects'} ${describe(vote)}`);
   }
 
@@ -242,7 +282,7 @@ export class Steps {
 
   #bindRival(ballot: Ballot, majority: readonly number[]): void {
     if (this.#state.others.rival !== null) return;
-    let round: Round = this.#rules.startRound(name, ballot, proposalOf('rival'));
+    let round: Round = this.#rules.startRound(name, ballot, proposalOf(this.#spec.passer ? PASSED : 'rival'));
     for (const at of majority) {
       const { promise } = this.#store(at);
       if (promise === null) return;
@@ -310,6 +350,14 @@ export class Steps {
       this.#add(at, { store, opener: this.#nextIncarnation(at, 1) }, () => 'enters epoch 1');
     }
   }
+}
+
+/** Adds an answer to those of a store, in an order of their own. The learner does not look at what a rejection reports. */
+function including(answers: readonly Answer[], opening: Vote, reply: Reply): readonly Answer[] {
+  const keyOf = (answer: Answer) => `${describe(answer.opening)} ${answer.reply.type}`;
+  const answer = { opening, reply: reply.type === 'rejected' ? { ...reply, promised: reply.ballot } : reply };
+  if (answers.some((one) => keyOf(one) === keyOf(answer))) return answers;
+  return [...answers, answer].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
 }
 
 function proposalOf(opId: string): Proposal {

@@ -1,4 +1,5 @@
 import type { Ballot, MemberId } from '../../../src/protocol/ballot.ts';
+import type { Reply } from '../../../src/protocol/messages.ts';
 import type { Inquiry } from '../../../src/protocol/reader.ts';
 import type { Accepted, RegisterState } from '../../../src/protocol/register.ts';
 import { Retirements } from '../../../src/protocol/retirement.ts';
@@ -11,6 +12,8 @@ import { type Rules as ProtocolRules, RULES } from '../../../src/protocol/rules.
 
 export const MEMBERS = ['a', 'b', 'c'] as const;
 export const REGISTER = 'r';
+/** The operation id of the write that is passed on. */
+export const PASSED = 'passed';
 /** The home of each epoch. */
 export const HOMES = ['a', 'c'] as const;
 
@@ -37,11 +40,21 @@ export interface WorldSpec {
   readonly hasSecondEpoch?: true;
   /** Whether each store may apply a rule that retires the register, at any step. It erases the register at once. */
   readonly retires?: true;
+  /** The member that has passed the write `PASSED` on, and counts the votes on openings. The rival is its own round. */
+  readonly passer?: MemberId;
+  /** Whether no timer ever fires. The passer must then learn the outcome all the same. */
+  readonly hasNoClock?: true;
 }
 
 /** A proposal at a ballot in an epoch. */
 export interface Vote extends Accepted {
   readonly epoch: number;
+}
+
+/** An acceptor's answer to an opening, once it is saved. */
+export interface Answer {
+  readonly opening: Vote;
+  readonly reply: Reply;
 }
 
 export interface Store {
@@ -58,6 +71,8 @@ export interface Store {
   readonly promise: { readonly accepted: Accepted | null } | null;
   /** Everything that it has ever accepted. */
   readonly votes: readonly Vote[];
+  /** All its answers to openings, in a world with a passer. */
+  readonly answers: readonly Answer[];
 }
 
 /** A member as a proposer. */
@@ -75,6 +90,8 @@ export interface Opener {
 }
 
 export interface Others {
+  /** What the passer has told its client: that it refuses the write, or which value the register has. */
+  readonly told: 'refused' | { readonly value: string } | null;
   /** The accept request of the rival. */
   readonly rival: Vote | null;
   /** A read in epoch 0, and whether a value was chosen or a majority had retired the register when it began. */
@@ -101,6 +118,10 @@ export interface Rules extends ProtocolRules {
   readonly savesFloor: boolean;
   /** Whether a member that restarts, or enters an epoch, gives up its floor. */
   readonly startsAgain: boolean;
+  /** Whether a write counts as proposed once it was passed on. */
+  readonly passingIsProposing: boolean;
+  /** Whether the passer keeps it to itself that the opener has declined its write. */
+  readonly hidesRefusals: boolean;
 }
 
 export const SHIPPED: Rules = Object.freeze({
@@ -109,4 +130,6 @@ export const SHIPPED: Rules = Object.freeze({
   distrustsEmptyReads: true,
   savesFloor: true,
   startsAgain: true,
+  passingIsProposing: true,
+  hidesRefusals: true,
 });

@@ -1,4 +1,5 @@
 import type { Request } from '../../../src/protocol/messages.ts';
+import { OpeningAsVote, VoteOfAnyBallot, WholeVote } from '../../protocol/wrong-learners.ts';
 import { type Control, controlMaker } from '../control.ts';
 import { type Rules, SHIPPED, type WorldSpec } from './world.ts';
 
@@ -44,6 +45,36 @@ const RETIRED_READ: WorldSpec = {
   retires: true,
 };
 
+/** The round of a member whose opener does not answer. */
+const FALLBACK = { round: 2, member: 'c', incarnation: 1 };
+const PASSED_HOME: WorldSpec = {
+  title: 'a write passed to the home, and proposed again',
+  budgets: { a: HOME },
+  passer: 'c',
+  rival: FALLBACK,
+};
+const PASSED_FLOOR: WorldSpec = {
+  ...PASSED_HOME,
+  title: 'a write passed to a floor, and proposed again',
+  budgets: { b: STAND_IN },
+};
+const PASSED_RESTART: WorldSpec = {
+  title: 'a write passed to a home that restarts',
+  budgets: { a: { writes: 2, restarts: 1 } },
+  passer: 'c',
+};
+const PASSED_QUICKLY: WorldSpec = {
+  title: 'a write passed to the home, without a clock',
+  budgets: { a: HOME },
+  passer: 'c',
+  hasNoClock: true,
+};
+const PASSED_TO_BOTH: WorldSpec = {
+  title: 'a write passed to the home and to a floor',
+  budgets: { a: HOME, b: STAND_IN },
+  passer: 'c',
+};
+
 /** The worlds that the tests search whole. */
 export const SMALL_WORLDS: readonly WorldSpec[] = [
   ONE_FLOOR,
@@ -56,6 +87,9 @@ export const SMALL_WORLDS: readonly WorldSpec[] = [
   RETIRED_FLOOR,
   RETIRED_EPOCH,
   RETIRED_READ,
+  PASSED_HOME,
+  PASSED_FLOOR,
+  PASSED_RESTART,
 ];
 
 /** The worlds that `npm run explore` searches whole. */
@@ -71,6 +105,17 @@ export const WHOLE_WORLDS: readonly WorldSpec[] = [
   { ...EPOCH, title: 'the homes of two epochs, and a floor in either', budgets: { a: HOME, b: STAND_IN, c: HOME } },
   { ...RETIRED_EPOCH, title: 'the homes of two epochs, a round, retirement', rival: ABOVE },
   { ...EPOCH, title: 'a floor across an epoch, retirement', retires: true },
+  PASSED_QUICKLY,
+  { ...PASSED_QUICKLY, title: 'a write passed to a floor, without a clock', budgets: { b: STAND_IN } },
+  PASSED_TO_BOTH,
+  { ...PASSED_HOME, title: 'a write passed to the home, and proposed again, a reader', hasReader: true },
+  { ...PASSED_HOME, title: 'a write passed to the home, and proposed again, retirement', retires: true },
+  {
+    title: 'a write passed to the homes of two epochs',
+    budgets: { a: HOME, c: HOME },
+    hasSecondEpoch: true,
+    passer: 'b',
+  },
 ];
 
 const control = controlMaker<Rules, WorldSpec>(SHIPPED);
@@ -97,4 +142,17 @@ export const CONTROLS: readonly Control<Rules, WorldSpec>[] = [
   control('a retirement in a journal that a carryover overlooks', RETIRED_RIVAL, { mustTakeRules: () => false }),
   control('an opening of a retired name', RETIRED_FLOOR, { isClosed: () => false }),
   control('a carryover of a retired name', RETIRED_RIVAL, { isClosed: () => false }),
+  control("an opening that counts as the home's vote", PASSED_HOME, { newLearner: () => new OpeningAsVote() }),
+  control("an opening at a floor that counts as its sender's vote", PASSED_FLOOR, {
+    newLearner: () => new OpeningAsVote(),
+  }),
+  control('a vote of the home that counts for a write it rejected', PASSED_HOME, { newLearner: () => new WholeVote() }),
+  control('a vote at a floor that counts for a write it rejected', PASSED_FLOOR, { newLearner: () => new WholeVote() }),
+  control('a vote that counts for an opening at another ballot', PASSED_RESTART, {
+    newLearner: () => new VoteOfAnyBallot(),
+  }),
+  control('a member that passed a write, and lingers', PASSED_QUICKLY, { awaitedFor: (lastQuorum) => lastQuorum }),
+  control('an opener that keeps its vote to itself', PASSED_QUICKLY, { sharesVote: () => false }),
+  control('a passed write that is refused when its time is up', PASSED_HOME, { passingIsProposing: false }),
+  control("the opener's refusal of a write that was also proposed", PASSED_HOME, { hidesRefusals: false }),
 ];
