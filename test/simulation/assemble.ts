@@ -19,7 +19,7 @@ import { Votes } from './votes.ts';
 import type { NewWitness, Witness } from './witness.ts';
 import type { Mistake, World } from './world.ts';
 
-const SHORT_WAY: ReadonlySet<Received['type']> = new Set(['open', 'opened', 'charge'] as const);
+const SHORT_WAY: ReadonlySet<Received['type']> = new Set(['open', 'opened', 'charge', 'pass', 'vote'] as const);
 
 /** What a world is made of. */
 export interface Parts {
@@ -100,6 +100,7 @@ export function assemble({ options, mistake, timeline, dice, newWitness, nemesis
     onReached: (life, point) => life.isAlive && life.cluster === '' && nemesis?.onReached(life, point),
     onSent: (life, to, message) => {
       if (message.type === 'open') life.votes.onNews(life, message.opening);
+      if (message.type === 'pass') world.count('passed writes');
       checkSize(life, message);
       for (const other of to) onShortWay(life, other, message);
     },

@@ -113,7 +113,7 @@ export class Client {
       count('stray write');
       return this.#anyHost();
     }
-    const takers = hosts.filter(({ takesWrites }) => takesWrites);
+    const takers = hosts.filter(({ getsWrites }) => getsWrites);
     return takers.length === 0 ? undefined : this.#dice.pick(takers);
   }
 

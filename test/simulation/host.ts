@@ -31,6 +31,7 @@ export class Host {
   state = 'down';
   disk: Disk;
   #takesWrites = false;
+  #takesRegionWrites = false;
   readonly #world: World;
   readonly #dice: Dice;
   /** The disk that holds all that the member ever saved; another one may be in its place. */
@@ -80,6 +81,11 @@ export class Host {
     return this.#takesWrites && this.life?.isAlive === true && this.life.hasService;
   }
 
+  /** Whether NATS hands it writes, as the member in charge or as that of a region. */
+  get getsWrites(): boolean {
+    return (this.#takesWrites || this.#takesRegionWrites) && this.life?.isAlive === true && this.life.hasService;
+  }
+
   start(): void {
     if (this.life?.isAlive || !this.#isKeptUp) return;
     const world = this.#world;
@@ -104,6 +110,9 @@ export class Host {
       clock: life.clock,
       wallClock: this.wallClock.now,
       passOn: this.passOn,
+      takeRegionWrites: (takes: boolean) => {
+        if (life.isAlive) this.#takesRegionWrites = takes;
+      },
       reach: life.reach,
       random: this.#dice.fork().next,
     };
@@ -276,6 +285,7 @@ export class Host {
     this.#world.witness?.onState(this.address, 'down');
     this.state = 'down';
     this.#takesWrites = false;
+    this.#takesRegionWrites = false;
     this.process = undefined;
     if (this.#isKeptUp) this.startLater();
   }

@@ -4,7 +4,7 @@ import type { Control } from './controls/control.ts';
 import { CONTROLS } from './controls/controls.ts';
 import { writeFailure } from './failure-recording.ts';
 import { simulateMinority } from './minority.ts';
-import { drawOptions } from './options.ts';
+import { drawOptions, inRegions } from './options.ts';
 import { explain, Tally } from './report.ts';
 import { runServiceMistakes, ServiceRuns } from './service/command.ts';
 import { shrink } from './shrink.ts';
@@ -21,6 +21,7 @@ interface Flags {
   readonly controls: boolean | string;
   readonly shrink: boolean;
   readonly minority: boolean;
+  readonly regions: boolean;
   /** Undefined for runs of both kinds. */
   readonly service?: boolean;
 }
@@ -34,6 +35,7 @@ const flags = new Command('simulate')
   .option('--minutes <number>', 'for how long to go on', Number)
   .option('--trace', 'print everything that happened in the first run', false)
   .option('--minority', 'let a minority fail without end, and check that the majority serves', false)
+  .option('--regions', 'spread the members over regions with every seed, and not only with every fifth', false)
   .option('--service', 'only runs of the library against the service, over a simulated NATS')
   .option('--no-service', 'only runs of the members')
   .option('--no-shrink', 'do not look for a smaller failing run')
@@ -57,7 +59,8 @@ async function runSeeds(flags: Flags): Promise<boolean> {
   const withLibrary = new ServiceRuns();
   const [runsLibrary, runsMembers] = [service ?? !minority, !service];
   for (let index = 0; index < runsMax && Date.now() < endMs; index += 1) {
-    if (runsLibrary) await withLibrary.run(seed + index, trace && !runsMembers && index === 0);
+    if (runsLibrary)
+      await withLibrary.run(seed + index, hasRegions(seed + index, flags), trace && !runsMembers && index === 0);
     if (runsMembers) await runMembers(seed + index, flags, tally, failed);
   }
   if (runsMembers) print(tally.text(Date.now()));
@@ -67,9 +70,15 @@ async function runSeeds(flags: Flags): Promise<boolean> {
   return seeds.length === 0;
 }
 
+function hasRegions(seed: number, { regions }: Flags): boolean {
+  return regions || seed % 5 === 0;
+}
+
 async function runMembers(seed: number, flags: Flags, tally: Tally, failed: Run[]): Promise<void> {
   const { trace, shrink: shrinks, minority } = flags;
-  const run = minority ? await simulateMinority(seed) : await simulate(drawOptions(seed));
+  const isSpread = hasRegions(seed, flags);
+  const options = isSpread ? inRegions(drawOptions(seed)) : drawOptions(seed);
+  const run = minority ? await simulateMinority(seed, isSpread) : await simulate(options);
   tally.add(run);
   if (trace && tally.runs === 1) print(run.trace.text());
   if (run.violations.length === 0) return;

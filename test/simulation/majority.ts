@@ -99,7 +99,7 @@ export class MajorityJudge {
   /** Writes a new register, or the last one again if that has failed. */
   async #write(): Promise<boolean> {
     const register = `judged.${this.#written}`;
-    const takers = this.#world.hosts.filter(({ takesWrites }) => takesWrites);
+    const takers = this.#world.hosts.filter(({ getsWrites }) => getsWrites);
     // NATS picks one at random. Taking them in turn keeps a streak of bad luck from counting as a violation.
     const host = takers[this.#attempts % takers.length];
     this.#attempts += 1;

@@ -17,7 +17,7 @@ const SLOW_MAJORITY_SHARE = 0.5;
  * Runs a cluster whose minority never stops failing. In each round, faults first strike any members. Then a random
  * majority is mended and must serve, while the other members fail in further ways. Names are retired if the seed is a multiple of 3. Equal seeds give equal runs.
  */
-export function simulateMinority(seed: number): Promise<Run> {
+export function simulateMinority(seed: number, hasRegions = false): Promise<Run> {
   const dice = new Dice(seed ^ 0x3140717);
   const world: Partial<Options> = {
     seed,
@@ -29,7 +29,8 @@ export function simulateMinority(seed: number): Promise<Run> {
     faults: seed % 3 === 0 ? { ...NO_FAULTS, retireMeanMs: 1_500 } : NO_FAULTS,
     settings: { ...DEFAULT_SETTINGS, homeAwayMs: dice.pick([0, 2_000, DEFAULT_SETTINGS.homeAwayMs]) },
   };
-  return play((scene) => playRounds(scene, dice), world, {}, dice.fork());
+  const spread = hasRegions ? { ...world, regions: 3 } : world;
+  return play((scene) => playRounds(scene, dice), spread, {}, dice.fork());
 }
 
 async function playRounds(scene: Scene, dice: Dice): Promise<void> {

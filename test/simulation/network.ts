@@ -5,7 +5,7 @@ import type { Host } from './host.ts';
 import { Interceptor } from './interceptor.ts';
 import type { Life } from './life.ts';
 import { Links } from './links.ts';
-import { WAY_CHANGES_MS } from './options.ts';
+import { regionOf, WAY_CHANGES_MS } from './options.ts';
 import type { World } from './world.ts';
 
 /** Takes in an answer; returns whether anybody still listens for it. */
@@ -83,8 +83,13 @@ export class Network {
       get isDenied() {
         return denied.has(life.address);
       },
+      region: regionOf(this.#world.options, life.address),
       serve: (handler) => this.#serving.set(life.address, { life, handler }),
-      tell: (message) => isOpen() && this.#publish(life, message, () => false),
+      tell: (message, to) => {
+        if (!isOpen()) return;
+        if (to === undefined) this.#publish(life, message, () => false);
+        else this.#askOne(life, to, message, () => false, noOne);
+      },
       ask: (message, onAnswer) => {
         if (!isOpen()) return noOne;
         const listeners = this.#listeners.get(`${life}`) ?? new Set();
@@ -129,9 +134,9 @@ export class Network {
 
   /** Brings a request of a client or its answer to the other end, or not. Once at most: what comes twice is two requests. */
   carryOnce(deliver: () => void): void {
-    const { timeline, count, faults } = this.#world;
+    const { timeline, count, faults, options } = this.#world;
     if (this.#dice.chance(faults.lossShare)) count('lost message');
-    else timeline.plan(this.#delayMs(), deliver);
+    else timeline.plan(this.#delayMs(options.regions !== undefined), deliver);
   }
 
   /** Sends a message past the orders of a scenario, through both links, and then into the random faults. */
@@ -155,10 +160,11 @@ export class Network {
       drop('cut off');
       return;
     }
-    timeline.plan(this.#delayMs() + moreMs, arrive);
+    const isNear = this.#isInOneRegion(from, to);
+    timeline.plan(this.#delayMs(isNear) + moreMs, arrive);
     while (this.#dice.chance(faults.duplicateShare)) {
       count('duplicate');
-      timeline.plan(this.#dice.chance(0.5) ? this.#delayMs() : this.#lateMs(), arrive);
+      timeline.plan(this.#dice.chance(0.5) ? this.#delayMs(isNear) : this.#lateMs(), arrive);
     }
   }
 
@@ -278,9 +284,15 @@ export class Network {
     this.#world.trace.note(`${from} ${how} ${to}`, message);
   }
 
-  #delayMs(): number {
+  #isInOneRegion(one: string, other: string): boolean {
+    const { options } = this.#world;
+    return options.regions !== undefined && regionOf(options, one) === regionOf(options, other);
+  }
+
+  /** @param isNear whether both ends are in one region. Clients are in that of their member. */
+  #delayMs(isNear: boolean): number {
     const { options, faults, count, timeline } = this.#world;
-    const wayMs = options.wayMs[timeline.nowMs < WAY_CHANGES_MS ? 0 : 1];
+    const wayMs = isNear ? 0 : options.wayMs[timeline.nowMs < WAY_CHANGES_MS ? 0 : 1];
     if (!this.#dice.chance(faults.lateShare)) return wayMs + this.#dice.between(0.1, 0.2 + options.jitterMs);
     count('late message');
     return this.#lateMs();

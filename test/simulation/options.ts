@@ -93,6 +93,8 @@ export interface Options {
   readonly jitterMs: number;
   /** How long the way to another member is: at first, and from `WAY_CHANGES_MS` on. */
   readonly wayMs: readonly [number, number];
+  /** The number of regions over which the members are spread in turn. Within one, the way takes no time. */
+  readonly regions?: number;
   readonly lateMaxMs: number;
   /** What the network carries in one message. */
   readonly payloadBytesMax: number;
@@ -144,6 +146,18 @@ export const NO_FAULTS: Faults = Object.freeze({
 /** Returns the options of a run in which nobody retires names. All else that its seed draws stays the same. */
 export function withoutRetirement(options: Options): Options {
   return { ...options, faults: { ...options.faults, retireMeanMs: 0, wallJumpMeanMs: 0 } };
+}
+
+/** Returns the same options with the members in two or three regions, mostly far apart. */
+export function inRegions(options: Options): Options {
+  const dice = new Dice(options.seed ^ 0x4e9105);
+  const wayMs = dice.chance(0.3) ? options.wayMs : ([logBetween(dice, 2, 50), logBetween(dice, 2, 50)] as const);
+  return withFeasibleTimeouts({ ...options, regions: dice.pick([2, 3, 3]), wayMs });
+}
+
+/** Returns the region of a host, by the number in its name; undefined unless there are regions. */
+export function regionOf({ regions }: Pick<Options, 'regions'>, name: string): string | undefined {
+  return regions === undefined ? undefined : `region-${Number(name.replaceAll(/\D/g, '')) % regions}`;
 }
 
 /** The options of a seed. Two thirds of the seeds aim faults at points, and half of those change members all the time. */

@@ -32,6 +32,7 @@ import {
 } from './mistakes.ts';
 import { NODE_CONTROLS } from './node-controls.ts';
 import { OPENING_CONTROLS } from './opening-controls.ts';
+import { REGION_CONTROLS } from './region-controls.ts';
 import { RETIREMENT_CONTROLS } from './retirement-controls.ts';
 
 /** Ballots of a member that uses its first incarnation again in each of its lives. */
@@ -150,6 +151,7 @@ export const CONTROLS: readonly Control[] = [
   ...OPENING_CONTROLS,
   ...CHARGE_CONTROLS,
   ...FLOOR_CONTROLS,
+  ...REGION_CONTROLS,
   ...CLUSTER_CONTROLS,
   ...EPOCH_CONTROLS,
   ...RETIREMENT_CONTROLS,

@@ -15,7 +15,8 @@ export function* explainService({ seed, world, violations }: ServiceRun): Genera
     yield `seed ${seed}, with the library: ${property}${register === null ? '' : ` (${register})`}: ${detail}`;
   }
   for (const call of world.recorder.calls) if (call.register === first.register) yield `  ${formatCall(call)}`;
-  yield `To repeat it: npm run simulate -- --service --seed ${seed} --runs 1 --trace`;
+  const regions = world.regions === undefined ? '' : ' --regions';
+  yield `To repeat it: npm run simulate -- --service${regions} --seed ${seed} --runs 1 --trace`;
 }
 
 /** Counts the seeds that catch each planted mistake with `part` in its name. Returns whether all seeds caught all. */
@@ -26,7 +27,7 @@ export async function runServiceMistakes(part: string, firstSeed: number, runs: 
   for (const mistake of selected) {
     let caught = 0;
     for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
-      const { violations } = await simulateService(seed, SCENES[mistake.scene], mistake);
+      const { violations } = await simulateService(seed, { scene: SCENES[mistake.scene], tampering: mistake });
       if (violations.some(({ property }) => property === mistake.property)) caught += 1;
     }
     console.log(`caught in ${caught} of ${runs}: ${mistake.name} [${mistake.property}]`);
@@ -41,8 +42,8 @@ export class ServiceRuns {
   readonly failedSeeds: number[] = [];
   readonly #counts = new Map<string, number>();
 
-  async run(seed: number, isTraced: boolean): Promise<void> {
-    const run = await simulateService(seed);
+  async run(seed: number, hasRegions: boolean, isTraced: boolean): Promise<void> {
+    const run = await simulateService(seed, { hasRegions });
     const { world, violations } = run;
     const { calls, refusals, listings, retirements } = world.recorder;
     const trace = isTraced ? [...world.log, ...calls.map(formatCall)] : [];

@@ -59,6 +59,18 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
+/** Cuts the links from a member's region. What was sent meanwhile is lost, or arrives when the link is back. */
+async function cutOff({ regions, dice }: ServiceWorld, { name }: MemberHost, links: number, durationMs: number) {
+  const mend = regions?.cut(name, links);
+  await sleep(durationMs);
+  mend?.(dice.chance(0.5) ? 'deliver' : 'lose');
+}
+
+const REGION_FAULTS: Readonly<Record<string, Fault>> = {
+  'lost link between regions': (world, member, durationMs) => cutOff(world, member, 1, 2 * durationMs),
+  'lost region': (world, member, durationMs) => cutOff(world, member, 2, 2 * durationMs),
+};
+
 /** Brings faults that overlap, for a time. Resolves once the last one is undone. */
 export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise<void> {
   const { dice, members, timeline } = world;
@@ -66,6 +78,7 @@ export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise
   const meanMs = dice.pick([800, 2_000, 4_000]);
   // A run with a few kinds of faults gets deeper into each than one with all of them.
   const kinds = dice.shuffle(Object.entries(FAULTS)).slice(0, 2 + dice.below(6));
+  if (world.regions !== undefined) kinds.push(...Object.entries(REGION_FAULTS));
   const struck: unknown[] = [];
   world.nats.lateShare = dice.pick([0, 0.05, 0.3]);
   for (await sleep(dice.wait(meanMs)); timeline.nowMs < endMs; await sleep(dice.wait(meanMs))) {

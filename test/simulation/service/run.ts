@@ -16,6 +16,12 @@ export interface ServiceRun {
   readonly violations: readonly Violation[];
 }
 
+interface Play {
+  readonly scene?: Scene;
+  readonly tampering?: Tampering;
+  readonly hasRegions?: boolean;
+}
+
 const FAULTY_MS = 12_000;
 /** The virtual time after which a run counts as stuck. */
 const RUN_MAX_MS = 600_000;
@@ -25,6 +31,7 @@ const PAUSE_MAX_MS = 150;
 /** Applications and plain clients work through random faults, and with an even seed an operator retires names while readers follow the stream. One of the scenes follows. */
 const underFaults: Scene = async (world, client) => {
   await world.addClient();
+  if (world.regions !== undefined) await world.addClient();
   let isOver = false;
   const working = world.clients.flatMap(({ process, application, plain }) =>
     [application, application, plain].map((one) => process.call(() => one.work(() => isOver, PAUSE_MAX_MS))),
@@ -49,8 +56,11 @@ const underFaults: Scene = async (world, client) => {
  * Runs the shipped library against the shipped service and members, over a simulated NATS, and judges what the clients
  * were told. Equal arguments give equal runs.
  */
-export function simulateService(seed: number, scene = underFaults, tampering: Tampering = {}): Promise<ServiceRun> {
-  const world = new ServiceWorld(seed, tampering);
+export function simulateService(
+  seed: number,
+  { scene = underFaults, tampering = {}, hasRegions = false }: Play = {},
+): Promise<ServiceRun> {
+  const world = new ServiceWorld(seed, tampering, hasRegions);
   const { timeline, recorder } = world;
   return withVirtualGlobals(async () => {
     let isOver = false;

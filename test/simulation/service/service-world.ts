@@ -10,6 +10,7 @@ import { Recorder } from './clients/recorder.ts';
 import { Registers } from './clients/registers.ts';
 import { until } from './clients/sleep.ts';
 import { MemberHost } from './member-host.ts';
+import { Regions } from './nats/regions.ts';
 import type { SimulatedJetStream } from './nats/simulated-jetstream.ts';
 import { SimulatedNats, type Subscriber } from './nats/simulated-nats.ts';
 import { VirtualProcess } from './virtual-process.ts';
@@ -46,6 +47,7 @@ export class ServiceWorld {
   readonly dice: Dice;
   readonly settings: Settings;
   readonly nats: SimulatedNats;
+  readonly regions: Regions | undefined;
   readonly members: readonly MemberHost[];
   readonly registers: Registers;
   readonly clients: ClientHost[] = [];
@@ -56,7 +58,7 @@ export class ServiceWorld {
   readers: Readers | undefined;
   readonly #tampering: Tampering;
 
-  constructor(seed: number, tampering: Tampering) {
+  constructor(seed: number, tampering: Tampering, hasRegions: boolean) {
     const dice = new Dice(seed ^ 0x5e41ce);
     const { route } = tampering;
     runs += 1;
@@ -64,7 +66,9 @@ export class ServiceWorld {
     this.dice = dice;
     this.#tampering = tampering;
     this.settings = { ...DEFAULT_SETTINGS, ...(dice.chance(0.4) ? { pendingOperationsMax: 2 + dice.below(8) } : {}) };
+    this.regions = hasRegions ? new Regions(this.timeline, new Dice(seed ^ 0x4e9105)) : undefined;
     this.nats = new SimulatedNats({
+      regions: this.regions,
       timeline: this.timeline,
       dice: dice.fork(),
       // With small messages, lists have several pages, and replies leave values out.

@@ -13,15 +13,21 @@ describe('the library and the service tell applications the truth', () => {
     expect(run.world.recorder.calls.length).toBeGreaterThan(100);
   });
 
+  test.each([1, 2])('in regions, under random faults, seed %i', async (seed) => {
+    const run = await simulateService(seed, { hasRegions: true });
+    expect([...explainService(run)]).toEqual([]);
+    expect(run.world.recorder.calls.length).toBeGreaterThan(100);
+  });
+
   test.each(Object.entries(SCENES))('in the scene %s', async (_, scene) => {
-    const run = await simulateService(1, scene);
+    const run = await simulateService(1, { scene });
     expect([...explainService(run)]).toEqual([]);
     expect(run.world.recorder.calls.some(({ outcome }) => outcome === 'won')).toBe(true);
   });
 });
 
 test.each(SERVICE_MISTAKES)('the judge finds $name', async (mistake) => {
-  const { violations } = await simulateService(1, SCENES[mistake.scene], mistake);
+  const { violations } = await simulateService(1, { scene: SCENES[mistake.scene], tampering: mistake });
   expect(violations.map(({ property }) => property)).toContain(mistake.property);
 });
 

@@ -3,6 +3,7 @@ import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/nats-base-clie
 import type { Dice } from '../../dice.ts';
 import type { Timeline } from '../../timeline.ts';
 import { VirtualProcess } from '../virtual-process.ts';
+import type { Regions } from './regions.ts';
 import { SimulatedJetStream } from './simulated-jetstream.ts';
 import { Socket } from './socket.ts';
 import { deliveryOf, greeting, matcherOf, noResponders, type Operation, PONG, type Published } from './wire.ts';
@@ -27,6 +28,8 @@ export interface NatsOptions {
   /** The longest time that data takes in one direction, without faults. */
   readonly delayMaxMs: number;
   readonly count: (fault: string) => void;
+  /** Undefined for one NATS cluster. */
+  readonly regions?: Regions | undefined;
   /** Changes the subscribers of a message before queue groups are applied. For planted mistakes. */
   readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
 }
@@ -63,8 +66,7 @@ export class SimulatedNats {
     this.#jetStream ??= new SimulatedJetStream(new VirtualProcess('jetstream', timeline, dice), {
       listensTo: (subject) => this.#subscribersOf(subject).length > 0,
       sendTo: (subject, message) => {
-        for (const one of this.#subscribersOf(subject))
-          if (!this.#isLost('jetstream', one, message.subject)) this.#deliver(message, one);
+        for (const one of this.#subscribersOf(subject)) this.#send('jetstream', message, one);
       },
     });
     return this.#jetStream;
@@ -84,7 +86,7 @@ export class SimulatedNats {
     if (this.#options.timeline.nowMs < this.#downUntilMs) throw new Error('The simulated NATS is down.');
     this.#accepted.add(socket);
     this.#clients.set(socket, new Map());
-    socket.deliver(greeting(this.#options.payloadBytesMax));
+    socket.deliver(greeting(this.#options.payloadBytesMax, this.#options.regions?.of(socket.process.name)));
   }
 
   hasAccepted(socket: Socket): boolean {
@@ -127,25 +129,30 @@ export class SimulatedNats {
   }
 
   #publish(sender: Socket, message: Published): void {
-    const { dice, route = (_, subscribers) => subscribers } = this.#options;
+    const { dice, regions, route = (_, subscribers) => subscribers } = this.#options;
     const { subject, reply } = message;
+    const from = sender.process.name;
     const subscribers = route(subject, this.#subscribersOf(subject, sender));
     const queues = new Set(subscribers.map(({ queue }) => queue));
     const recipients = [...queues].flatMap((queue) => {
       const group = subscribers.filter((subscriber) => subscriber.queue === queue);
-      return queue === undefined ? group : [dice.pick(group)];
+      const near = group.filter(({ socket }) => regions?.of(socket.process.name) === regions?.of(from));
+      return queue === undefined ? group : [dice.pick(near.length > 0 ? near : group)];
     });
-    for (const recipient of recipients) {
-      if (!this.#isLost(sender.process.name, recipient, subject)) this.#deliver(message, recipient);
-    }
+    for (const recipient of recipients) this.#send(from, message, recipient);
     const isForJetStream = this.#jetStream?.receive(message) ?? false;
     if (recipients.length > 0 || isForJetStream || reply === undefined) return;
     const inbox = this.#subscribersOf(reply, sender).find(({ socket, queue }) => socket === sender && !queue);
     if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
   }
 
-  #isLost(from: string, { socket }: Subscriber, subject: string): boolean {
-    return [...this.losses].some((loses) => loses(from, socket.process.name, subject));
+  #send(from: string, message: Published, recipient: Subscriber): void {
+    const { regions } = this.#options;
+    const { socket, id } = recipient;
+    const to = socket.process.name;
+    if ([...this.losses].some((loses) => loses(from, to, message.subject))) return;
+    if (regions === undefined) this.#deliver(message, recipient);
+    else regions.carry(from, to, () => this.#clients.get(socket)?.has(id) && this.#deliver(message, recipient));
   }
 
   /** @param sender undefined for the server itself, which knows every subscription at once. */

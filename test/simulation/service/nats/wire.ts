@@ -48,9 +48,9 @@ export function noResponders(subject: string): Published {
   return { subject, reply: undefined, bytes, headerBytes: bytes.length };
 }
 
-export function greeting(payloadBytesMax: number): Uint8Array {
+export function greeting(payloadBytesMax: number, cluster: string | undefined): Uint8Array {
   const info = { server_id: 'simulated', version: '2.10.0', proto: 1, headers: true, max_payload: payloadBytesMax };
-  return Buffer.from(`INFO ${JSON.stringify(info)}\r\n`);
+  return Buffer.from(`INFO ${JSON.stringify({ ...info, cluster })}\r\n`);
 }
 
 /** Returns the expression that matches the same subjects as a subscription. */
