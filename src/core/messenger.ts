@@ -14,7 +14,7 @@ export class Messenger {
   readonly #acceptor: Acceptor;
   readonly #late: LateAnswers;
   /** The members that wait for writes that they have passed to this one, with the number of those messages. */
-  readonly #learners = new Map<MemberId, number>();
+  readonly #passers = new Map<MemberId, number>();
 
   constructor(context: MemberContext, peers: Pick<Hearing, 'trusts'>, acceptor: Acceptor) {
     this.#context = context;
@@ -75,16 +75,16 @@ export class Messenger {
   ): () => void {
     const { self, rules, emit, transport, credentials } = this.#context;
     emit({ type: 'opening', opening });
-    const learners = this.#learners.size === 0 ? undefined : [...this.#learners.keys()];
-    const awaited = rules.awaitedFor(lastQuorum, learners ?? []);
-    const question = { type: 'open', sender: credentials(), opening, awaited, learners } as const;
+    const passers = this.#passers.size === 0 ? undefined : [...this.#passers.keys()];
+    const awaited = rules.awaitedFor(lastQuorum, passers ?? []);
+    const question = { type: 'open', sender: credentials(), opening, awaited, passers } as const;
     const stop = askPeers(transport, this.#peers, question, ({ sender, opened }) => onOpened(sender.member, opened));
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     void Promise.resolve().then(() =>
       this.#acceptor.askOpening(self, opening, (opened) => {
         onSaved();
-        if (learners !== undefined) this.shareVote(opening, opened, learners);
+        if (passers !== undefined) this.shareVote(opening, opened, passers);
         if (listening) onOpened(self, opened);
       }),
     );
@@ -94,24 +94,24 @@ export class Messenger {
     };
   }
 
-  /** Sends this member's saved vote on an opening to its other learners, if they need it. */
-  shareVote({ ballot }: Opening, opened: Opened, learners: readonly MemberId[]): void {
+  /** Sends this member's saved vote on an opening to the other passers, if they need it. */
+  shareVote({ ballot }: Opening, opened: Opened, passers: readonly MemberId[]): void {
     const { self, rules, members, settings, transport, credentials } = this.#context;
     if (!rules.sharesVote(self, { ballot }, members)) return;
     const fitting = fittingOpened(opened, ballot, batchBytesMaxOf(settings, transport));
     const vote = { type: 'vote', sender: credentials(), ballot, opened: fitting } as const;
-    for (const learner of learners) if (learner !== self) transport.tell(vote, learner);
+    for (const learner of passers) if (learner !== self) transport.tell(vote, learner);
   }
 
   /**
-   * Makes a member a learner of this member's openings.
+   * Names a member as a passer in this member's openings.
    * @returns a function that takes that back.
    */
-  addLearner(member: MemberId): () => void {
+  addPasser(member: MemberId): () => void {
     const add = (count: number) => {
-      const sum = (this.#learners.get(member) ?? 0) + count;
-      if (sum === 0) this.#learners.delete(member);
-      else this.#learners.set(member, sum);
+      const sum = (this.#passers.get(member) ?? 0) + count;
+      if (sum === 0) this.#passers.delete(member);
+      else this.#passers.set(member, sum);
     };
     add(1);
     return () => add(-1);

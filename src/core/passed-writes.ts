@@ -5,13 +5,13 @@ import type { Requests } from './requests.ts';
 
 export interface PassedWritesParts {
   readonly requests: Pick<Requests, 'writePassed'>;
-  readonly messenger: Pick<Messenger, 'addLearner'>;
+  readonly messenger: Pick<Messenger, 'addPasser'>;
   readonly regions: { readonly isOpening: boolean };
 }
 
 /**
- * Carries out the writes that another member has passed to this one: see `Passer`. That member is a learner of all
- * openings meanwhile.
+ * Carries out the writes that another member has passed to this one: see `Passer`. All openings name that member as a
+ * passer meanwhile.
  * @param respond gets the decisions, once all writes are over. If some are undecided it also gets an empty list, which
  * tells the sender to propose them itself.
  */
@@ -25,7 +25,7 @@ export function takePassedWrites(
     respond([]);
     return;
   }
-  const removeLearner = messenger.addLearner(from);
+  const removePasser = messenger.addPasser(from);
   const decided: DecidedReply[] = [];
   let left = writes.length;
   for (const { name, proposal } of writes) {
@@ -35,7 +35,7 @@ export function takePassedWrites(
       }
       left -= 1;
       if (left > 0) return;
-      removeLearner();
+      removePasser();
       if (decided.length > 0) respond(decided);
       if (decided.length < writes.length) respond([]);
     });

@@ -4,9 +4,9 @@ import { majority } from './quorum.ts';
 import { STRICT_SESSION_MARK } from './retirement-log.ts';
 
 /*
- * One round trip from another region. A member passes its writes to the member that opens, and is a **learner** of the
- * openings that carry them: acceptors send it their saved votes, and it counts a quorum as their sender does (Paxos Made
- * Simple §2.3). `OpeningLearner.onVote` counts. No rule of acceptors changes.
+ * One round trip from another region. A member passes its writes to the member that opens. The openings name it as a
+ * **passer**, so acceptors send it their saved votes, and it counts a quorum as the opener does (Paxos Made Simple §2.3):
+ * see `OpeningLearner.onVote`. No rule of acceptors changes.
  *
  * A write that was passed may be chosen at any later time. So it counts as proposed, and is never refused.
  */
@@ -35,14 +35,14 @@ export function takesRegion(region: string | null, others: readonly RegionReport
 }
 
 /**
- * Returns the members that an opening asks to answer at once; all members if empty. A learner needs its own vote, and in
+ * Returns the members that an opening asks to answer at once; all members if empty. A passer needs its own vote, and in
  * a large cluster that of a member near it.
  */
-export function awaitedFor(lastQuorum: readonly MemberId[], learners: readonly MemberId[]): readonly MemberId[] {
-  return learners.length === 0 ? lastQuorum : [];
+export function awaitedFor(lastQuorum: readonly MemberId[], passers: readonly MemberId[]): readonly MemberId[] {
+  return passers.length === 0 ? lastQuorum : [];
 }
 
-/** Returns whether a member sends its vote to the learners. Of three members, a learner and the sender are a quorum. */
+/** Returns whether a member sends its vote to the passers. Of three members, a passer and the opener are a quorum. */
 export function sharesVote(member: MemberId, { ballot }: Pick<Opening, 'ballot'>, members: number): boolean {
   return member === ballot.member || majority(members) > 2;
 }

@@ -65,24 +65,24 @@ describe('the member that opens', () => {
     passed.get('b')?.(WON);
     open()();
     await settled();
-    expect([asked[0]?.message, told]).toMatchObject([{ awaited: [], learners: ['n3'] }, []]);
+    expect([asked[0]?.message, told]).toMatchObject([{ awaited: [], passers: ['n3'] }, []]);
     jobs[0]?.respond(acceptedOf(opening));
     const vote = { type: 'vote', sender: processOf('n1'), ballot: opening.ballot, opened: { number: 1, refusals: [] } };
     expect([told, toldTo]).toEqual([[vote], ['n3']]);
     passed.get('a')?.(WON);
     open();
-    expect(asked[1]?.message).toMatchObject({ awaited: ['n2'], learners: undefined });
+    expect(asked[1]?.message).toMatchObject({ awaited: ['n2'], passers: undefined });
   });
 });
 
-describe('a learner of an opening', () => {
+describe('a passer that an opening names', () => {
   const opening = openingOf('a');
-  const open = (...learners: string[]): PeerMessage => ({
+  const open = (...passers: string[]): PeerMessage => ({
     type: 'open',
     sender: processOf('n1'),
     opening,
     awaited: [],
-    learners,
+    passers,
   });
   const voteOf = (sender = processOf('n1')): PeerMessage => ({
     type: 'vote',
