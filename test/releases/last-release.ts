@@ -1,5 +1,5 @@
 /** The commit of the last release. After a release, name it here, and empty the exceptions. */
-export const LAST_RELEASE = 'fe0aa27';
+export const LAST_RELEASE = '0a2c5a9';
 
 /**
  * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed under
@@ -8,12 +8,7 @@ export const LAST_RELEASE = 'fe0aa27';
 export const EXCEPTIONS = {
   types: [],
   usage: [],
-  output: [
-    // Corrected: a name that is not retired was called erased.
-    /^stele retired logs\.5: lines\.0\.isErased was true/,
-    // Corrected: JetStream's files keep the values that a mark has passed.
-    /^stele retired: lines\.0\.(isErased was true|stream\.state was "erased", is "removed")/,
-  ],
+  output: [],
 } satisfies Record<string, readonly RegExp[]>;
 
 /** Returns the breaks that no exception covers, and the exceptions that cover none. */
