@@ -20,7 +20,7 @@ function counted(): { steps: () => number; actors: () => number } {
 }
 
 // A step makes one snapshot, unless a state is passed through or something is assigned on the way: the next test holds that.
-test('a lone write costs eleven steps in a cluster of three, and makes no actor', async () => {
+test('a lone write costs eight steps in a cluster of three, and makes no actor', async () => {
   const cluster = new Cluster();
   await cluster.start();
   // The first write starts the worker that later ones use.
@@ -30,8 +30,8 @@ test('a lone write costs eleven steps in a cluster of three, and makes no actor'
   const answer = cluster.write('n1', 'r', 'v');
   await cluster.clock.pass(10);
   expect(answer.result).toMatchObject({ outcome: 'won' });
-  // Three at each acceptor, and two at the home's proposer.
-  expect(steps()).toBe(11);
+  // Two at each acceptor, and two at the home's proposer.
+  expect(steps()).toBe(8);
   expect(actors()).toBe(0);
 });
 

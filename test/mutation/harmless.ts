@@ -99,7 +99,7 @@ export const HARMLESS: Reasons = {
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
   'core/acceptor/acceptor.ts': {
-    'Acceptor.load': [
+    'Acceptor.applyAndSave': [
       ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
     ],
     'Acceptor.reply': [['Every job has a list of replies.', '[] ⟶ ["Stryker was here"]']],

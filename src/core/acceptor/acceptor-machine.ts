@@ -3,12 +3,8 @@ import { setup } from 'xstate';
 /** The work behind the acceptor's machine. The machine decides the order. */
 export interface AcceptorWork {
   readonly lingerMs: number;
-  /** Takes the next batch from the inbox, loads its states and applies the rules. `DECIDED` follows. */
-  load(): void;
-  /** Whether the replies may be sent without a save, because the batch changes nothing. */
-  readonly maySend: boolean;
-  /** Saves the changes of the batch in one commit. `SAVED` follows. */
-  save(): void;
+  /** Takes the next batch from the inbox, applies the rules, and saves the changes in one commit. `SAVED` follows. */
+  applyAndSave(): void;
   reply(): void;
   /** Whether a member waits for a reply, or any message is queued at all. */
   readonly hasUrgentJobs: boolean;
@@ -21,24 +17,16 @@ export type AcceptorEvent =
   | { type: 'URGENT' }
   /** A message arrived that can wait: a decision, or an opening that other members answer first. */
   | { type: 'DEFERRABLE' }
-  /** The states of the batch are loaded, and the rules have been applied. */
-  | { type: 'DECIDED' }
-  /** The changes of the batch are on disk. */
+  /** The changes of the batch are on disk, or it has none. */
   | { type: 'SAVED' }
   /** A load or a save failed, or an invariant of the protocol broke. */
   | { type: 'FAILED'; cause: unknown };
-
-const NEXT = [
-  { guard: 'hasUrgentJobs', target: 'loading', reenter: true, actions: 'reply' },
-  { guard: 'hasJobs', target: 'lingering', actions: 'reply' },
-  { target: 'idle', actions: 'reply' },
-] as const;
 
 /**
  * The acceptor of one member. It handles one batch at a time: load, decide, save, and only then reply. The
  * next batch gathers meanwhile. After a failure it never replies again.
  *
- * A batch takes three transitions and changes no context. Every write passes through here on every member, and
+ * A batch takes two transitions and changes no context. Every write passes through here on every member, and
  * one XState transition costs as much as handling many registers.
  */
 export const acceptorMachine = setup({
@@ -48,13 +36,11 @@ export const acceptorMachine = setup({
     input: {} as { readonly work: AcceptorWork },
   },
   guards: {
-    somethingChanged: ({ context }) => !context.work.maySend,
     hasUrgentJobs: ({ context }) => context.work.hasUrgentJobs,
     hasJobs: ({ context }) => context.work.hasJobs,
   },
   actions: {
-    load: ({ context }) => context.work.load(),
-    save: ({ context }) => context.work.save(),
+    applyAndSave: ({ context }) => context.work.applyAndSave(),
     reply: ({ context }) => context.work.reply(),
     fallSilent: ({ context, event }) => context.work.fallSilent(event.type === 'FAILED' ? event.cause : undefined),
   },
@@ -65,21 +51,22 @@ export const acceptorMachine = setup({
   initial: 'idle',
   on: { FAILED: '.failed' },
   states: {
-    idle: { on: { URGENT: 'loading', DEFERRABLE: 'lingering' } },
+    idle: { on: { URGENT: 'saving', DEFERRABLE: 'lingering' } },
     lingering: {
       description: 'No member waits for a reply yet, so the batch waits for more messages to share its commit.',
-      on: { URGENT: 'loading' },
-      after: { linger: 'loading' },
-    },
-    loading: {
-      description: 'Loads the states of the registers, and applies the rules of Paxos.',
-      entry: 'load',
-      on: { DECIDED: [{ guard: 'somethingChanged', target: 'saving' }, ...NEXT] },
+      on: { URGENT: 'saving' },
+      after: { linger: 'saving' },
     },
     saving: {
-      description: 'Saves the changes. No reply is sent before they are on disk.',
-      entry: 'save',
-      on: { SAVED: [...NEXT] },
+      description: 'Applies the rules of Paxos, and saves the changes. No reply is sent before they are on disk.',
+      entry: 'applyAndSave',
+      on: {
+        SAVED: [
+          { guard: 'hasUrgentJobs', target: 'saving', reenter: true, actions: 'reply' },
+          { guard: 'hasJobs', target: 'lingering', actions: 'reply' },
+          { target: 'idle', actions: 'reply' },
+        ],
+      },
     },
     failed: {
       description: 'The content of the disk is unknown, or an invariant broke. The acceptor never replies again.',

@@ -150,10 +150,6 @@ export class Acceptor implements AcceptorWork {
     return nowMs - Math.min(this.#savingSinceMs ?? nowMs, this.#sealingSinceMs ?? nowMs);
   }
 
-  get maySend(): boolean {
-    return this.#context.rules.maySend(this.#batch.ready, false);
-  }
-
   get hasUrgentJobs(): boolean {
     return this.#inbox.hasUrgentJobs;
   }
@@ -162,7 +158,7 @@ export class Acceptor implements AcceptorWork {
     return !this.#inbox.isEmpty;
   }
 
-  load(): void {
+  applyAndSave(): void {
     const { store, settings, clock } = this.#context;
     const jobs = this.#inbox.takeBatch(settings.batchRegistersMax);
     const names = this.#floor === undefined ? [...namesIn(jobs), this.#floorRegister] : namesIn(jobs);
@@ -178,9 +174,8 @@ export class Acceptor implements AcceptorWork {
     }, this.#fail);
   }
 
-  save(): void {
+  #save(batch: Batch): void {
     const { store, clock, emit } = this.#context;
-    const batch = this.#batch;
     const startedMs = clock.now();
     const { entries } = store.retired;
     this.#savingSinceMs = startedMs;
@@ -222,7 +217,8 @@ export class Acceptor implements AcceptorWork {
   }
 
   #decide(jobs: readonly Job[], states: ReadonlyMap<string, RegisterState>): void {
-    if (this.#hasStoppedVoting) return;
+    const { rules, life } = this.#context;
+    if (this.#hasStoppedVoting || life.hasEnded) return;
     this.#floor ??= states.get(this.#floorRegister)?.promised ?? NO_BALLOT;
     try {
       const ready = onBatch(
@@ -231,7 +227,8 @@ export class Acceptor implements AcceptorWork {
         this.#apply,
       );
       this.#batch = { jobs, ready };
-      this.child.send({ type: 'DECIDED' });
+      if (rules.maySend(ready, false)) this.child.send({ type: 'SAVED' });
+      else this.#save(this.#batch);
     } catch (cause) {
       this.#fail(cause);
     }

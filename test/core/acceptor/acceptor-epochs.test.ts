@@ -87,6 +87,15 @@ test('an acceptor that has stopped voting saves and answers nothing more', async
   expect([saves, replies]).toEqual([[], []]);
 });
 
+test('an acceptor whose member ends during a load saves nothing', async () => {
+  const { acceptor, life, disk, saves } = world();
+  disk.set('a', state('0/n1/1'));
+  acceptor.ask({ from: 'n2', requests: [prepare('a')], respond: () => undefined });
+  Object.assign(life, { hasEnded: true });
+  await settle();
+  expect(saves).toEqual([]);
+});
+
 test('a retired name gets no vote and no state', async () => {
   const { store, saves, replies, send } = world();
   store.retired.apply([{ kind: 'name', name: 'a' }]);

@@ -9,7 +9,7 @@ import { decide, prepare } from './acceptor-world.ts';
 test.each<[string, Request[]]>([
   ['idle', []],
   ['lingering', [decide('b')]],
-  ['loading', [prepare('b')]],
+  ['saving', [prepare('b')]],
 ])('a job that comes while replies leave is not forgotten when the machine goes on to %s', async (_, between) => {
   const { context, failures } = contextOf();
   // Only openings are learned from, and none is asked here.

@@ -47,7 +47,8 @@ export function world({ queueMax = 100, bytesMax = 1_000, batchRequestsMax = 100
     acceptor.ask({ from: 'n2', requests, isDeferrable: true, respond: (answer) => replies.push([...answer]) });
   };
   const state = () => states().acceptor;
-  return { acceptor, learner, state, store, clock, disk, saves, events, failures, replies, send, sendQuietly };
+  const { life } = context;
+  return { acceptor, learner, life, state, store, clock, disk, saves, events, failures, replies, send, sendQuietly };
 }
 
 /** Lets every promise that can go on do so. */
