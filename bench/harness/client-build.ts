@@ -13,9 +13,12 @@ export interface BuiltClient {
   readonly speaksEtcd: boolean;
 }
 
-/** Builds the load client. */
-export async function buildClient(tell: (line: string) => void): Promise<BuiltClient> {
-  const speaksEtcd = existsSync(ETCD_LIBRARY);
+/**
+ * Builds the load client.
+ * @param wantsEtcd false leaves out the library of etcd, which takes a minute to compile.
+ */
+export async function buildClient(tell: (line: string) => void, wantsEtcd = false): Promise<BuiltClient> {
+  const speaksEtcd = wantsEtcd && existsSync(ETCD_LIBRARY);
   const program = { name: 'client', sources: SOURCES, tags: speaksEtcd ? ['etcd'] : [] };
   return { client: [await buildGo(program, tell)], speaksEtcd };
 }

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { InvalidArgumentError, Option } from 'commander';
+import type { SystemId } from './gather.ts';
 
 const ROOT = new URL('../../', import.meta.url);
 
@@ -16,6 +17,13 @@ export interface CommonOptions {
   readonly out: string;
 }
 
+/** The options of the benchmarks that compare systems. */
+export interface SystemOptions<Part extends string> {
+  readonly only: readonly SystemId[];
+  readonly parts: readonly Part[];
+  readonly warm?: number;
+}
+
 /** The durations and sizes of the measurements. */
 export interface Extent {
   readonly inFlight: readonly number[];
@@ -26,6 +34,12 @@ export interface Extent {
 
 const FULL: Extent = { inFlight: [1, 16, 64, 256, 1_024], seconds: 3, rounds: 3, warmupSeconds: 1 };
 const QUICK: Extent = { inFlight: [1, 64, 1_024], seconds: 0.8, rounds: 1, warmupSeconds: 0.4 };
+const WARM_SECONDS = 5;
+
+/** Returns how long a system gets a load before it is measured under that load. */
+export function warmSecondsOf({ warm, quick }: { readonly warm?: number; readonly quick: boolean }): number {
+  return warm ?? (quick ? 0 : WARM_SECONDS);
+}
 
 /** @param full what a run that is not a quick one has other than most benchmarks. */
 export function extentOf({ inFlight, seconds, rounds, quick }: CommonOptions, full: Partial<Extent> = {}): Extent {
@@ -43,7 +57,7 @@ export function extentOf({ inFlight, seconds, rounds, quick }: CommonOptions, fu
  * @param full as in `extentOf`.
  */
 export function commonOptions(results: string, full: Partial<Extent> = {}): Option[] {
-  const { inFlight, seconds } = { ...FULL, ...full };
+  const { inFlight, seconds, warmupSeconds } = { ...FULL, ...full };
   const path = (relative: string) => fileURLToPath(new URL(relative, ROOT));
   return [
     new Option('--in-flight <list>', `requests in flight (default: ${inFlight}; quick: ${QUICK.inFlight})`).argParser(
@@ -51,7 +65,7 @@ export function commonOptions(results: string, full: Partial<Extent> = {}): Opti
     ),
     new Option(
       '--seconds <n>',
-      `how long each turn is measured, after a second of warm-up (default: ${seconds})`,
+      `how long each turn is measured, after ${warmupSeconds} s that do not count (default: ${seconds})`,
     ).argParser(number),
     new Option('--rounds <n>', 'how often each system has its turn (default: 3)').argParser(one),
     new Option('--quick', 'a short run that shows that all works, and no more: 1 round of 0.8 s').default(false),
@@ -70,9 +84,14 @@ export function commonOptions(results: string, full: Partial<Extent> = {}): Opti
   ];
 }
 
-/** The options of the benchmarks that compare systems. */
-export function systemOptions(systems: readonly string[]): Option[] {
+/** Makes the options of the benchmarks that compare systems. */
+export function systemOptions(systems: readonly string[], parts: readonly string[]): Option[] {
   return [
+    new Option('--parts <list>', `some of ${parts.join(', ')}`).argParser(words(parts)).default(parts, 'all'),
+    new Option(
+      '--warm <seconds>',
+      `how long a system gets each load before it is measured (default: ${WARM_SECONDS}; quick: none)`,
+    ).argParser(number),
     new Option('--only <systems>', `some of ${systems.join(', ')}`).argParser(words(systems)).default(systems, 'all'),
     new Option('--before <main.js>', 'an earlier build of stele, to measure in the same turns').argParser(programPath),
     new Option('--etcd <path>', 'which etcd to start').argParser(programPath).env('STELE_BENCH_ETCD').default('etcd'),

@@ -6,20 +6,13 @@ import type { Contender, Keys } from './systems/contender.ts';
 export const READS: Keys = { prefix: 'exists', keys: 10_000 };
 const PREPARE_IN_FLIGHT = 256;
 
-/** The requests in flight while warming up, and for how many seconds each. */
-const WARM_UP: readonly (readonly [inFlight: number, seconds: number])[] = [
-  [64, 15],
-  [1, 12],
-];
-
-/** Prepares the contenders. Leaves out one that does not answer, and keeps the others. */
-export async function prepare(site: Site, client: LoadClient, all: readonly Contender[], isQuick: boolean) {
+/** Writes the keys for reads of all contenders. Leaves out one that does not answer, and keeps the others. */
+export async function prepare(site: Site, client: LoadClient, all: readonly Contender[]) {
   const contenders: Contender[] = [];
   const missing: string[] = [];
   for (const contender of all) {
     try {
       await prepareReads(site, client, contender);
-      if (!isQuick) await warmUp(site, client, contender);
       contenders.push(contender);
     } catch (error) {
       site.signal.throwIfAborted();
@@ -28,18 +21,6 @@ export async function prepare(site: Site, client: LoadClient, all: readonly Cont
     }
   }
   return { contenders, missing };
-}
-
-/**
- * Sends requests for a while, without measuring. V8 and Java compile code only after it has run often, which takes longer
- * than a turn, and the figures are to be those of a service that has been up for a minute.
- */
-async function warmUp(site: Site, client: LoadClient, { load, label }: Contender): Promise<void> {
-  site.tell(`warming up: ${label}`);
-  for (const [inFlight, seconds] of WARM_UP) {
-    const warm: Load = { ...load, operation: 'create', prefix: freshPrefix(), inFlight, duration: `${seconds}s` };
-    await drive(client, warm, site.signal);
-  }
 }
 
 /** Writes the keys for reads. */

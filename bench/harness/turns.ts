@@ -10,6 +10,8 @@ import type { Contender } from './systems/contender.ts';
 const PAUSE_MS = 500;
 /** How long the requests of a failed turn may take to end. */
 const AFTER_FAILURE_MS = 5_000;
+/** V8 has compiled the path of a batch after about 10,000 batches, which take several times as long as a usual warm-up. */
+export const COLD_FACTOR = 6;
 
 /** The figures of one system in one turn. */
 export interface Turn {
@@ -43,7 +45,10 @@ export interface Plan {
   readonly inFlight: readonly number[];
   readonly rounds: number;
   readonly seconds: number;
+  /** The start of each turn, which does not count. */
   readonly warmupSeconds: number;
+  /** How long each system gets a load before its first turn under that load; not at all unless given. */
+  readonly warmSeconds?: number;
   readonly batch?: number;
 }
 
@@ -61,20 +66,26 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
   const { contenders, operation, site } = plan;
   const turns = new Map(contenders.map(({ id }): [string, Turn[]] => [id, []]));
   const failures = new Map<string, string>();
+  const attempt = async ({ id, label }: Contender, work: () => Promise<void>) => {
+    if (failures.has(id)) return;
+    try {
+      await work();
+    } catch (error) {
+      site.signal.throwIfAborted();
+      failures.set(id, error instanceof Error ? error.message : String(error));
+      site.tell(`FAILED ${label}: ${failures.get(id)}`);
+      await sleep(AFTER_FAILURE_MS);
+    }
+  };
+  for (const contender of contenders) await attempt(contender, () => warm(plan, contender, inFlight));
   for (let round = 0; round < plan.rounds; round += 1) {
     const first = round % contenders.length;
     for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
-      if (failures.has(contender.id)) continue;
-      try {
+      await attempt(contender, async () => {
         const turn = await takeTurn(plan, contender, inFlight);
         turns.get(contender.id)?.push(turn);
         site.tell(progressLine(plan, contender, inFlight, round, turn.figure));
-      } catch (error) {
-        site.signal.throwIfAborted();
-        failures.set(contender.id, error instanceof Error ? error.message : String(error));
-        site.tell(`FAILED ${contender.label}: ${failures.get(contender.id)}`);
-        await sleep(AFTER_FAILURE_MS);
-      }
+      });
     }
   }
   const registers = operation === 'batch' ? (plan.batch ?? 1) : 1;
@@ -93,25 +104,37 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
   });
 }
 
-async function takeTurn(plan: Plan, contender: Contender, inFlight: number): Promise<Turn> {
-  const { everyone, operation, seconds, batch } = plan;
-  await sleep(PAUSE_MS);
-  const own = pidsOf([contender]);
-  const others = pidsOf(everyone).filter((pid) => !own.includes(pid));
-  const load: Load = {
+/** Sends the load that is about to be measured. Code that V8 has compiled under another load may not fit this one. */
+async function warm(plan: Plan, contender: Contender, inFlight: number): Promise<void> {
+  const { site, operation, warmSeconds = 0 } = plan;
+  if (warmSeconds === 0) return;
+  const isFirst = operation === 'create' && inFlight === Math.min(...plan.inFlight);
+  const seconds = isFirst && contender.startsCold ? warmSeconds * COLD_FACTOR : warmSeconds;
+  site.tell(`warming up for ${seconds} s, ${operation}, ${inFlight} in flight: ${contender.label}`);
+  await driven(plan, contender, { ...loadOf(plan, contender, inFlight), warmup: '0s', duration: `${seconds}s` });
+}
+
+function loadOf({ operation, batch, warmupSeconds, seconds }: Plan, contender: Contender, inFlight: number): Load {
+  return {
     operation,
     prefix: freshPrefix(),
     ...contender.load,
     ...(operation === 'read' ? (contender.reads ?? READS) : {}),
     ...(batch === undefined ? {} : { batch }),
     inFlight,
-    warmup: `${plan.warmupSeconds}s`,
+    warmup: `${warmupSeconds}s`,
     duration: `${seconds}s`,
   };
+}
+
+async function takeTurn(plan: Plan, contender: Contender, inFlight: number): Promise<Turn> {
+  await sleep(PAUSE_MS);
+  const own = pidsOf([contender]);
+  const others = pidsOf(plan.everyone).filter((pid) => !own.includes(pid));
   const served = contender.servers.filter(({ name }) => !name.startsWith(NATS_SERVER)).map(({ pid }) => pid);
   const now = () => [own, others, ...served.map((pid) => [pid])].map(cpuSeconds);
   const [before, startedMs] = [now(), performance.now()];
-  const figure = await driven(plan, contender, load);
+  const figure = await driven(plan, contender, loadOf(plan, contender, inFlight));
   const tookSeconds = (performance.now() - startedMs) / 1_000;
   const [systemCores = 0, otherCores = 0, ...each] = now().map((cpu, at) => (cpu - (before[at] ?? 0)) / tookSeconds);
   return { figure, systemCores, otherCores, busiestCores: Math.max(0, ...each) };

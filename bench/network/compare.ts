@@ -1,10 +1,10 @@
 import { buildClient } from '../harness/client-build.ts';
 import { cpuSeconds } from '../harness/cpu.ts';
-import { gather, NO_ETCD_LIBRARY, type SystemId, type Where } from '../harness/gather.ts';
+import { gather, NO_ETCD_LIBRARY, type Where } from '../harness/gather.ts';
 import { machineWords } from '../harness/machine.ts';
-import { type CommonOptions, type Extent, extentOf } from '../harness/options.ts';
+import { type CommonOptions, type Extent, extentOf, type SystemOptions, warmSecondsOf } from '../harness/options.ts';
 import { prepare } from '../harness/prepare.ts';
-import { measureRequests } from '../harness/requests.ts';
+import { measureRequests, REQUEST_PARTS } from '../harness/requests.ts';
 import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
 import { type Plan, takeTurns } from '../harness/turns.ts';
@@ -15,8 +15,10 @@ import { type Distance, type NetworkReport, networkMarkdown } from './report.ts'
 /** What a run measures unless it is a quick one. */
 export const FULL = { inFlight: [1, 16, 64, 1_024], seconds: 2 } satisfies Partial<Extent>;
 
+export const PARTS = [...REQUEST_PARTS, 'calls'] as const;
 export type Options = CommonOptions &
-  Omit<Where, 'speaksEtcd'> & { readonly only: readonly SystemId[]; readonly roundTrip: readonly number[] };
+  Omit<Where, 'speaksEtcd'> &
+  SystemOptions<string> & { readonly roundTrip: readonly number[] };
 
 /** The systems as the light client asks them, and as a service calls them. */
 interface Plans {
@@ -38,7 +40,7 @@ export async function compareOverNetwork(local: Site, options: Options): Promise
   const distances: Distance[] = [];
   const report: NetworkReport = { startedAt, machine: machineWords(), extent, contenders, missing, distances };
   for (const roundTripMs of longestFirst) {
-    distances.unshift(await measureOver(roundTripMs, network, plans));
+    distances.unshift(await measureOver(roundTripMs, network, plans, options.parts));
     // Saves the figures so far, in case the next part fails.
     await save(options.out, { 'network.md': networkMarkdown(report), 'network.json': json(report) });
   }
@@ -53,18 +55,22 @@ async function start(
   options: Options,
   extent: Extent,
 ): Promise<{ readonly plans: Plans; readonly missing: readonly string[] }> {
-  const { client, speaksEtcd } = await buildClient(site.tell);
+  const { client, speaksEtcd } = await buildClient(site.tell, options.only.includes('etcd'));
   const { contenders: everyone, missing } = await gather(site, options.only, { ...options, speaksEtcd: true });
   const inFlightMax = Math.max(...extent.inFlight);
   // The service has a library of its own for etcd.
   const known = everyone.filter(({ id }) => speaksEtcd || id !== 'etcd');
   const unknown = everyone.filter((contender) => !known.includes(contender));
-  const asked = await prepare(site, client, known, options.quick);
+  const asked = options.parts.includes('reads')
+    ? await prepare(site, client, known)
+    : { contenders: known, missing: [] };
   const libraries = everyone
     .filter(({ id }) => id !== 'floor')
     .map((contender) => throughLibrary(contender, options, inFlightMax));
-  const called = await prepare(site, SERVICE, libraries, true);
-  const plan = { site, everyone, ...extent };
+  const called = options.parts.includes('calls')
+    ? await prepare(site, SERVICE, libraries)
+    : { contenders: libraries, missing: [] };
+  const plan = { site, everyone, ...extent, warmSeconds: warmSecondsOf(options) };
   return {
     plans: {
       requests: { ...plan, client, contenders: asked.contenders },
@@ -79,16 +85,20 @@ async function start(
   };
 }
 
-async function measureOver(roundTripMs: number, network: Network, { requests, calls }: Plans): Promise<Distance> {
+async function measureOver(
+  roundTripMs: number,
+  network: Network,
+  { requests, calls }: Plans,
+  parts: readonly string[],
+): Promise<Distance> {
   const measuredMs = await network.setRoundTrip(roundTripMs);
   requests.site.tell(`a round trip of ${roundTripMs} ms, measured: ${measuredMs.toFixed(2)} ms`);
   const [startedMs, wireSeconds] = [performance.now(), cpuSeconds([network.wirePid])];
   const cells = {
-    requests: await measureRequests(requests),
-    calls: [
-      ...(await takeTurns({ ...calls, operation: 'create' })),
-      ...(await takeTurns({ ...calls, operation: 'read' })),
-    ],
+    requests: await measureRequests(requests, parts),
+    calls: parts.includes('calls')
+      ? [...(await takeTurns({ ...calls, operation: 'create' })), ...(await takeTurns({ ...calls, operation: 'read' }))]
+      : [],
   };
   const tookSeconds = (performance.now() - startedMs) / 1_000;
   const wireCores = (cpuSeconds([network.wirePid]) - wireSeconds) / tookSeconds;

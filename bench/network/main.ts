@@ -3,7 +3,7 @@ import { commonOptions, positiveNumbers, systemOptions } from '../harness/option
 import { onSite } from '../harness/site.ts';
 import { SYSTEMS } from '../service/contenders.ts';
 import { isApart, runApart } from './apart.ts';
-import { compareOverNetwork, FULL, type Options } from './compare.ts';
+import { compareOverNetwork, FULL, type Options, PARTS } from './compare.ts';
 
 const ROUND_TRIPS_MS = [0.5, 2.5, 30];
 const MORE = `
@@ -32,7 +32,7 @@ const program = new Command('bench:network')
   )
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [...systemOptions([...SYSTEMS, 'floor']), ...commonOptions('network', FULL)])
+for (const option of [...systemOptions([...SYSTEMS, 'floor'], PARTS), ...commonOptions('network', FULL)])
   program.addOption(option);
 
 const options = program.parse().opts<Options>();

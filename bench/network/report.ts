@@ -103,6 +103,7 @@ function section({ contenders }: NetworkReport, distance: Distance): string[] {
   const { roundTripMs, measuredMs, wireCores, requests, calls } = distance;
   const tables = KINDS.flatMap(({ from, operation, words }) => {
     const cells = distance[from].filter((cell) => cell.operation === operation);
+    if (cells.length === 0) return [];
     const rows = contenders.filter(({ id }) => cells.some(({ contender }) => contender === id));
     return [`${words}:`, '', operationTable(rows, cells, operation, countsOf(cells, operation)), ''];
   });

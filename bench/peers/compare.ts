@@ -1,45 +1,64 @@
 import type { BuiltClient } from '../harness/client-build.ts';
 import { cpuSeconds } from '../harness/cpu.ts';
-import { gather, type SystemId, type Where } from '../harness/gather.ts';
+import { gather, type Where } from '../harness/gather.ts';
 import { machineWords } from '../harness/machine.ts';
-import { type CommonOptions, extentOf } from '../harness/options.ts';
+import { type CommonOptions, extentOf, type SystemOptions, warmSecondsOf } from '../harness/options.ts';
 import { prepare } from '../harness/prepare.ts';
-import { ECHO, type PeersReport } from '../harness/report/peers-report.ts';
-import { measureRequests } from '../harness/requests.ts';
+import { COLD_WRITES, ECHO, type PeersReport } from '../harness/report/peers-report.ts';
+import { measureRequests, REQUEST_PARTS } from '../harness/requests.ts';
 import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
 import type { Contender } from '../harness/systems/contender.ts';
-import { pidsOf, takeTurns } from '../harness/turns.ts';
+import { type Cell, type Plan, pidsOf, takeTurns } from '../harness/turns.ts';
 import { peersMarkdown } from './peers-markdown.ts';
 import { peersPlots } from './peers-plots.ts';
 
 const IDLE_MS = 3_000;
 
-export async function comparePeers(
-  site: Site,
-  { client, speaksEtcd }: BuiltClient,
-  options: CommonOptions & Omit<Where, 'speaksEtcd'> & { readonly only: readonly SystemId[] },
-): Promise<void> {
+export const PARTS = ['cold', 'echo', ...REQUEST_PARTS] as const;
+export type Options = CommonOptions & Omit<Where, 'speaksEtcd'> & SystemOptions<(typeof PARTS)[number]>;
+
+export async function comparePeers(site: Site, { client, speaksEtcd }: BuiltClient, options: Options): Promise<void> {
   const startedAt = new Date().toISOString();
   const extent = extentOf(options);
   const gathered = await gather(site, options.only, { ...options, speaksEtcd });
-  const ready = await prepare(site, client, gathered.contenders, options.quick);
+  const { parts } = options;
+  const started = { site, client, contenders: gathered.contenders, everyone: gathered.contenders, ...extent };
+  const cold = parts.includes('cold') ? await measureCold(started) : [];
+  const ready = parts.includes('reads')
+    ? await prepare(site, client, gathered.contenders)
+    : { ...gathered, missing: [] };
   const { contenders } = ready;
   const missing = [...gathered.missing, ...ready.missing];
   const idle = await idleCores(contenders);
   for (const { id, label } of contenders)
     site.tell(`${label}, idle: ${((idle.get(id) ?? 0) * 100).toFixed(1)} % of a core`);
-  const plan = { site, client, contenders, everyone: contenders, ...extent };
+  const plan = { ...started, contenders };
+  const echoes = parts.includes('echo') ? echoOver(contenders) : [];
   const cells = [
-    ...(await takeTurns({ ...plan, contenders: echoOver(contenders), operation: 'create', rounds: 1 })),
-    ...(await measureRequests(plan)),
+    ...(await takeTurns({ ...plan, contenders: echoes, operation: 'create', rounds: 1 })),
+    ...(await measureRequests({ ...plan, warmSeconds: warmSecondsOf(options) }, parts)),
   ];
   const described = contenders.map(({ id, label, note }) => ({ id, label, note, idleCores: idle.get(id) ?? 0 }));
-  const report: PeersReport = { startedAt, machine: machineWords(), extent, contenders: described, missing, cells };
+  const report: PeersReport = {
+    startedAt,
+    machine: machineWords(),
+    extent,
+    contenders: described,
+    missing,
+    cold,
+    cells,
+  };
   await save(options.out, { ...peersPlots(report), 'peers.md': peersMarkdown(report), 'peers.json': json(report) });
   site.tell(`\n${peersMarkdown(report)}\nSaved in ${options.out}`);
-  if (cells.some(({ failure }) => failure !== undefined))
+  if ([...cold, ...cells].some(({ failure }) => failure !== undefined))
     throw new Error('Some figures are missing: see above, Failed.');
+}
+
+/** Measures the first writes that each system gets, one at a time. */
+function measureCold(plan: Omit<Plan, 'operation'>): Promise<Cell[]> {
+  const contenders = plan.contenders.map((one) => ({ ...one, load: { ...one.load, count: COLD_WRITES } }));
+  return takeTurns({ ...plan, contenders, operation: 'create', inFlight: [1], rounds: 1 });
 }
 
 /** Measures the client alone, against its own responder over the running NATS servers. */

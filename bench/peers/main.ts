@@ -1,16 +1,9 @@
 import { Command, Option } from 'commander';
 import { buildClient } from '../harness/client-build.ts';
-import { SYSTEMS, type SystemId } from '../harness/gather.ts';
-import { type CommonOptions, commonOptions, systemOptions } from '../harness/options.ts';
+import { SYSTEMS } from '../harness/gather.ts';
+import { commonOptions, systemOptions } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
-import { comparePeers } from './compare.ts';
-
-interface Options extends CommonOptions {
-  readonly only: readonly SystemId[];
-  readonly etcd: string;
-  readonly java: string;
-  readonly zookeeper: string;
-}
+import { comparePeers, type Options, PARTS } from './compare.ts';
 
 const MORE = `
 It starts three members of stele over three NATS servers, and beside them three servers of each peer that it finds, on
@@ -26,6 +19,7 @@ build the client). bench/peers/README.md says how to get newer versions without 
 Examples:
   npm run build && npm run bench:peers
   npm run bench:peers -- --quick --only stele,etcd
+  npm run bench:peers -- --only stele,jetstream-durable --parts cold,creates
   npm run bench:peers -- --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
@@ -42,10 +36,10 @@ const program = new Command('bench:peers')
   .addOption(new Option('--java <path>', 'which Java to run it with').default('java'))
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [...systemOptions(SYSTEMS), ...commonOptions('peers')]) program.addOption(option);
+for (const option of [...systemOptions(SYSTEMS, PARTS), ...commonOptions('peers')]) program.addOption(option);
 
 const options = program.parse().opts<Options>();
 process.exitCode = await onSite(options.work, async (site) => {
-  const client = await buildClient(site.tell);
+  const client = await buildClient(site.tell, options.only.includes('etcd'));
   await comparePeers(site, client, options);
 });

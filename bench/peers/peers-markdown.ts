@@ -1,8 +1,8 @@
 import { median } from '../harness/median.ts';
-import { cellOf, middleOf } from '../harness/report/figures.ts';
+import { cellOf, coldRatio, loneP50Ms, middleOf } from '../harness/report/figures.ts';
 import { goalsTable } from '../harness/report/goals.ts';
-import { figure, table } from '../harness/report/markdown.ts';
-import { ECHO, type PeersReport } from '../harness/report/peers-report.ts';
+import { figure, table, times } from '../harness/report/markdown.ts';
+import { COLD_WRITES, ECHO, type PeersReport } from '../harness/report/peers-report.ts';
 import {
   batchTable,
   counts,
@@ -24,18 +24,11 @@ export function peersMarkdown(report: PeersReport): string {
     ...contenders.map(({ label, note }) => `- ${label}: ${note}.`),
     ...missing.map((sentence) => `- ${sentence}`),
     '',
-    '## Creates: requests a second (p50 ms, p99 ms), by requests in flight',
-    '',
-    operationTable(contenders, cells, 'create', extent.inFlight),
-    '',
-    ...ratioTables(report, 'create'),
-    '## Reads of keys that exist: requests a second (p50 ms, p99 ms), by requests in flight',
-    '',
-    operationTable(contenders, cells, 'read', extent.inFlight),
-    '',
-    ...ratioTables(report, 'read'),
+    ...operationSection(report, 'create', 'Creates'),
+    ...coldSection(report),
+    ...operationSection(report, 'read', 'Reads of keys that exist'),
     ...batchSection(report),
-    ...failureLines(cells),
+    ...failureLines([...report.cold, ...cells]),
     '## Processor time a request, in microseconds',
     '',
     'Of all processes of a system together, those of its NATS servers included, without the client. Where the machine is busy, this is what decides.',
@@ -57,6 +50,31 @@ export function peersMarkdown(report: PeersReport): string {
     ...trust(report),
     '',
   ].join('\n');
+}
+
+function operationSection(report: PeersReport, operation: 'create' | 'read', words: string): string[] {
+  const { contenders, cells, extent } = report;
+  if (!cells.some((cell) => cell.operation === operation && cell.contender !== ECHO)) return [];
+  return [
+    `## ${words}: requests a second (p50 ms, p99 ms), by requests in flight`,
+    '',
+    operationTable(contenders, cells, operation, extent.inFlight),
+    '',
+    ...ratioTables(report, operation),
+  ];
+}
+
+function coldSection(report: PeersReport): string[] {
+  const { contenders, cold, cells } = report;
+  if (cold.length === 0) return [];
+  const rows = contenders.map(({ id, label }) => [
+    label,
+    figure(loneP50Ms(cold, id)),
+    figure(loneP50Ms(cells, id)),
+    times(coldRatio(report, id)),
+  ]);
+  const head = ['', `the first ${COLD_WRITES.toLocaleString('en')}`, 'warm', 'cold ÷ warm'];
+  return ['## Cold and warm: p50 ms of creates, one at a time', '', table(head, rows), ''];
 }
 
 function batchSection({ contenders, cells }: PeersReport): string[] {
@@ -98,6 +116,6 @@ function trust({ extent, contenders, cells }: PeersReport): string[] {
       contenders.map(({ id, label }) => clientRow(id, label)),
     ),
     '',
-    `Whoever has no turn idles; it is not paused, since a cluster that wakes from a pause first holds elections. Idle, before anything was written, they used ${contenders.map(({ label, idleCores }) => `${(idleCores * 100).toFixed(1)} % of a core (${label})`).join(', ')}. While one was measured, all others together used ${(median(others) * 100).toFixed(1)} % of a core in the middle, ${(Math.max(...others) * 100).toFixed(1)} % at the most. The fastest round of a figure was ${median(spread).toFixed(2)} times its slowest in the middle, ${Math.max(...spread).toFixed(2)} at the most.`,
+    `Whoever has no turn idles; it is not paused, since a cluster that wakes from a pause first holds elections. Idle, before the first turn, they used ${contenders.map(({ label, idleCores }) => `${(idleCores * 100).toFixed(1)} % of a core (${label})`).join(', ')}. While one was measured, all others together used ${(median(others) * 100).toFixed(1)} % of a core in the middle, ${(Math.max(...others) * 100).toFixed(1)} % at the most. The fastest round of a figure was ${median(spread).toFixed(2)} times its slowest in the middle, ${Math.max(...spread).toFixed(2)} at the most.`,
   ];
 }

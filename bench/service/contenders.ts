@@ -6,8 +6,8 @@ import { READS } from '../harness/prepare.ts';
 import type { Contender } from '../harness/systems/contender.ts';
 
 export const SYSTEMS = ['stele', 'before', 'jetstream-durable', 'etcd'] as const satisfies readonly SystemId[];
-/** How many calls the service awaits at once, unless the run is a quick one. */
-export const FULL = { inFlight: [1, 64, 1_024, 10_000] };
+/** The calls that the service awaits at once, and the time for its new process to warm up, unless the run is a quick one. */
+export const FULL = { inFlight: [1, 64, 1_024, 10_000], warmupSeconds: 2 };
 /** Stele with a cache that has every register that is read. */
 export const WARM = 'stele-warm';
 export const BURST = 100_000;

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { commonOptions, systemOptions, wholeNumbers } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
-import { compareServices, type Options } from './compare.ts';
+import { compareServices, type Options, PARTS } from './compare.ts';
 import { FULL, SYSTEMS } from './contenders.ts';
 
 const MORE = `
@@ -14,6 +14,7 @@ exit code 1.
 Examples:
   npm run build && npm run bench:service
   npm run bench:service -- --quick --only stele,etcd
+  npm run bench:service -- --only stele,jetstream-durable --parts creates --in-flight 64,1024
   npm run bench:service -- --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 bench/peers/README.md says how it is measured, and how to get the servers.
@@ -24,7 +25,7 @@ const program = new Command('bench:service')
   .description('Measures what a Node service gets of stele, JetStream KV and etcd through their libraries.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [...systemOptions(SYSTEMS), ...commonOptions('service', FULL)]) program.addOption(option);
+for (const option of [...systemOptions(SYSTEMS, PARTS), ...commonOptions('service', FULL)]) program.addOption(option);
 program.option(
   '--expiring-keys <n>',
   'keys for the memory under keep; 0 skips it (default: 1000000; quick: 5000)',

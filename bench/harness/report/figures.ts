@@ -1,6 +1,7 @@
 import type { Operation } from '../client.ts';
 import { median } from '../median.ts';
 import type { Cell, Turn } from '../turns.ts';
+import type { PeersReport } from './peers-report.ts';
 
 /** The figures of a cell over its rounds: medians, and the largest maximum. */
 export interface Middle {
@@ -27,6 +28,17 @@ export function ratioOf(one: Cell, other: Cell, name: 'perSecond' | 'p50Ms' | 'p
     return name === 'perSecond' ? figure * cell.registers : figure;
   };
   return median(one.turns.map((turn, round) => value(one, turn) / value(other, other.turns[round])));
+}
+
+/** Returns the p50 of lone writes among these cells; NaN if it was not measured. */
+export function loneP50Ms(cells: readonly Cell[], contender: string): number {
+  const cell = cellOf(cells, contender, 'create', 1);
+  return cell === undefined ? Number.NaN : middleOf(cell).p50Ms;
+}
+
+/** Divides the p50 of a system's first lone writes by that of its warm ones. */
+export function coldRatio({ cold, cells }: PeersReport, contender: string): number {
+  return loneP50Ms(cold, contender) / loneP50Ms(cells, contender);
 }
 
 export function cellOf(

@@ -1,7 +1,7 @@
 import type { Operation } from '../client.ts';
-import { cellOf, ratioOf } from './figures.ts';
+import { cellOf, coldRatio, ratioOf } from './figures.ts';
 import { table, times } from './markdown.ts';
-import { type Figures, FLOOR } from './peers-report.ts';
+import { COLD_WRITES, type Figures, FLOOR, type PeersReport } from './peers-report.ts';
 
 /** A goal of stele against a peer, with a number of requests in flight. */
 export interface Goal {
@@ -16,20 +16,30 @@ export interface Goal {
 }
 
 const GOALS: readonly Goal[] = [
-  goal('writes', 'create', 1_024, 'jetstream-durable', 1.2),
-  goal('writes', 'create', 1_024, 'etcd', 2.5),
+  { words: 'p50 of writes', operation: 'create', inFlight: 1, peer: 'jetstream-durable', name: 'p50Ms', ratio: 1.2 },
+  goal('writes', 'create', 16, 'jetstream-durable', 1.2),
   goal('writes', 'create', 64, 'jetstream-durable', 1.1),
-  goal('writes', 'create', 64, 'etcd', 1.9),
-  { words: 'p50 of writes', operation: 'create', inFlight: 1, peer: 'jetstream-durable', name: 'p50Ms', ratio: 1.4 },
+  goal('writes', 'create', 1_024, 'jetstream-durable', 1.1),
   { words: 'p50 of writes', operation: 'create', inFlight: 1, peer: 'etcd', name: 'p50Ms', ratio: 1.15 },
+  goal('writes', 'create', 64, 'etcd', 1.9),
+  goal('writes', 'create', 1_024, 'etcd', 2.5),
   goal('reads', 'read', 256, 'jetstream-durable', 0.9),
   goal('batches of 100', 'batch', 64, 'before', 1.8),
 ];
 
+/** The most that the first lone writes of a member should take ÷ those of a warm one. */
+const COLD_GOAL = 2;
+
 /** Compares the goals of stele with the figures of this run. */
-export function goalsTable(report: Figures): string {
+export function goalsTable(report: PeersReport): string {
   const rows = GOALS.map((goal) => [...goalCells(report, goal), times(ratioFor(report, FLOOR, goal))]);
-  return table([...GOAL_HEAD, 'no protocol at all'], rows);
+  return table([...GOAL_HEAD, 'no protocol at all'], [...rows, coldCells(report)]);
+}
+
+function coldCells(report: PeersReport): string[] {
+  const ratio = coldRatio(report, 'stele');
+  const what = `p50 of a member’s first ${COLD_WRITES.toLocaleString('en')} lone writes ÷ warm`;
+  return [what, `≤ ${COLD_GOAL} ×`, times(ratio), verdict(ratio, ratio <= COLD_GOAL), times(coldRatio(report, FLOOR))];
 }
 
 export const GOAL_HEAD = ['', 'goal', 'this run', ''];

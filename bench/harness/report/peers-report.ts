@@ -5,6 +5,8 @@ import type { Cell } from '../turns.ts';
 export const ECHO = 'echo';
 /** The messages and commits of stele without its protocol: see `bench/harness/floor/member.ts`. */
 export const FLOOR = 'floor';
+/** How many of its first writes count as those of a cold system. */
+export const COLD_WRITES = 1_000;
 
 /** The contender whose figures make a row. */
 export interface Row {
@@ -24,4 +26,6 @@ export interface PeersReport extends Figures {
   readonly machine: string;
   readonly contenders: readonly (Row & { note: string; idleCores: number })[];
   readonly missing: readonly string[];
+  /** The first writes of each system, one at a time. */
+  readonly cold: readonly Cell[];
 }

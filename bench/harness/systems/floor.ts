@@ -36,6 +36,7 @@ export async function startFloor(site: Site, natsServer: string): Promise<Conten
     label: 'no protocol at all',
     note: 'the same messages and commits as stele, batched in the same way, by members that do nothing else: it loses data',
     servers: [...nats.servers, ...members],
+    startsCold: true,
     load: { system: 'stele', servers: nats.addresses },
   };
 }

@@ -111,6 +111,7 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     get servers() {
       return [...nats.servers, ...members.map(({ server }) => server())];
     },
+    startsCold: true,
     load: { system: 'stele', servers: nats.addresses, ...(knowsFrames(main) ? { frame: true } : {}) },
     members,
     connection: nats.connection,

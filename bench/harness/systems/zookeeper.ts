@@ -58,6 +58,7 @@ export async function startZooKeeper(site: Site, { java, jar }: ZooKeeperOptions
     label: `ZooKeeper ${version}`,
     note: 'durable when it answers; a read may be stale',
     servers,
+    startsCold: true,
     load: { system: 'zookeeper', servers: clients.map(({ address }) => address), sessions: SESSIONS },
   };
 }
