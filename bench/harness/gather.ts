@@ -21,6 +21,8 @@ export interface Where {
   readonly java?: string;
   readonly zookeeper?: string;
   readonly speaksEtcd: boolean;
+  /** Whether gateways join the NATS servers of stele. A stream of JetStream cannot span them. */
+  readonly hasGateways?: boolean;
 }
 
 export interface Gathered {
@@ -51,18 +53,18 @@ type Start = (site: Site, where: Where) => Promise<Contender | string>;
 
 /** The starters of the systems. Each returns its system, or a sentence that says why it cannot be measured. */
 const START: Record<SystemId, Start> = {
-  stele: async (site, { stele: main, natsServer }) => {
+  stele: async (site, { stele: main, natsServer, hasGateways = false }) => {
     const version = await versionOf(natsServer);
     if (version === undefined)
       throw new Error(`There is no nats-server at ${natsServer}: apt-get install nats-server, or give --nats-server.`);
     if (!existsSync(main)) throw new Error(`There is no ${main}: run npm run build first.`);
-    const stele = await startStele(site, { name: 'stele', main, natsServer, members: 3 });
+    const stele = await startStele(site, { name: 'stele', main, natsServer, members: 3, hasGateways });
     return { ...stele, note: `over three NATS servers ${version}; ${stele.note}` };
   },
-  before: async (site, { before: main, natsServer }) => {
+  before: async (site, { before: main, natsServer, hasGateways = false }) => {
     if (main === undefined) return 'No earlier stele: give --before.';
     if (!existsSync(main)) return `No earlier stele: there is no ${main}.`;
-    const before = await startStele(site, { name: 'before', main, natsServer, members: 3 });
+    const before = await startStele(site, { name: 'before', main, natsServer, members: 3, hasGateways });
     return { ...before, label: 'stele before' };
   },
   floor: async (site, { natsServer }) => {

@@ -15,10 +15,11 @@ import { type Distance, type NetworkReport, networkMarkdown } from './report.ts'
 /** What a run measures unless it is a quick one. */
 export const FULL = { inFlight: [1, 16, 64, 1_024], seconds: 2 } satisfies Partial<Extent>;
 
+export const ROUND_TRIPS_MS = [0.5, 2.5, 30];
 export const PARTS = [...REQUEST_PARTS, 'calls'] as const;
 export type Options = CommonOptions &
   Omit<Where, 'speaksEtcd'> &
-  SystemOptions<string> & { readonly roundTrip: readonly number[] };
+  SystemOptions<string> & { readonly roundTrip?: readonly number[] };
 
 /** The systems as the light client asks them, and as a service calls them. */
 interface Plans {
@@ -32,7 +33,7 @@ export async function compareOverNetwork(local: Site, options: Options): Promise
   const extent = extentOf(options, FULL);
   const network = await layNetwork(local);
   // Members believe a shorter round trip at once, and a longer one after minutes: it could be load.
-  const longestFirst = options.roundTrip.toSorted((a, b) => b - a);
+  const longestFirst = (options.roundTrip ?? ROUND_TRIPS_MS).toSorted((a, b) => b - a);
   await network.setRoundTrip(longestFirst[0] ?? 0);
   const site = { ...local, ...network };
   const { plans, missing } = await start(site, options, extent);

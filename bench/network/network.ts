@@ -30,6 +30,10 @@ export interface Network extends Hosts {
    * @returns that time as measured, in milliseconds.
    */
   readonly setRoundTrip: (ms: number) => Promise<number>;
+  /** Holds back all packets between two hosts, given by their places from 0. No connection is closed. */
+  readonly cut: (one: number, other: number) => void;
+  /** Ends all cuts, and delivers the packets that were held back. */
+  readonly mend: () => void;
 }
 
 /** Lays a network of three hosts and this process. It must have a network namespace of its own: see `runApart`. */
@@ -46,10 +50,16 @@ export async function layNetwork(site: Site): Promise<Network> {
   for (const [index, host] of [...plan.hosts, client].entries()) await bringUp(host, SERVERS[index] ?? CLIENT);
   const leastMs = await roundTripMs(addressOf(0));
   const setRoundTrip = async (ms: number) => {
-    wire.setDelay(Math.max(0, ms - leastMs) / 2);
+    wire.send(`${(Math.max(0, ms - leastMs) / 2).toFixed(3)}ms`);
     return roundTripMs(addressOf(0));
   };
-  return { ...plan, wirePid: wire.pid, setRoundTrip };
+  return {
+    ...plan,
+    wirePid: wire.pid,
+    setRoundTrip,
+    cut: (one, other) => wire.send(`${one + 1}-${other + 1}`),
+    mend: () => wire.send('mend'),
+  };
 }
 
 /** Plans the addresses of hosts, and ports that no other server has. */
@@ -83,7 +93,7 @@ async function bringUp({ address, enter }: Host, device: string): Promise<void> 
 }
 
 /** Starts the process that carries the packets, with real-time priority where this user may: a network waits for no processor. */
-async function startWire(site: Site): Promise<{ readonly pid: number; readonly setDelay: (ms: number) => void }> {
+async function startWire(site: Site): Promise<{ readonly pid: number; readonly send: (command: string) => void }> {
   const binary = await buildGo(WIRE, site.tell);
   const first = ['chrt', '--fifo', '1'];
   const mayBeFirst = await run('chrt', [...first.slice(1), 'true']).then(
@@ -100,7 +110,7 @@ async function startWire(site: Site): Promise<{ readonly pid: number; readonly s
     wire.kill('SIGKILL');
     await exit;
   });
-  return { pid, setDelay: (ms) => wire.stdin?.write(`${ms.toFixed(3)}ms\n`) };
+  return { pid, send: (command) => wire.stdin?.write(`${command}\n`) };
 }
 
 /** Returns the shortest of some round trips. In longer ones a process waited for the processor. */

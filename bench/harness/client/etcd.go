@@ -24,7 +24,7 @@ type etcd struct {
 
 func newEtcd(c config, e *engine) (driver, error) {
 	d := &etcd{engine: e}
-	if c.operation != "create" && c.operation != "read" {
+	if c.operation != "create" && c.operation != "lose" && c.operation != "read" {
 		return nil, fmt.Errorf("there is no operation %q", c.operation)
 	}
 	for n := 0; n < c.sessions; n++ {
@@ -47,7 +47,7 @@ func (d *etcd) begin(slot int, n int64) {
 	client, name := d.clients[int(n%int64(len(d.clients)))], d.nameOf(n)
 	go func() {
 		var err error
-		if d.operation == "create" {
+		if d.operation != "read" {
 			err = d.create(client, name)
 		} else {
 			err = d.read(client, name)
@@ -57,7 +57,7 @@ func (d *etcd) begin(slot int, n int64) {
 }
 
 func (d *etcd) create(client pb.KVClient, name string) error {
-	put := &pb.PutRequest{Key: []byte(name), Value: d.valueOf(name)}
+	put := &pb.PutRequest{Key: []byte(name), Value: d.proposalOf(name)}
 	absent := &pb.Compare{
 		Key:         []byte(name),
 		Target:      pb.Compare_CREATE,
@@ -68,7 +68,7 @@ func (d *etcd) create(client pb.KVClient, name string) error {
 		Compare: []*pb.Compare{absent},
 		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: put}}},
 	})
-	if err == nil && !reply.Succeeded {
+	if err == nil && reply.Succeeded != (d.operation == "create") {
 		err = wrong("the create of "+name, nil, nil)
 	}
 	return err

@@ -21,7 +21,7 @@ type jetStream struct {
 
 func newJetStream(c config, e *engine) (driver, error) {
 	j := &jetStream{engine: e, asked: make([]string, c.inFlight)}
-	onReply := map[string]func(int, []byte, []byte){"create": j.created, "read": j.got}[c.operation]
+	onReply := map[string]func(int, []byte, []byte){"create": j.created, "lose": j.lost, "read": j.got}[c.operation]
 	if onReply == nil {
 		return nil, fmt.Errorf("there is no operation %q", c.operation)
 	}
@@ -34,8 +34,8 @@ func (j *jetStream) begin(slot int, n int64) {
 	name := j.nameOf(n)
 	j.asked[slot] = name
 	subject := "$KV." + j.bucket + "." + name
-	if j.operation == "create" {
-		j.requests.ask(slot, n, subject, createOnly, j.valueOf(name))
+	if j.operation != "read" {
+		j.requests.ask(slot, n, subject, createOnly, j.proposalOf(name))
 		return
 	}
 	// A direct get: any replica answers.
@@ -48,6 +48,14 @@ func (j *jetStream) created(slot int, header, payload []byte) {
 		return
 	}
 	j.engine.done(slot, wrong("the create of "+j.asked[slot], header, payload))
+}
+
+func (j *jetStream) lost(slot int, header, payload []byte) {
+	if bytes.Contains(payload, []byte("wrong last sequence")) {
+		j.engine.done(slot, nil)
+		return
+	}
+	j.engine.done(slot, wrong("the late create of "+j.asked[slot], header, payload))
 }
 
 func (j *jetStream) got(slot int, header, payload []byte) {

@@ -22,13 +22,13 @@ func newStele(c config, e *engine) (driver, error) {
 		return newRounds(c, e)
 	}
 	s := &stele{engine: e, asked: make([]string, c.inFlight)}
-	onReply := map[string]func(int, []byte, []byte){"create": s.written, "read": s.read, "batch": s.batchWritten}[c.operation]
+	onReply := map[string]func(int, []byte, []byte){"create": s.written, "lose": s.lost, "read": s.read, "batch": s.batchWritten}[c.operation]
 	if onReply == nil {
 		return nil, fmt.Errorf("there is no operation %q", c.operation)
 	}
 	var err error
-	if c.retry && c.operation == "read" {
-		return nil, fmt.Errorf("only writes are tried again")
+	if c.retry && (c.operation == "read" || c.operation == "lose") {
+		return nil, fmt.Errorf("only writes that win are tried again")
 	}
 	if s.requests, err = newRequests(c, e, onReply); err == nil && c.retry {
 		s.retrier = newRetrier(s)
@@ -47,7 +47,7 @@ func (s *stele) begin(slot int, n int64) {
 	case s.operation == "batch":
 		s.sendBatch(slot, n, n)
 	default:
-		s.requests.ask(slot, n, "register.write."+name, "", s.valueOf(name))
+		s.requests.ask(slot, n, "register.write."+name, "", s.proposalOf(name))
 	}
 }
 
@@ -60,6 +60,14 @@ func (s *stele) written(slot int, header, payload []byte) {
 	} else {
 		s.engine.done(slot, wrong("the write of "+name, header, payload))
 	}
+}
+
+func (s *stele) lost(slot int, header, payload []byte) {
+	if outcomeOf(header) == "lost" && bytes.Equal(payload, s.valueOf(s.asked[slot])) {
+		s.engine.done(slot, nil)
+		return
+	}
+	s.engine.done(slot, wrong("the late write of "+s.asked[slot], header, payload))
 }
 
 func (s *stele) read(slot int, header, payload []byte) {

@@ -7,13 +7,21 @@ const readStride = 7_919
 
 // nameOf is the key of the n-th operation.
 func (c config) nameOf(n int64) string {
-	if c.operation == "read" {
+	if c.operation == "read" || c.operation == "lose" {
 		n = n * readStride % c.keys
 	}
 	if c.oneToken {
 		return c.prefix + "-" + strconv.FormatInt(n, 10)
 	}
 	return c.prefix + "." + strconv.FormatInt(n, 10)
+}
+
+// proposalOf is the value that a create sends. One that is to lose sends another value than the key has.
+func (c config) proposalOf(name string) []byte {
+	if c.operation == "lose" {
+		return c.valueOf("late")
+	}
+	return c.valueOf(name)
 }
 
 // valueOf is the value that belongs to a name, so that a read can tell it from every other: a JSON string, which can stand

@@ -14,6 +14,8 @@ export interface NatsClusterOptions {
   readonly name: string;
   /** The lines of the `jetstream` block in the configuration. Without them JetStream is off. */
   readonly jetstream?: readonly string[];
+  /** Whether each server is a cluster of its own, joined to the others by gateways. */
+  readonly hasGateways?: boolean;
   /** More text for the configuration. */
   readonly config?: string;
 }
@@ -25,7 +27,7 @@ export interface NatsCluster {
   readonly connection: NatsConnection;
 }
 
-/** Starts three NATS servers, and waits until they form a cluster. */
+/** Starts three NATS servers, and waits until they reach each other. */
 export async function startNatsCluster(site: Site, options: NatsClusterOptions): Promise<NatsCluster> {
   const { binary, name } = options;
   const places = await findPlaces(site, SERVERS);
@@ -36,12 +38,11 @@ export async function startNatsCluster(site: Site, options: NatsClusterOptions):
     const directory = join(site.directory, name, `s${index + 1}`);
     await mkdir(directory, { recursive: true });
     const file = join(directory, 'nats.conf');
-    const others = routes.filter((_, other) => other !== index).map((route) => `nats://${route}`);
     const jetstream = options.jetstream && ['jetstream {', `store_dir: "${directory}"`, ...options.jetstream, '}'];
     const lines = [
       `server_name: ${name}-s${index + 1}`,
       `listen: "${address}"`,
-      `cluster { name: ${name}, listen: "${routes[index]}", routes: [${others.join(', ')}], no_advertise: true }`,
+      options.hasGateways ? gatewayBlock(routes, index) : clusterBlock(name, routes, index),
       ...(jetstream ?? []),
       options.config ?? '',
     ];
@@ -50,8 +51,20 @@ export async function startNatsCluster(site: Site, options: NatsClusterOptions):
   }
   const connection = await until(`${name}: NATS servers`, site.signal, () => connect({ servers: [...addresses] }));
   site.undo.add(() => connection.close());
-  await until(`${name}: three NATS servers that form a cluster`, site.signal, () => routed(addresses));
+  await until(`${name}: three NATS servers that reach each other`, site.signal, () => routed(addresses));
   return { servers, addresses, connection };
+}
+
+function clusterBlock(name: string, routes: readonly string[], own: number): string {
+  const others = routes.filter((_, place) => place !== own).map((route) => `nats://${route}`);
+  return `cluster { name: ${name}, listen: "${routes[own]}", routes: [${others.join(', ')}], no_advertise: true }`;
+}
+
+/** The pings are those of the shipped `nats-server.conf`. They decide when a server gives up a silent gateway. */
+function gatewayBlock(routes: readonly string[], own: number): string {
+  const all = routes.map((route, place) => `{ name: region${place + 1}, url: "nats://${route}" }`);
+  const gateway = `gateway { name: region${own + 1}, listen: "${routes[own]}", gateways: [${all.join(', ')}] }`;
+  return [gateway, 'ping_interval: "3s"', 'ping_max: 2'].join('\n');
 }
 
 /** Checks that a message from each server reaches each other server. */

@@ -26,6 +26,8 @@ export interface SteleOptions {
   readonly prefix?: string;
   /** Running NATS servers; new ones are started unless given. */
   readonly nats?: NatsCluster;
+  /** Whether the new NATS servers are joined by gateways. */
+  readonly hasGateways?: boolean;
   /** Makes the command that runs a member; `node` with these arguments unless given. */
   readonly commandOf?: (member: MemberCommand) => readonly [string, ...string[]];
 }
@@ -61,9 +63,9 @@ export interface Member {
 }
 
 export async function startStele(site: Site, options: SteleOptions): Promise<Stele> {
-  const { name, main, natsServer, members: count, prefix = DEFAULT_PREFIX } = options;
+  const { name, main, natsServer, members: count, prefix = DEFAULT_PREFIX, hasGateways = false } = options;
   site.undo.add(() => rm(join(site.directory, name), { recursive: true, force: true }));
-  const nats = options.nats ?? (await startNatsCluster(site, { binary: natsServer, name }));
+  const nats = options.nats ?? (await startNatsCluster(site, { binary: natsServer, name, hasGateways }));
   const ids = Array.from({ length: count }, (_, index) => `n${index + 1}`);
   const members: Member[] = [];
   const stele = (...args: readonly string[]) => run(process.execPath, [main, ...args]);

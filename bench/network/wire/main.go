@@ -1,9 +1,13 @@
 // Command wire connects hosts, which are network namespaces, through one network device each. What a host sends reaches
-// another after a delay, which standard input sets: "250us". The program ends when standard input does.
+// another after a delay. The program ends when standard input does.
 //
 //	wire host1 host2 client
 //
-// The devices belong to the hosts whose addresses end in 1, 2, 3 and so on.
+// The devices belong to the hosts whose addresses end in 1, 2, 3 and so on. Standard input takes these commands:
+//
+//	250us  sets the delay
+//	1-2    cuts the link between two hosts, which then holds their packets back
+//	mend   mends all links, and sends on the packets that they held
 package main
 
 import (
@@ -34,9 +38,18 @@ const (
 )
 
 type packet struct {
-	due   time.Time
-	to    int
+	due time.Time
+	link
 	bytes []byte
+}
+
+// link is one direction between two hosts, by their places from 0.
+type link struct{ from, to int }
+
+// state is what the commands have set.
+type state struct {
+	delay time.Duration
+	cut   map[link]bool
 }
 
 // From poll.h.
@@ -61,24 +74,31 @@ func main() {
 	polls = append(polls, polled{file: int32(syscall.Stdin), wanted: readable})
 	hosts, input := polls[:len(polls)-1], &polls[len(polls)-1]
 	buffer := make([]byte, packetBytesMax)
-	var delay time.Duration
+	now := state{cut: map[link]bool{}}
 	// All packets take the same time, so the first one is due first.
 	var queue []packet
+	// TCP sends no more than a window without an answer, which bounds these.
+	var held []packet
 	for {
 		wait(polls, queue)
 		if input.events != 0 {
-			delay = readDelay(buffer)
+			now.obey(readCommands(buffer))
+			queue, held = append(held, queue...), nil
 		}
-		for _, host := range hosts {
+		for from, host := range hosts {
 			if host.events == 0 {
 				continue
 			}
 			bytes := buffer[:transfer(syscall.SYS_READ, host.file, buffer)]
 			if to := targetOf(bytes); to >= 0 && to < len(hosts) {
-				queue = append(queue, packet{time.Now().Add(delay), to, append([]byte(nil), bytes...)})
+				queue = append(queue, packet{time.Now().Add(now.delay), link{from, to}, append([]byte(nil), bytes...)})
 			}
 		}
 		for ; len(queue) > 0 && time.Until(queue[0].due) <= 0; queue = queue[1:] {
+			if now.cut[queue[0].link] {
+				held = append(held, queue[0])
+				continue
+			}
 			// A host that is not up yet takes no packets, and they are lost.
 			transfer(syscall.SYS_WRITE, hosts[queue[0].to].file, queue[0].bytes)
 		}
@@ -137,17 +157,26 @@ func targetOf(bytes []byte) int {
 	return int(bytes[lastOfTargetAt]) - 1
 }
 
-// readDelay returns the last delay on standard input, or ends the program at its end.
-func readDelay(buffer []byte) time.Duration {
+// readCommands returns the words on standard input, or ends the program at its end.
+func readCommands(buffer []byte) []string {
 	words := strings.Fields(string(buffer[:transfer(syscall.SYS_READ, int32(syscall.Stdin), buffer)]))
 	if len(words) == 0 {
 		os.Exit(0)
 	}
-	delay, err := time.ParseDuration(words[len(words)-1])
-	if err != nil {
-		fail("the delay", err)
+	return words
+}
+
+func (s *state) obey(commands []string) {
+	for _, command := range commands {
+		var one, other int
+		if command == "mend" {
+			s.cut = map[link]bool{}
+		} else if _, err := fmt.Sscanf(command, "%d-%d", &one, &other); err == nil {
+			s.cut[link{one - 1, other - 1}], s.cut[link{other - 1, one - 1}] = true, true
+		} else if s.delay, err = time.ParseDuration(command); err != nil {
+			fail("the command "+command, err)
+		}
 	}
-	return delay
 }
 
 func fail(what string, err error) {

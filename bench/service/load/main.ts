@@ -2,6 +2,7 @@ import type { Figure } from '../../harness/client.ts';
 import { peakMemoryBytes } from '../../harness/cpu.ts';
 import { type Measured, measure } from '../../load.ts';
 import { connectEtcd } from './etcd.ts';
+import { connectIdempotent } from './idempotent.ts';
 import { connectJetStream } from './jetstream.ts';
 import { parseOptions } from './options.ts';
 import { connectRoute } from './route.ts';
@@ -16,6 +17,7 @@ const CONNECT = {
   stele: connectStele,
   jetstream: connectJetStream,
   etcd: connectEtcd,
+  'stele-idempotent': connectIdempotent,
   'stele-route': connectRoute,
   'jetstream-route': connectRoute,
 };

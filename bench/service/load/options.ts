@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 
-const SYSTEMS = ['stele', 'jetstream', 'etcd', 'stele-route', 'jetstream-route'] as const;
+const SYSTEMS = ['stele', 'jetstream', 'etcd', 'stele-idempotent', 'stele-route', 'jetstream-route'] as const;
 
 export interface Options {
   readonly system: (typeof SYSTEMS)[number];

@@ -1,0 +1,39 @@
+import type { Extent } from '../../harness/options.ts';
+import { freshPrefix } from '../../harness/prepare.ts';
+import type { Contender } from '../../harness/systems/contender.ts';
+import { COLD_FACTOR } from '../../harness/turns.ts';
+import { attempt, driveIn, everywhere, type Stage } from './clients.ts';
+
+/** The writes in flight in each region. */
+export const IN_FLIGHT = 256;
+
+/** The writes a second of a system, by round and then by region. It has no rounds if one of them failed. */
+export interface Rates {
+  readonly contender: string;
+  readonly rounds: readonly (readonly number[])[];
+}
+
+/** Loads each system from all regions at once. The systems take turns, and each round begins with another one. */
+export async function measureLoad(stage: Stage, { rounds, seconds, warmupSeconds }: Extent): Promise<Rates[]> {
+  const { contenders, warmSeconds } = stage;
+  const taken = new Map(contenders.map((contender): [Contender, number[][]] => [contender, []]));
+  const write = async (what: string, contender: Contender, warmup: number, duration: number) => {
+    if (!taken.has(contender)) return [];
+    const work = { operation: 'create', inFlight: IN_FLIGHT, warmup: `${warmup}s`, duration: `${duration}s` } as const;
+    const figures = await attempt(stage, `${IN_FLIGHT} in flight in each region, ${what}: ${contender.label}`, () =>
+      everywhere((region) => driveIn(stage, region, contender, { ...work, prefix: freshPrefix() })),
+    );
+    if (figures === undefined) taken.delete(contender);
+    return figures?.map(({ perSecond }) => perSecond) ?? [];
+  };
+  for (const contender of warmSeconds > 0 ? contenders : [])
+    await write('warming up', contender, 0, warmSeconds * (contender.startsCold ? COLD_FACTOR : 1));
+  for (let round = 0; round < rounds; round += 1) {
+    const first = round % contenders.length;
+    for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
+      const rates = await write(`round ${round + 1}/${rounds}`, contender, warmupSeconds, seconds);
+      taken.get(contender)?.push(rates);
+    }
+  }
+  return contenders.map((contender) => ({ contender: contender.id, rounds: taken.get(contender) ?? [] }));
+}
