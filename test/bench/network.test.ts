@@ -37,17 +37,18 @@ test('each system has a server on every host, and no port is given twice', async
   for (const { host, port, address } of places) expect(address).toBe(`${host.address}:${port}`);
 });
 
-test('writes cross the network that was laid, and nothing of it stays', async ({ skip }) => {
+test('writes cross the network that was laid, a cut holds packets back, and nothing of it stays', async ({ skip }) => {
   need('go', 'ip');
   const why = await forbidden();
   skip(why !== undefined, why);
   const child = join(import.meta.dirname, 'children/one-second.ts');
   const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', child, '20']);
-  const { measuredMs, operations, p50Ms, directory } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
+  const { measuredMs, operations, p50Ms, events, directory } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
   expect(measuredMs).toBeGreaterThanOrEqual(19);
   expect(operations).toBeGreaterThan(0);
   // A write goes to a member and comes back, and waits for another member meanwhile.
   expect(p50Ms).toBeGreaterThanOrEqual(38);
+  expect(events).toEqual(['the second has answered', 'the first answers']);
   expect(existsSync(directory)).toBe(false);
   expect(JSON.stringify(networkInterfaces())).not.toContain('10.77.0.');
 });
