@@ -110,7 +110,7 @@ async function warm(plan: Plan, contender: Contender, inFlight: number): Promise
   if (warmSeconds === 0) return;
   const isFirst = operation === 'create' && inFlight === Math.min(...plan.inFlight);
   const seconds = isFirst && contender.startsCold ? warmSeconds * COLD_FACTOR : warmSeconds;
-  site.tell(`warming up for ${seconds} s, ${operation}, ${inFlight} in flight: ${contender.label}`);
+  site.tell(`warming up, ${operation}, ${inFlight} in flight: ${contender.label}`);
   await driven(plan, contender, { ...loadOf(plan, contender, inFlight), warmup: '0s', duration: `${seconds}s` });
 }
 

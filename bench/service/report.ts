@@ -35,15 +35,20 @@ export function serviceMarkdown(report: ServiceReport): string {
   const routes = contenders.filter(({ id }) => id === PLUGIN || id === BY_HAND);
   const readers = contenders.filter((one) => !routes.includes(one));
   const called = readers.filter(({ id }) => id !== WARM);
-  const section = (operation: 'create' | 'read', rows: typeof contenders) => [
-    operationTable(rows, cells, operation, inFlight),
-    '',
-    ...ratioTables({ ...report, contenders: called }, operation),
-    'Processor time a call in the process of the service, in microseconds:',
-    '',
-    clientTable(rows, cells, operation, inFlight),
-    '',
-  ];
+  const section = (words: string, operation: 'create' | 'read', rows: typeof contenders) =>
+    !cells.some((cell) => cell.operation === operation)
+      ? []
+      : [
+          `## ${words}: calls a second (p50 ms, p99 ms), by calls at once`,
+          '',
+          operationTable(rows, cells, operation, inFlight),
+          '',
+          ...ratioTables({ ...report, contenders: called }, operation),
+          'Processor time a call in the process of the service, in microseconds:',
+          '',
+          clientTable(rows, cells, operation, inFlight),
+          '',
+        ];
   return [
     '# One service, through the libraries',
     '',
@@ -52,26 +57,29 @@ export function serviceMarkdown(report: ServiceReport): string {
     ...contenders.map(({ label, note }) => `- ${label}: ${note}.`),
     ...missing.map((sentence) => `- ${sentence}`),
     '',
-    '## Creates: calls a second (p50 ms, p99 ms), by calls at once',
-    '',
-    ...section('create', called),
-    '## Reads of keys that exist: calls a second (p50 ms, p99 ms), by calls at once',
-    '',
-    ...section('read', readers),
-    '## An idempotent route: first requests a second (p50 ms, p99 ms)',
-    '',
-    operationTable(routes, cells, 'create', [ROUTE_IN_FLIGHT]),
-    '',
-    `Memory in MiB, with random keys and \`keep: '${KEEP}'\`:`,
-    '',
-    table(['keys', 'heap of the service', 'largest member'], report.memory.map(sampleCells)),
-    '',
+    ...section('Creates', 'create', called),
+    ...section('Reads of keys that exist', 'read', readers),
+    ...routeSection(report, routes),
     ...failureLines(cells),
     '## What it should reach',
     '',
     table(GOAL_HEAD, [...GOALS.map((one) => goalCells(report, one)), burstCells(report), memoryCells(report)]),
     '',
   ].join('\n');
+}
+
+function routeSection({ cells, memory }: ServiceReport, routes: ServiceReport['contenders']): string[] {
+  if (!cells.some(({ contender }) => routes.some(({ id }) => id === contender))) return [];
+  return [
+    '## An idempotent route: first requests a second (p50 ms, p99 ms)',
+    '',
+    operationTable(routes, cells, 'create', [ROUTE_IN_FLIGHT]),
+    '',
+    `Memory in MiB, with random keys and \`keep: '${KEEP}'\`:`,
+    '',
+    table(['keys', 'heap of the service', 'largest member'], memory.map(sampleCells)),
+    '',
+  ];
 }
 
 /** Shows whether all calls of a burst were answered. A turn where one was not, or where the heap was too small, has failed. */
