@@ -2,7 +2,7 @@ import type { Extent } from '../../harness/options.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
 import { COLD_FACTOR } from '../../harness/turns.ts';
-import { attempt, driveIn, everywhere, type Stage } from './clients.ts';
+import { attempt, driveIn, everywhere, type Stage, type Work } from './clients.ts';
 
 /** The writes in flight in each region. */
 export const IN_FLIGHT = 256;
@@ -17,21 +17,26 @@ export interface Rates {
 export async function measureLoad(stage: Stage, { rounds, seconds, warmupSeconds }: Extent): Promise<Rates[]> {
   const { contenders, warmSeconds } = stage;
   const taken = new Map(contenders.map((contender): [Contender, number[][]] => [contender, []]));
-  const write = async (what: string, contender: Contender, warmup: number, duration: number) => {
+  const write = async (what: string, contender: Contender, how: Pick<Work, 'warmup' | 'duration' | 'retry'>) => {
     if (!taken.has(contender)) return [];
-    const work = { operation: 'create', inFlight: IN_FLIGHT, warmup: `${warmup}s`, duration: `${duration}s` } as const;
+    const work = { ...how, operation: 'create', inFlight: IN_FLIGHT } as const;
     const figures = await attempt(stage, `${IN_FLIGHT} in flight in each region, ${what}: ${contender.label}`, () =>
       everywhere((region) => driveIn(stage, region, contender, { ...work, prefix: freshPrefix() })),
     );
     if (figures === undefined) taken.delete(contender);
     return figures?.map(({ perSecond }) => perSecond) ?? [];
   };
-  for (const contender of warmSeconds > 0 ? contenders : [])
-    await write('warming up', contender, 0, warmSeconds * (contender.startsCold ? COLD_FACTOR : 1));
+  for (const contender of warmSeconds > 0 ? contenders : []) {
+    // A cold member on a busy machine may answer `unknown` to this burst. Nothing is measured yet, so the client repeats.
+    const patiently = { warmup: '0s', duration: `${warmSeconds * (COLD_FACTOR - 1)}s`, retry: true } as const;
+    if (contender.startsCold) await write('starting cold', contender, patiently);
+    await write('warming up', contender, { warmup: '0s', duration: `${warmSeconds}s` });
+  }
+  const turn = { warmup: `${warmupSeconds}s`, duration: `${seconds}s` };
   for (let round = 0; round < rounds; round += 1) {
     const first = round % contenders.length;
     for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
-      const rates = await write(`round ${round + 1}/${rounds}`, contender, warmupSeconds, seconds);
+      const rates = await write(`round ${round + 1}/${rounds}`, contender, turn);
       taken.get(contender)?.push(rates);
     }
   }
