@@ -7,7 +7,6 @@ import type { ReadResult } from '../contract/outcomes.ts';
 import { isRetired } from '../contract/retirement.ts';
 import type { PulledRegister } from '../formats/journal.ts';
 import { decisionIn } from '../protocol/catch-up.ts';
-import type { Held } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { isOfEpochs } from '../protocol/register.ts';
 
@@ -22,10 +21,14 @@ export interface Target {
 /** Reads a register from all members. The result is undefined if the member continues in another epoch. */
 export type QuorumRead = (name: string, done: (result: ReadResult | undefined) => void) => void;
 
+/** The states of some registers, in the answers in which they arrive. */
+type Answers = Iterable<readonly PulledRegister[]> | AsyncIterable<readonly PulledRegister[]>;
+
 /** Some registers of a journal, and a way to their states. */
 export interface Offer {
   readonly names: readonly string[];
-  statesOf(names: readonly string[]): ReadonlyMap<string, Held> | Promise<ReadonlyMap<string, Held>>;
+  /** An offer that has to fetch the states calls `lacking` before each request. */
+  statesOf(names: readonly string[], lacking: Target['lacking']): Answers;
 }
 
 /** The most decisions that are taken together, so that an acceptor's votes do not wait for long. */
@@ -33,12 +36,14 @@ const TAKEN_MAX = 512;
 
 /** Offers the registers of a page that came with its proposals. */
 export function offerOf(registers: readonly PulledRegister[]): Offer {
-  const states = new Map(registers.map((register) => [register.name, register]));
-  return { names: [...states.keys()], statesOf: () => states };
+  return { names: [...new Set(registers.map(({ name }) => name))], statesOf: () => [registers] };
 }
 
 /**
  * Copies the decisions that the target lacks and the journal marks. Registers of epochs mean nothing elsewhere.
+ *
+ * The values of one page may take a slow link many seconds. So the target takes each answer at once: a failure does not
+ * lose it, other copies into the same target skip it, and a coordinator that waits for this member sees it advance.
  * @returns the number of registers that the target lacked, and those of them that are left to `copyByReads`.
  */
 export async function copyMarked(
@@ -47,16 +52,23 @@ export async function copyMarked(
   rules = { decisionIn },
 ): Promise<{ readonly lacking: number; readonly unmarked: readonly string[] }> {
   const lacking = await target.lacking(names.filter((name) => !isOfEpochs(name)));
-  const states = await statesOf(lacking);
-  const decides: Decide[] = [];
-  const unmarked: string[] = [];
-  for (const name of lacking) {
-    const decision = rules.decisionIn(states.get(name));
-    if (decision === null) unmarked.push(name);
-    else decides.push({ type: 'decide', name, decision });
+  const unmarked = new Set(lacking);
+  const stillLacking = async (some: readonly string[]) => {
+    const still = new Set(await target.lacking(some));
+    for (const name of some) if (!still.has(name)) unmarked.delete(name);
+    return some.filter((name) => still.has(name));
+  };
+  for await (const answer of statesOf(lacking, stillLacking)) {
+    const decides: Decide[] = [];
+    for (const held of answer) {
+      const { name } = held;
+      const decision = rules.decisionIn(held);
+      if (decision !== null && unmarked.delete(name)) decides.push({ type: 'decide', name, decision });
+    }
+    for (let from = 0; from < decides.length; from += TAKEN_MAX)
+      await target.take(decides.slice(from, from + TAKEN_MAX));
   }
-  for (let from = 0; from < decides.length; from += TAKEN_MAX) await target.take(decides.slice(from, from + TAKEN_MAX));
-  return { lacking: lacking.length, unmarked };
+  return { lacking: lacking.length, unmarked: [...unmarked] };
 }
 
 /**

@@ -1,9 +1,8 @@
-import { JOURNAL_START, type JournalPosition, type Pulled } from '../formats/journal.ts';
-import type { Held } from '../protocol/epochs.ts';
+import { JOURNAL_START, type JournalPosition, type Pulled, type PulledRegister } from '../formats/journal.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyMarked, offerOf, type QuorumRead, type Target } from './copy.ts';
 import type { ReadWindow } from './read-window.ts';
-import { GoneError, heldAt, offerOfMarks, type PageFilter, type Source } from './source.ts';
+import { answersAt, GoneError, heldAt, offerOfMarks, type PageFilter, type Source } from './source.ts';
 
 export interface FollowerOptions {
   /** The position to start after. The default is the start of the journal. */
@@ -146,7 +145,7 @@ export class Follower {
     if (this.#undecided.size === 0) return;
     const { window, rules } = this.#options;
     const checked = [...this.#undecided].slice(0, window?.room ?? UNDECIDED_MAX);
-    const offer = { names: checked.map(([name]) => name), statesOf: (names: readonly string[]) => this.#marked(names) };
+    const offer = { names: checked.map(([name]) => name), statesOf: this.#marked.bind(this) };
     const unmarked = new Set((await copyMarked(offer, this.#target, rules)).unmarked);
     const due: string[] = [];
     for (const [name, undecided] of checked) {
@@ -160,11 +159,11 @@ export class Follower {
     await this.#settle(due);
   }
 
-  /** Returns the states of the registers that the journal marks as decided. No other value is sent. */
-  async #marked(names: readonly string[]): Promise<ReadonlyMap<string, Held>> {
+  /** Yields the states of the registers that the journal marks as decided. No other value is sent. */
+  async *#marked(names: readonly string[], lacking: Target['lacking']): AsyncGenerator<readonly PulledRegister[]> {
     const marks = await heldAt(this.#source, names, false);
     const decided = names.filter((name) => marks.get(name)?.decided);
-    return await heldAt(this.#source, decided);
+    yield* answersAt(this.#source, decided, lacking);
   }
 
   /** Pulls the next page, and copies the decisions that it marks. */

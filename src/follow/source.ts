@@ -5,7 +5,7 @@ import type { Held, JournalBefore, Replica } from '../protocol/epochs.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import { registerOfEpoch } from '../protocol/register.ts';
 import type { Rules } from '../protocol/rules.ts';
-import type { Offer } from './copy.ts';
+import type { Offer, Target } from './copy.ts';
 import { Link } from './link.ts';
 
 /**
@@ -48,15 +48,32 @@ export async function heldAt(
   withProposals = true,
 ): Promise<ReadonlyMap<string, Held>> {
   const held = new Map<string, Held>();
-  for (let from = 0, count = NAMES_MAX; from < names.length; ) {
-    const some = names.slice(from, from + count);
+  for await (const answer of answersAt(source, names, (some) => some, withProposals)) {
+    for (const { name, accepted, decided } of answer) held.set(name, { accepted, decided });
+  }
+  return held;
+}
+
+/**
+ * Like `heldAt`, but yields the states in each answer before it asks for more.
+ * @param wanted returns those of the next names that are still worth asking for.
+ */
+export async function* answersAt(
+  source: Source,
+  names: readonly string[],
+  wanted: Target['lacking'],
+  withProposals = true,
+): AsyncGenerator<readonly PulledRegister[]> {
+  const left = [...names];
+  for (let count = NAMES_MAX; left.length > 0; ) {
+    const some = await wanted(left.splice(0, count));
+    if (some.length === 0) continue;
     const page = await source({ type: 'pull', after: JOURNAL_START, withProposals, names: some });
-    for (const { name, accepted, decided } of page.registers) held.set(name, { accepted, decided });
-    from += page.next.skip;
+    yield page.registers;
+    left.unshift(...some.slice(page.next.skip));
     // Names that do not fit into the answer would be sent again.
     count = Math.min(NAMES_MAX, Math.max(1, 2 * page.next.skip));
   }
-  return held;
 }
 
 /** Returns whether a journal counts towards the majority of an epoch: see `countsForList`. */
@@ -83,14 +100,17 @@ export function since(reported: JournalBefore, source: Source, rules: Pick<Rules
 
 /** Offers registers by name. The source is asked for the states of those that a target lacks. */
 export function offerAt(source: Source, names: readonly string[]): Offer {
-  return { names, statesOf: (lacking) => heldAt(source, lacking) };
+  return { names, statesOf: (some, lacking) => answersAt(source, some, lacking) };
 }
 
 /** Offers the registers of a page without proposals. Only decided values are fetched: a read sends the others anyway. */
 export function offerOfMarks(source: Source, registers: readonly PulledRegister[]): Offer {
   const marked = new Set(registers.flatMap(({ name, decided }) => (decided ? [name] : [])));
   const isMarked = (name: string) => marked.has(name);
-  return { names: registers.map(({ name }) => name), statesOf: (lacking) => heldAt(source, lacking.filter(isMarked)) };
+  return {
+    names: registers.map(({ name }) => name),
+    statesOf: (some, lacking) => answersAt(source, some.filter(isMarked), lacking),
+  };
 }
 
 /** Returns the commit up to which a store has every decision in the journal of another one. */

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
 import { refusedAsRetired } from '../../src/contract/retirement.ts';
 import { copyByReads, copyMarked, offerOf, type Target } from '../../src/follow/copy.ts';
+import { GoneError, offerAt } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
-import { DECIDED, DECISION, VOTED } from '../support/member/test-store.ts';
+import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../support/member/test-store.ts';
 
 /** A target that lacks everything, and the decisions of each call to it. */
 function emptyTarget() {
@@ -29,6 +30,36 @@ describe('a copy of a page', () => {
     const names = Array.from({ length: 1_024 }, (_, at) => `r${at}`);
     await copyMarked(offerOf(names.map((name) => ({ name, ...DECIDED }))), target);
     expect(taken.map((decides) => decides.map(({ name }) => name))).toEqual([names.slice(0, 512), names.slice(512)]);
+  });
+});
+
+describe('a copy of values that take several answers', () => {
+  const NAMES = ['a', 'b', 'c', 'd', 'e', 'f'];
+
+  /** A peer that sends one value in each answer, and a target that has the names in `has`. */
+  async function world() {
+    const peer = new TestStore('n2');
+    await peer.put(decidedWith(new Uint8Array(200_000)), ...NAMES);
+    const has = new Set<string>();
+    const target: Target = {
+      lacking: (names) => names.filter((name) => !has.has(name)),
+      take: (decides) => decides.map(({ name }) => has.add(name)),
+    };
+    return { peer, has, copy: () => copyMarked(offerAt(peer.source, NAMES), target) };
+  }
+
+  test('keeps those that came before the peer fell silent', async () => {
+    const { peer, has, copy } = await world();
+    peer.onPull = () => peer.pulls.length > 2 && Promise.reject(new GoneError('n2'));
+    await expect(copy()).rejects.toThrow(GoneError);
+    expect([...has]).toEqual(['a', 'b']);
+  });
+
+  test('neither fetches those that the target has got meanwhile, nor leaves them to reads', async () => {
+    const { peer, has, copy } = await world();
+    peer.onPull = () => has.add('b').add('c').add('e');
+    expect(await copy()).toEqual({ lacking: 6, unmarked: [] });
+    expect(peer.pulls.map(({ names }) => names)).toEqual([NAMES, ['d'], ['f']]);
   });
 });
 

@@ -73,7 +73,8 @@ export class PeerNames {
     // One round trip is enough if the journal has not grown.
     if (!(await countsIn(epoch, noting, rules))) return false;
     if (commits <= this.#position.commit) return true;
-    const target = { lacking: (names: readonly string[]) => this.#lacking(names), take };
+    // The catch-up copies the same page from its start. In the same order, both would fetch each value at once.
+    const target = { lacking: (names: readonly string[]) => this.#lacking(names.toReversed()), take };
     const follower = new Follower(source, { after: this.#position, target, read, window, rules });
     for await (const { next } of follower.pages()) {
       this.#moveTo(next, follower.undecided);
