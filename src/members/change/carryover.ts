@@ -1,6 +1,6 @@
 import type { MemberContext } from '../../core/context.ts';
 import { Follower } from '../../follow/follower.ts';
-import { heldAt, type Source, since } from '../../follow/source.ts';
+import { answersAt, heldAt, type Source, since } from '../../follow/source.ts';
 import { type PulledRegister, pulledBytes } from '../../formats/journal.ts';
 import { followedOf, type Held, type Replica } from '../../protocol/epochs.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
@@ -80,7 +80,12 @@ export class CarryoverSearch {
     // Most registers are decided everywhere, and their values need not travel.
     const marks = await Promise.all(this.#stores.map(({ source }) => heldAt(source, fresh, false)));
     const differing = fresh.filter((name) => !marks.every((one) => one.get(name)?.decided));
-    const states = await Promise.all(this.#stores.map(({ source }) => heldAt(source, differing)));
+    const uncharged = new Set(differing);
+    const charge = (register: PulledRegister) => {
+      if (register.decided && uncharged.delete(register.name)) this.#charge(register, marks);
+    };
+    const states = await Promise.all(this.#stores.map(({ source }) => this.#fetch(source, differing, charge)));
+    if (this.laggard !== undefined) return;
     for (const name of differing)
       this.#add(
         name,
@@ -88,19 +93,33 @@ export class CarryoverSearch {
       );
   }
 
+  /** Like `heldAt`, but stops once there is a laggard: the values of one page can be many times its room. */
+  async #fetch(source: Source, names: readonly string[], onRegister: (register: PulledRegister) => void) {
+    const held = new Map<string, Held>();
+    for await (const answer of answersAt(source, names, (some) => (this.laggard === undefined ? some : []))) {
+      for (const register of answer) {
+        held.set(register.name, register);
+        onRegister(register);
+      }
+    }
+    return held;
+  }
+
+  /** Takes a decision out of the room of each store that has no vote for it. */
+  #charge(register: PulledRegister, marks: readonly ReadonlyMap<string, Held>[]): void {
+    const { rules, store } = this.#context;
+    if (rules.isClosed(store.retired, register.name)) return;
+    for (const lacking of this.#stores.filter((_, at) => !marks[at]?.has(register.name))) {
+      lacking.room -= pulledBytes(register);
+      if (lacking.room < 0) this.laggard ??= lacking.seal;
+    }
+  }
+
   #add(name: string, held: readonly Held[]): void {
     const { rules, store } = this.#context;
     // A store that has retired the name shows nothing of it, so the others may show a value that was never chosen.
     if (rules.isClosed(store.retired, name) || !rules.mustCarryOver(held)) return;
-    const register = { name, accepted: rules.carriedOver(held), decided: true };
-    this.registers.push(register);
-    if (!held.some((one) => one?.decided)) {
-      this.#context.reach?.('collecting: vote carried over');
-      return;
-    }
-    for (const lacking of this.#stores.filter((_, at) => held[at] === undefined)) {
-      lacking.room -= pulledBytes(register);
-      if (lacking.room < 0) this.laggard ??= lacking.seal;
-    }
+    this.registers.push({ name, accepted: rules.carriedOver(held), decided: true });
+    if (!held.some((one) => one?.decided)) this.#context.reach?.('collecting: vote carried over');
   }
 }

@@ -3,6 +3,7 @@ import { CarryoverSearch } from '../../../src/members/change/carryover.ts';
 import type { Sealed } from '../../../src/members/change/seals.ts';
 import type { Step } from '../../../src/members/change/step.ts';
 import type { Follows } from '../../../src/ports.ts';
+import { UNTOUCHED } from '../../../src/protocol/register.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../../support/member/test-store.ts';
@@ -94,6 +95,28 @@ describe('a comparison', () => {
     const { laggard, names } = await compare(stores, 1_500);
     expect(laggard?.member).toBe('n3');
     expect(names).not.toContain('decided.4');
+  });
+
+  test('counts a decision once, however many stores have it, and not at all if its name is retired', async () => {
+    const { stores, compare } = sealedStores();
+    const large = decidedWith(new Uint8Array(1_000));
+    await stores[0].retire('gone');
+    await stores[1].put(large, 'gone');
+    for (const store of stores.slice(0, 2)) await store.put(large, 'decided');
+    expect((await compare(stores, 1_500)).laggard).toBeUndefined();
+  });
+
+  test('fetches no further value of a page once a store lacks too many', async () => {
+    const { stores, compare } = sealedStores();
+    const after = decidedWith(new Uint8Array(1_000));
+    await stores[1].save(['a', 'b', 'c', 'd'].map((name) => ({ name, before: UNTOUCHED, after })));
+    // The names fit into one page, and each value takes an answer.
+    stores[1].onPull = ({ withProposals }) => {
+      stores[1].payloadBytesMax = withProposals ? 1_000 : 1_048_576;
+    };
+    const { laggard, names } = await compare(stores.slice(0, 2), 1_500);
+    expect([laggard?.member, names]).toEqual(['n1', []]);
+    expect(stores[1].pulls.filter(({ withProposals }) => withProposals)).toHaveLength(2);
   });
 
   test.each([
