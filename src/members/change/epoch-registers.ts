@@ -86,7 +86,8 @@ export class EpochRegisters {
     // No name is ever used for two parts, nor by two members.
     const name = `${registerOfEpoch(number)}.${sender.session}.${this.#written}`;
     const value = encodePulled({ type: 'pulled', sender, next: JOURNAL_START, registers });
-    while (!step.signal.aborted && (await this.write(name, value)) === undefined);
+    // Join the task again before the last write times out. A new task would begin a round beside the one in flight.
+    while (!step.signal.aborted && (await Promise.race([this.write(name, value), step.pause()])) === undefined);
     this.#context.reach?.('choosing: part decided');
     return name;
   }
