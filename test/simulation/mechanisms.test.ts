@@ -4,8 +4,12 @@ import type { MemberEvent } from '../../src/events.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { assemble } from './assemble.ts';
 import type { Options } from './options.ts';
-import { manyUndecidedOnASlowLink } from './scenarios/majority.ts';
-import { QUIET, Scene } from './scene.ts';
+import {
+  changeWithOneBehindOnASlowLink,
+  linkThatSlowsDuringAChange,
+  manyUndecidedOnASlowLink,
+} from './scenarios/majority.ts';
+import { QUIET, type Scenario, Scene } from './scene.ts';
 import { Timeline } from './timeline.ts';
 
 /*
@@ -55,6 +59,22 @@ function openingsOf(scene: Scene): number[] {
     if (event.type === 'opening') sizes.push(event.opening.writes.length);
   });
   return sizes;
+}
+
+/** Plays a scenario, and returns the time for which n2 is sealed. */
+async function sealedMsIn(scenario: Scenario, seed: number): Promise<number> {
+  const { scene, violations } = stage({ seed });
+  const { disk } = scene.host('n2');
+  let sealedMs = 0;
+  const watch = () => {
+    if (disk.isSealed) sealedMs += 100;
+    scene.world.timeline.plan(100, watch);
+  };
+  watch();
+  await scenario(scene);
+  await scene.until(() => disk.epoch === 1, 60_000);
+  expect([violations, disk.epoch]).toEqual([[], 1]);
+  return sealedMs;
 }
 
 function meanOfWon(timesMs: readonly number[]): number {
@@ -113,9 +133,11 @@ test('a member that catches up leaves most of its link to the writes', async () 
     scene.host('n2').vanish();
     scene.world.network.links.limit('n3', 4);
     await scene.restart('n3');
-    return meanOfWon(await timedWrites(scene, 'a', { count: 80, everyMs: 50 }));
+    // The first step fetches the values of a whole page of names. The pauses come between steps.
+    await scene.pass(3_000);
+    return meanOfWon(await timedWrites(scene, 'a', { count: 20, everyMs: 50 }));
   });
-  expect(meanMs).toBeLessThan(85);
+  expect(meanMs).toBeLessThan(45);
 });
 
 test('a list gets a page under writes, although its barrier takes longer than the operation timeout', async () => {
@@ -176,4 +198,17 @@ test('writes go on while large undecided values are finished over a slow link', 
     stallsMs += longestMs;
   }
   expect(stallsMs / seeds.length).toBeLessThan(16_000);
+});
+
+test.each([
+  ['n2', 1],
+  ['n2', 2],
+  ['n3', 3],
+])('missed values cross a slow link once while %s changes the members (seed %i)', async (by, seed) => {
+  // The link takes 14.4 s for it.
+  expect(await sealedMsIn(changeWithOneBehindOnASlowLink(by), seed)).toBeLessThan(20_000);
+});
+
+test.each([1, 2, 3])('parts of a carryover that queue on a link get one round at a time (seed %i)', async (seed) => {
+  expect(await sealedMsIn(linkThatSlowsDuringAChange, seed)).toBeLessThan(22_000);
 });

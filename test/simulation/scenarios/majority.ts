@@ -1,4 +1,5 @@
-import type { Scenario } from '../scene.ts';
+import { isOfEpochs } from '../../../src/protocol/register.ts';
+import type { Scenario, Scene } from '../scene.ts';
 
 /*
  * Scenarios in which a majority is up, and a member that is slow, far behind or leaving must not keep it from serving.
@@ -108,12 +109,7 @@ export function manyUndecidedOnASlowLink(holders: readonly string[], valueBytes:
 
 /** The members change while only n3 has votes on 600 kB of writes. The carryover crosses a link of 1 Mbit/s to n2. */
 export const largeCarryoverOnASlowLink: Scenario = async (scene) => {
-  await scene.start();
-  const losses = [scene.lose({ from: 'n1', to: 'n2' }), scene.lose({ from: 'n3', to: 'n1' })];
-  for (let at = 0; at < 20; at += 1) void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(30_000), `${at}`);
-  await scene.pass(50);
-  scene.host('n1').vanish();
-  for (const loss of losses) loss.end();
+  await leaveVotesAtN3(scene);
   scene.world.network.links.limit('n2', 1);
   scene.change('n3', {});
   await scene.expectService(['n2', 'n3'], 1_000);
@@ -150,3 +146,39 @@ export const clockSetBackDuringAChange: Scenario = async (scene) => {
   pages.end();
   await scene.expectService(['n1', 'n2'], 1_000);
 };
+
+/**
+ * n2 misses 1.8 MB, and returns on a link of 1 Mbit/s, which carries that in 14.4 s. Then its seal is needed for a change
+ * of members. Its catch-up, its lists and its search for the carryover all want the same values.
+ */
+export function changeWithOneBehindOnASlowLink(coordinator: string): Scenario {
+  return async (scene) => {
+    await scene.start();
+    scene.host('n2').vanish();
+    await scene.fill('missed', 60, 30_000);
+    await scene.pass(100);
+    scene.host('n1').vanish();
+    scene.world.network.links.limit('n2', 1);
+    await scene.restart('n2');
+    scene.change(coordinator, {});
+    await scene.expectService(['n2', 'n3'], 1_000);
+  };
+}
+
+/** The members change while only n3 has votes on 600 kB of writes. n2's link drops to 1 Mbit/s under eight parts of them. */
+export const linkThatSlowsDuringAChange: Scenario = async (scene) => {
+  await leaveVotesAtN3(scene);
+  scene.change('n3', {});
+  await scene.until(() => [...scene.host('n2').disk.registers.keys()].filter(isOfEpochs).length > 7);
+  scene.world.network.links.limit('n2', 1);
+};
+
+/** Starts the members. n1 dies, and leaves votes on 600 kB of writes at n3 alone. */
+async function leaveVotesAtN3(scene: Scene): Promise<void> {
+  await scene.start();
+  const losses = [scene.lose({ from: 'n1', to: 'n2' }), scene.lose({ from: 'n3', to: 'n1' })];
+  for (let at = 0; at < 20; at += 1) void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(30_000), `${at}`);
+  await scene.pass(50);
+  scene.host('n1').vanish();
+  for (const loss of losses) loss.end();
+}
