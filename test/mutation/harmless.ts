@@ -222,7 +222,7 @@ export const HARMLESS: Reasons = {
         '2 * attempt ⟶ 2 / attempt',
       ],
     ],
-    heldAt: [[TYPE_ERROR, `'pull' ⟶ ""`]],
+    answersAt: [[TYPE_ERROR, `'pull' ⟶ ""`]],
     countsIn: [
       [TYPE_ERROR, `'pull' ⟶ ""`],
       ['The page has no other register than the one that was asked for.', 'name === choice ⟶ true'],
@@ -249,7 +249,8 @@ export const HARMLESS: Reasons = {
       ],
     ],
     'CarryoverSearch.#readJournal': [[SHORTCUT, 'others.length === 0 ⟶ false']],
-    'CarryoverSearch.#add': [
+    'CarryoverSearch.#charge': [
+      ['Each store has its marks.', 'marks[at]?.has ⟶ marks[at].has'],
       ['It moves the limit for a lagging store by one byte.', 'lacking.room < 0 ⟶ lacking.room <= 0'],
     ],
   },

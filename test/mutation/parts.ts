@@ -102,7 +102,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
-      'source.ts': ['heldAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
+      'source.ts': ['heldAt', 'answersAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
     },
   },
   members: {
@@ -124,6 +124,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'CarryoverSearch.run',
         'CarryoverSearch.#readJournal',
         'CarryoverSearch.#examine',
+        'CarryoverSearch.#fetch',
+        'CarryoverSearch.#charge',
         'CarryoverSearch.#add',
       ],
       'change/coordinator.ts': [
