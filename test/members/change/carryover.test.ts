@@ -95,6 +95,7 @@ describe('a comparison', () => {
     const { laggard, names } = await compare(stores, 1_500);
     expect(laggard?.member).toBe('n3');
     expect(names).not.toContain('decided.4');
+    expect(stores[0].pulls.flatMap((pull) => pull.names ?? [])).not.toContain('decided.4');
   });
 
   test('counts a decision once, however many stores have it, and not at all if its name is retired', async () => {
