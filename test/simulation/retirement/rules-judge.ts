@@ -31,7 +31,8 @@ export class RulesJudge {
 
   onChosen(rules: readonly Rule[]): void {
     const earlierKeeps = new Map(this.#keeps);
-    for (const rule of rules) {
+    // An entry lists equal marks together, so a mark may come before the keep that sets it.
+    for (const rule of rules.toSorted((a, b) => Number(b.kind === 'keep') - Number(a.kind === 'keep'))) {
       this.#world().count(`chosen rule: ${rule.kind}`);
       const isRequested = this.requests.some((call) => call.outcome !== 'refused' && isSameRule(call.rule, rule));
       if (rule.kind === 'time') this.#onMark(rule, isRequested, earlierKeeps.get(rule.name));
