@@ -3,14 +3,13 @@ import { acceptorMachine } from '../../src/core/acceptor/acceptor-machine.ts';
 import { memberMachine } from '../../src/core/member-machine.ts';
 import { proposerMachine } from '../../src/core/proposer/proposer-machine.ts';
 import { readerMachine } from '../../src/core/reader/reader-machine.ts';
-import { inChargeMachine } from '../../src/members/charge/in-charge-machine.ts';
 import { Cluster } from '../node/cluster.ts';
 
-const MACHINES = [acceptorMachine, proposerMachine, readerMachine, inChargeMachine, memberMachine];
+const MACHINES = [acceptorMachine, proposerMachine, readerMachine, memberMachine];
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Counts the steps of all machines, and the actors that are made, from now on. */
+/** Counts the steps of the machines that a write can reach, and the actors that are made, from now on. */
 function counted(): { steps: () => number; actors: () => number } {
   const steps = MACHINES.map((machine) => vi.spyOn(machine, 'transition'));
   const actors = MACHINES.map((machine) => vi.spyOn(machine, 'getInitialSnapshot'));
@@ -20,7 +19,7 @@ function counted(): { steps: () => number; actors: () => number } {
 }
 
 // A step makes one snapshot, unless a state is passed through or something is assigned on the way: the next test holds that.
-test('a lone write costs eight steps in a cluster of three, and makes no actor', async () => {
+test('a lone write costs seven steps in a cluster of three, and makes no actor', async () => {
   const cluster = new Cluster();
   await cluster.start();
   // The first write starts the worker that later ones use.
@@ -30,8 +29,8 @@ test('a lone write costs eight steps in a cluster of three, and makes no actor',
   const answer = cluster.write('n1', 'r', 'v');
   await cluster.clock.pass(10);
   expect(answer.result).toMatchObject({ outcome: 'won' });
-  // Two at each acceptor, and two at the home's proposer.
-  expect(steps()).toBe(8);
+  // Two at the home's proposer, two at each acceptor of the quorum, and one at the acceptor that lingers.
+  expect(steps()).toBe(7);
   expect(actors()).toBe(0);
 });
 

@@ -1,37 +1,17 @@
 import { expect, test } from 'vitest';
-import { SteadyDice } from '../../page/simulated/steady-dice.ts';
 import type { MemberEvent } from '../../src/events.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
-import { assemble } from './assemble.ts';
-import type { Options } from './options.ts';
 import {
   changeWithOneBehindOnASlowLink,
   linkThatSlowsDuringAChange,
   manyUndecidedOnASlowLink,
 } from './scenarios/majority.ts';
-import { QUIET, type Scenario, Scene } from './scene.ts';
-import { Timeline } from './timeline.ts';
+import type { Scenario, Scene } from './scene.ts';
+import { measure, stage } from './stage.ts';
 
 /*
  * Each test fails without one of the mechanisms that docs/ARCHITECTURE.md lists. All times are simulated.
  */
-
-/** Builds a cluster for a script that needs no audit. That of `play` takes far longer than these tests. */
-function stage(world: Partial<Options>) {
-  const options = { ...QUIET, seed: 1, ...world };
-  const dice = new SteadyDice(options.seed);
-  const assembled = assemble({ options, mistake: {}, timeline: new Timeline(), dice });
-  return { ...assembled, scene: new Scene(assembled, dice.fork()) };
-}
-
-/** Starts a cluster, and returns what a script measures in it. */
-async function measure<Result>(world: Partial<Options>, script: (scene: Scene) => Promise<Result>): Promise<Result> {
-  const { scene, violations } = stage(world);
-  await scene.start();
-  const result = await script(scene);
-  expect(violations).toEqual([]);
-  return result;
-}
 
 /** Sends a write to n1. Returns the time in which it won; infinite if it did not. */
 async function timedWrite(scene: Scene, name: string, bytes = 1): Promise<number> {
