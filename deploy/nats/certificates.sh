@@ -45,7 +45,7 @@ issue() {
 # Servers and clients have an authority each, so that no client can join the NATS servers as one of them.
 authority servers
 authority clients
-issue servers server 'subjectAltName=DNS:nats-1,DNS:nats-2,DNS:nats-3,DNS:localhost,IP:127.0.0.1
+issue servers server 'subjectAltName=DNS:nats-1,DNS:nats-2,DNS:nats-3,DNS:nats-4,DNS:nats-5,DNS:localhost,IP:127.0.0.1
 extendedKeyUsage=serverAuth,clientAuth'
 
 [ $# -gt 0 ] || set -- n1 n2 n3 observer writer reader watcher consumer operator admin
