@@ -140,3 +140,40 @@ test('observers answer reads, and however many there are, they make no quorum', 
   expect(report).toMatchObject({ size: 3, serving: 0, quorum: false });
   expect(report.members.map(({ note }) => note).at(-1)).toBe('observes: answers reads, and never votes');
 });
+
+/** The answer of a member in a region, which measured these round trips to its two peers. */
+function regional(member: string, region: string, roundTripsMs: readonly number[], given: Partial<ServiceStatus> = {}) {
+  const peers = answer(member).peers.map((peer, index) => ({ ...peer, roundTripMs: roundTripsMs[index] ?? 0 }));
+  return answer(member, { region, peers, ...given });
+}
+
+test("members in several regions get a table of regions, round trips and who takes a region's writes", () => {
+  const cutOff = [
+    { ...heard('n1', 9_000), roundTripMs: 140 },
+    { ...heard('n2', 100), roundTripMs: 80 },
+  ];
+  const report = reportOf([
+    regional('n1', 'east', [61.4, 140]),
+    regional('n2', 'west', [60.6, 80], { takesRegionWrites: true }),
+    answer('n3', { region: 'north', peers: cutOff }),
+  ]);
+  expect(report.regions).toEqual(['east', 'north', 'west']);
+  const roundTripsMs = { n1: 60.6, n3: 80 };
+  expect(report.members[1]).toMatchObject({ region: 'west', takesRegionWrites: true, roundTripsMs, note: '' });
+  expect(tableOf(report).split('\n').slice(6)).toEqual([
+    '',
+    'member  region  to n1  to n2   to n3  writes',
+    'n1      east        -  61 ms  140 ms  is in charge',
+    "n2      west    61 ms      -   80 ms  takes its region's",
+    'n3      north       -  80 ms       -  -',
+    '',
+    'quorum: yes, 3 of 3 members up',
+  ]);
+});
+
+test('the text does not mention regions while the members are in one, wherever an observer is', () => {
+  const observer = answer('o1', { epoch: -1, peers: [] });
+  const report = reportOf([...MEMBERS.map((id) => regional(id, 'east', [1, 1])), { ...observer, region: 'west' }]);
+  expect(tableOf(report)).toBe(tableOf(reportOf([...MEMBERS.map((id) => answer(id)), observer])));
+  expect(report.members.map(({ region }) => region)).toEqual(['east', 'east', 'east', 'west']);
+});

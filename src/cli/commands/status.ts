@@ -12,6 +12,7 @@ import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type NatsFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
 import type { MemberAnswer } from '../status/gather.ts';
+import { regionLines } from '../status/regions.ts';
 import { answersOf, type ClusterReport, reportOf, silence } from '../status/report.ts';
 import { columnsOf } from '../status/table.ts';
 
@@ -20,13 +21,14 @@ const WORDS: readonly string[] = ['member', 'state', 'version', 'note'];
 
 /** Formats a report for people. The last line says whether there is a quorum. */
 export function tableOf(report: ClusterReport): string {
-  const { cluster, prefix, floor, clash, members, retirementRules } = report;
+  const { cluster, prefix, floor, clash, members, retirementRules, regions } = report;
   const rows = members.map((row) => COLUMNS.map((name) => String(row[name] ?? '-')));
   return [
     `cluster ${cluster}, prefix ${prefix}${floor === null ? '' : `, floor ${floor}`}`,
     '',
     ...columnsOf([COLUMNS, ...rows], (column) => !WORDS.includes(COLUMNS[column] ?? '')),
     '',
+    ...(regions === undefined ? [] : [...regionLines(members), '']),
     ...(retirementRules === undefined ? [] : [`retirement: ${counted(retirementRules, 'rule')}, see stele retired`]),
     ...(clash === null ? [] : [`clash: ${clash}`]),
     quorumLine(report),
@@ -59,6 +61,9 @@ Columns:
   lag          how many fewer it has than the fullest member that answered
   pending      operations in progress or waiting at the member
   version      its release of stele; those before 0.2.0 all show 0.1.0
+
+If the members are in several regions (docs/REGIONS.md), a second table shows the region of each,
+its round trips to the others, and whether it takes its region's writes.
 
 Examples:
   stele status

@@ -31,6 +31,8 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   takesWrites: z.boolean().default(false),
   oneRoundTrip: z.boolean().optional(),
   floor: z.string().optional(),
+  region: z.string().optional(),
+  takesRegionWrites: z.boolean().optional(),
   incarnation: WHOLE,
   storeId: z.string(),
   registers: WHOLE,
@@ -56,6 +58,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
       up: z.boolean(),
       incarnation: WHOLE.nullable(),
       silentMs: z.number().nonnegative().nullable(),
+      roundTripMs: z.number().nonnegative().optional(),
     }),
   ),
 });

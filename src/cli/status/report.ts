@@ -4,6 +4,7 @@ import type { MemberState } from '../../events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { type RegionFields, regionFieldsOf } from './regions.ts';
 import { showDuration } from './table.ts';
 
 /** A member that had all decisions this recently can lack only those of the last moments. */
@@ -15,7 +16,7 @@ export const MARK_LAG_MS_MAX = 60_000;
 type Answer = ServiceStatus & { readonly version?: string };
 
 /** A line of `stele status`. For a member that did not answer, everything that only itself knows is null. */
-export interface MemberRow {
+export interface MemberRow extends RegionFields {
   readonly member: MemberId;
   readonly state: MemberState | 'down';
   /** Its release of stele. Those before 0.2.0 all report 0.1.0. */
@@ -56,6 +57,8 @@ export interface ClusterReport {
   readonly members: readonly MemberRow[];
   /** The number of rules of retirement. Absent if no member has one. With one, stores cannot be rolled back. */
   readonly retirementRules?: number;
+  /** The regions of the members that answered. Absent unless there are several. */
+  readonly regions?: readonly string[];
 }
 
 /**
@@ -130,6 +133,7 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
       : own.map((answer) => rowOf(answer, fullest, clash !== null, epoch));
   });
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
+  const regions = distinct(answers.flatMap(({ region }) => region ?? []));
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -142,6 +146,7 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
     clash,
     members: rows,
     ...(retirementRules > 0 && { retirementRules }),
+    ...(regions.length > 1 && { regions }),
   };
 }
 
@@ -192,6 +197,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     note: notes.join('; '),
     takesWrites,
     oneRoundTrip: takesWrites ? (status.oneRoundTrip ?? null) : null,
+    ...regionFieldsOf(status),
   };
 }
 
