@@ -135,7 +135,14 @@ export async function exitOf({ id, exit, log }: MemberProcess): Promise<number |
   return await Promise.race([exit, late]).finally(() => clearTimeout(timer));
 }
 
-function startMember(id: string, dataDir: string, url: string, flags: readonly string[], main: string): MemberProcess {
+/** Starts a member as a process. Whoever starts it ends it. */
+export function startMember(
+  id: string,
+  dataDir: string,
+  url: string,
+  flags: readonly string[],
+  main: string,
+): MemberProcess {
   const args = [main, 'node', '--data', dataDir, '--nats', url, '--log-format', 'json', ...flags];
   const child: ChildProcess = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';

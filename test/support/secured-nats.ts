@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { connectClient } from '../../src/cli/connect/connection.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
 import { freePort } from '../cli/support.ts';
+import type { Gateways, Region } from './gateways.ts';
 import { type NatsServer, startNatsServer } from './nats-server.ts';
 import { need } from './programs.ts';
 import { Undo } from './undo.ts';
@@ -35,10 +36,7 @@ export class SecuredNats {
 
   static async start(size = 1): Promise<SecuredNats> {
     const undo = new Undo();
-    const cwd = await mkdtemp(join(tmpdir(), 'stele-secured-'));
-    undo.add(() => rm(cwd, { recursive: true, force: true }));
-    await cp(DEPLOYED, cwd, { recursive: true, filter: (path) => !/(certificates|data)$/.test(path) });
-    makeCertificates(cwd);
+    const cwd = await copyDeployed(undo);
     const routePorts = await Promise.all(Array.from({ length: size }, freePort));
     const config = await readFile(join(cwd, 'server.conf'), 'utf8');
     const servers: NatsServer[] = [];
@@ -52,6 +50,34 @@ export class SecuredNats {
       servers.push(server);
     }
     return new SecuredNats(servers, routePorts, cwd, undo);
+  }
+
+  /** Starts the servers of `deploy/nats/regions`, each in a directory of its own. Only their addresses are changed. */
+  static async startRegions(gateways: Gateways): Promise<SecuredNats> {
+    const undo = new Undo();
+    const directory = await copyDeployed(undo);
+    const routePorts = await Promise.all(gateways.serversIn('east').map(freePort));
+    const files = await readdir(directory);
+    const servers: NatsServer[] = [];
+    for (const [index, region] of gateways.layout.entries()) {
+      const name = `nats-${index + 1}`;
+      const cwd = join(directory, name);
+      for (const file of files) await cp(join(directory, file), join(cwd, file), { recursive: true });
+      await edit(join(cwd, 'regions/east.conf'), (text) => addressesHere(text, routePorts[index] ?? 0, routePorts));
+      await edit(join(cwd, 'regions/gateways.conf'), (text) => gatewaysHere(text, gateways, index));
+      const args = ['--config', `regions/${region}.conf`, '--log', 'nats.log'];
+      const server = await startNatsServer({ cwd, args, env: { NATS_NAME: name } });
+      gateways.admit(index, server.pid);
+      undo.add(() => server.stop());
+      servers.push(server);
+    }
+    return new SecuredNats(servers, routePorts, directory, undo);
+  }
+
+  /** Returns what the servers of regions have logged. */
+  async logs(): Promise<string> {
+    const files = this.servers.map((_, index) => join(this.#directory, `nats-${index + 1}`, 'nats.log'));
+    return (await Promise.all(files.map((file) => readFile(file, 'utf8')))).join('');
   }
 
   /** Gives the path of a certificate or key. */
@@ -94,6 +120,28 @@ export class SecuredNats {
   stop(): Promise<void> {
     return this.#undo.all();
   }
+}
+
+/** Copies `deploy/nats` to a temporary directory, and makes certificates there. */
+async function copyDeployed(undo: Undo): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'stele-secured-'));
+  undo.add(() => rm(directory, { recursive: true, force: true }));
+  await cp(DEPLOYED, directory, { recursive: true, filter: (path) => !/(certificates|data)$/.test(path) });
+  makeCertificates(directory);
+  return directory;
+}
+
+async function edit(file: string, change: (text: string) => string): Promise<void> {
+  await writeFile(file, change(await readFile(file, 'utf8')));
+}
+
+/** Puts the wires between regions in place of the addresses of five machines. */
+function gatewaysHere(config: string, gateways: Gateways, server: number): string {
+  const changed = config
+    .replace('listen: "0.0.0.0:7222"', gateways.listenerOf(server))
+    .replace(/(?<=name: (\w+), urls: )\[.*\]/g, (_, region: Region) => gateways.urlsOf(region, 'tls'));
+  if (/:7222"/.test(changed)) throw new Error('gateways.conf has addresses that this test does not know');
+  return changed;
 }
 
 /** Puts the ports of this machine in place of the addresses of three machines. */

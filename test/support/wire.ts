@@ -20,7 +20,7 @@ export async function openWire(targetPort: number, owner = undo): Promise<Wire> 
 export class Wire {
   readonly #targetPort: number;
   readonly #circuits = new Set<Circuit>();
-  readonly #server = createServer({ pauseOnConnect: true, noDelay: true }, (near) => this.#connect(near));
+  readonly #server = createServer({ pauseOnConnect: true, noDelay: true }, (near) => this.carry(near));
   #isCut = false;
   #weather: readonly [up: Weather, down: Weather] = [FAIR, FAIR];
   #connections = 0;
@@ -82,7 +82,8 @@ export class Wire {
     await new Promise((resolve) => this.#server.close(resolve));
   }
 
-  #connect(near: Socket): void {
+  /** Carries a paused connection to the target. Others than the wire itself may have accepted it. */
+  carry(near: Socket): void {
     this.#connections += 1;
     if (this.#isCut) {
       near.destroy();
