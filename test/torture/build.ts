@@ -5,19 +5,22 @@ import { initStore } from '../../src/store/init.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
 import { Recorder } from '../simulation/service/clients/recorder.ts';
+import { Gateways, SHIPPED_LAYOUT } from '../support/gateways.ts';
 import type { Undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
 import { type Capabilities, mountTmpfs, unmount } from './capabilities.ts';
 import { Host, type HostOptions } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import { MEMBER_USER, NatsServers, RIGHT_PASSWORD } from './nats.ts';
+import { regionOf } from './regions.ts';
 import { type Wires, World } from './world.ts';
 
 export interface BuildOptions {
   /** Where all files of the episode go. */
   readonly directory: string;
   readonly members: number;
-  readonly servers: number;
+  /** The number of NATS servers in one cluster, or the layout of `deploy/nats/regions`. */
+  readonly servers: number | 'regions';
   readonly connections: number;
   readonly dice: Dice;
   readonly log: Log;
@@ -34,17 +37,22 @@ export interface Built {
 /** Small, and yet room for a store, its index and the logs beside them. */
 const SMALL_DISK_BYTES = 201_326_592;
 
-/** A fresh cluster: NATS servers, a wire for each process to each of them, stores, members that run. */
+/** The delay between two regions, in each direction. */
+const REGION_DELAY_MS = 15;
+
+/** A fresh cluster: NATS servers, a wire for each process to each of those in its region, stores, members that run. */
 export async function build(options: BuildOptions, undo: Undo): Promise<Built> {
   const { directory, dice, log, faults, capabilities, signal } = options;
   const ids = Array.from({ length: options.members }, (_, index) => `n${index + 1}`);
-  const servers = await NatsServers.start(options.servers, directory);
+  const servers = await startServers(options, undo);
   undo.add(() => servers.stop());
   const wires: Wires[] = [];
   const wire = async (owner: string) => {
     const known = wires.find((one) => one.owner === owner);
     if (known !== undefined) return known.lines.map(({ url }) => url);
-    const lines = await Promise.all(servers.ports.map((port) => openWire(port, undo)));
+    const near = servers.gateways?.serversIn(regionOf(owner));
+    const ports = servers.ports.filter((_, index) => near?.includes(index) ?? true);
+    const lines = await Promise.all(ports.map((port) => openWire(port, undo)));
     wires.push({ owner, lines });
     return lines.map(({ url }) => url);
   };
@@ -75,6 +83,12 @@ export async function build(options: BuildOptions, undo: Undo): Promise<Built> {
   const recorder = new Recorder();
   const parts = { dice, log, faults, directory, servers, hosts, newHost, wires, observer, recorder, violations };
   return { world: new World({ ...parts, capabilities, smallDisk: mount, signal }), connections };
+}
+
+async function startServers({ servers, directory }: BuildOptions, undo: Undo): Promise<NatsServers> {
+  if (servers !== 'regions') return await NatsServers.start(servers, directory);
+  const gateways = await Gateways.open(SHIPPED_LAYOUT, REGION_DELAY_MS, undo);
+  return await NatsServers.start(SHIPPED_LAYOUT.length, directory, gateways);
 }
 
 async function connected(urls: string[], undo: Undo): Promise<NatsConnection> {

@@ -11,7 +11,7 @@ import type { Recorder } from '../simulation/service/clients/recorder.ts';
 import { Registers } from '../simulation/service/clients/registers.ts';
 import { settleAll } from '../simulation/service/clients/settle.ts';
 import { Undo } from '../support/undo.ts';
-import { build } from './build.ts';
+import { type BuildOptions, build } from './build.ts';
 import type { Capabilities } from './capabilities.ts';
 import { loseADisk } from './disk-loss.ts';
 import { Counts, Log } from './log.ts';
@@ -27,7 +27,7 @@ export interface EpisodeOptions {
   /** For how long faults and clients go on. */
   readonly lastsMs: number;
   readonly members: number;
-  readonly servers: number;
+  readonly servers: BuildOptions['servers'];
   readonly capabilities: Capabilities;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
@@ -126,6 +126,7 @@ function bringFaults(lastsMs: number, dice: Dice) {
 async function heal(world: World): Promise<void> {
   const { wires, servers, hosts } = world.options;
   for (const { lines } of wires) for (const wire of lines) wire.heal();
+  servers.gateways?.heal();
   await servers.setMemberPassword(RIGHT_PASSWORD);
   for (const index of servers.ports.keys()) await servers.start(index);
   world.giveBack(hosts);

@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ensureNatsServer } from '../../src/cli/dev/network.ts';
+import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { findCapabilities } from './capabilities.ts';
 import { type Episode, runEpisode } from './episode.ts';
 import { outline, summarize } from './report.ts';
@@ -8,6 +9,7 @@ interface Flags {
   readonly minutes: number;
   readonly seed: number;
   readonly nats?: '1' | '3';
+  readonly regions?: true;
   readonly members: number;
   readonly episodeSeconds: number;
   readonly quiet: boolean;
@@ -22,6 +24,9 @@ the history of all that clients saw is checked by test/simulation/history, which
 of decisions is there all along: it must come to hold each decided register that is not retired, once. Readers of every kind
 must get each of those, and are sent back only if the stream has lost its end.
 
+With --regions the NATS servers are those of deploy/nats/regions, without TLS. Each region has a member and clients, the first
+has the stream, and links between regions and whole regions fail too. That needs Linux.
+
 What is violated is printed with what was seen of the register, and the directory of the episode is kept: report.txt,
 history.jsonl, the stores, and the members' logs. The same seed draws the same faults again: --seed N --minutes 0 runs that
 episode alone. How they meet the members depends on the machine, so a violation may take several runs to come back.
@@ -32,6 +37,7 @@ and said to be. Everything that was started is ended by its own process id, on C
 Examples:
   npm run torture -- --minutes 10 --seed 1
   npm run torture -- --minutes 2 --nats 3 --members 5
+  npm run torture -- --minutes 10 --regions
   npm run torture -- --minutes 0 --seed 17
 
 Exit codes: 0 no violation, 1 violations, 2 bad usage, 130 ended early by Ctrl-C.`;
@@ -42,7 +48,8 @@ const flags = new Command('torture')
   )
   .option('--minutes <number>', 'for how long to begin new episodes; 0 runs one', nonNegative, 10)
   .option('--seed <number>', 'the seed of the first episode; the next ones follow', wholeNumber, 1)
-  .addOption(new Option('--nats <servers>', 'NATS servers (default: 1 and 3 in turn)').choices(['1', '3']))
+  .addOption(new Option('--nats <servers>', 'NATS servers (default: 1, 3 and regions in turn)').choices(['1', '3']))
+  .addOption(new Option('--regions', 'three regions, joined by gateways, in every episode').conflicts('nats'))
   .option('--members <number>', 'members of each cluster', wholeNumber, 3)
   .option('--episode-seconds <number>', 'how long the faults of an episode go on', nonNegative, 30)
   .option('--quiet', 'print a line an episode, not what happens in it', false)
@@ -62,15 +69,15 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 await ensureNatsServer((sentence) => console.log(sentence));
 process.exitCode = await run(flags, interrupted.signal);
 
-async function run({ minutes, seed, nats, members, episodeSeconds, quiet }: Flags, signal: AbortSignal) {
+async function run(given: Flags, signal: AbortSignal) {
+  const { minutes, seed, members, episodeSeconds, quiet } = given;
   const endMs = performance.now() + minutes * 60_000;
   const capabilities = findCapabilities((sentence) => console.log(sentence));
   const print = (line: string) => quiet || console.log(line);
   const episodes: Episode[] = [];
   do {
     const next = seed + episodes.length;
-    // By the seed, so that the same seed alone is the same episode.
-    const servers = nats === undefined ? (next % 2 === 0 ? 3 : 1) : Number(nats);
+    const servers = serversOf(next, given);
     console.log(`episode ${episodes.length + 1}, seed ${next}: ${members} members, NATS servers: ${servers}`);
     try {
       const shape = { members, servers, lastsMs: episodeSeconds * 1_000 };
@@ -84,6 +91,13 @@ async function run({ minutes, seed, nats, members, episodeSeconds, quiet }: Flag
   for (const line of summarize(episodes)) console.log(line);
   if (signal.aborted) return 130;
   return episodes.every(({ violations }) => violations.length === 0) ? 0 : 1;
+}
+
+/** Chooses by the seed, unless a flag does, so that the same seed alone is the same episode. */
+function serversOf(seed: number, { nats, regions }: Flags): number | 'regions' {
+  if (nats !== undefined) return Number(nats);
+  if (regions || (CAN_FIND_DIALER && seed % 3 === 0)) return 'regions';
+  return seed % 2 === 0 ? 3 : 1;
 }
 
 function wholeNumber(text: string): number {

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import type { Gateways } from '../support/gateways.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 
 /** Whom members log in as; everybody else needs nothing. */
@@ -11,9 +12,11 @@ function usersOf(memberPassword: string): string {
   return `no_auth_user: anyone\nauthorization { users = [ ${users} ] }\n`;
 }
 
-/** One NATS server, or several that form a cluster, each of which can be killed, stopped and started. */
+/** One NATS server, a cluster of them, or several regions, each server of which can be killed, stopped and started. */
 export class NatsServers {
   readonly ports: readonly number[];
+  /** The links between the regions. Undefined if all servers are in one. */
+  readonly gateways: Gateways | undefined;
   /** The number of times that a server was killed. */
   kills = 0;
   readonly #routes: readonly number[];
@@ -21,22 +24,28 @@ export class NatsServers {
   readonly #servers: (NatsServer | undefined)[];
   #memberPassword = RIGHT_PASSWORD;
 
-  private constructor(ports: readonly number[], routes: readonly number[], directory: string) {
+  private constructor(ports: readonly number[], routes: readonly number[], directory: string, gateways?: Gateways) {
     this.ports = ports;
+    this.gateways = gateways;
     this.#routes = routes;
     this.#directory = directory;
     this.#servers = ports.map(() => undefined);
   }
 
   /** @param directory where JetStream keeps what it stores, through all restarts. */
-  static async start(count: number, directory: string): Promise<NatsServers> {
-    const servers = new NatsServers(await freePorts(count), await freePorts(count), directory);
+  static async start(count: number, directory: string, gateways?: Gateways): Promise<NatsServers> {
+    const servers = new NatsServers(await freePorts(count), await freePorts(count), directory, gateways);
     for (let index = 0; index < count; index += 1) await servers.start(index);
     return servers;
   }
 
   get urls(): string[] {
     return this.ports.map((port) => `nats://127.0.0.1:${port}`);
+  }
+
+  /** The servers with JetStream: all, or those of the first region. */
+  get withJetStream(): number[] {
+    return this.gateways?.serversIn('east') ?? [...this.ports.keys()];
   }
 
   isUp(index: number): boolean {
@@ -47,11 +56,13 @@ export class NatsServers {
   async start(index: number, more = ''): Promise<void> {
     const port = this.ports[index];
     if (port === undefined || this.isUp(index)) return;
-    this.#servers[index] = await startNatsServer({
+    const server = await startNatsServer({
       port,
       config: `${this.#configOf(index)}\n${more}`,
       args: this.#clusterArgs(index),
     });
+    this.#servers[index] = server;
+    this.gateways?.admit(index, server.pid);
   }
 
   /** What members must log in with, on servers that start later too. */
@@ -86,16 +97,21 @@ export class NatsServers {
 
   #configOf(index: number): string {
     const storeDir = join(this.#directory, `jetstream-${index + 1}`);
-    return `${usersOf(this.#memberPassword)}\nserver_name: nats${index + 1}\njetstream { store_dir: "${storeDir}" }\n`;
+    const jetStream = this.withJetStream.includes(index) ? `jetstream { store_dir: "${storeDir}" }\n` : '';
+    const gateway = this.gateways?.configOf(index) ?? '';
+    return `${usersOf(this.#memberPassword)}\nserver_name: nats${index + 1}\n${jetStream}${gateway}`;
   }
 
   #clusterArgs(index: number): string[] {
-    if (this.ports.length === 1) return [];
+    const region = this.gateways?.layout[index];
+    const cluster = this.withJetStream;
+    if (cluster.length === 1 || !cluster.includes(index)) return [];
     const url = (port: number | undefined) => `nats://127.0.0.1:${port}`;
-    const others = this.#routes.filter((_, other) => other !== index).map(url);
+    const others = cluster.flatMap((other) => (other === index ? [] : url(this.#routes[other])));
     // Not advertised: a client that learned of a server's own address would go there without its wire.
     const quiet = ['--no_advertise', '--connect_retries', '1000'];
-    return ['--cluster_name', 'torture', '--cluster', url(this.#routes[index]), '--routes', others.join(), ...quiet];
+    const name = region ?? 'torture';
+    return ['--cluster_name', name, '--cluster', url(this.#routes[index]), '--routes', others.join(), ...quiet];
   }
 }
 

@@ -7,6 +7,7 @@ import { MEMBER_CHANGES } from './member-changes.ts';
 import { NATS_FAULTS } from './nats-faults.ts';
 import { NETWORK_FAULTS } from './network-faults.ts';
 import { PROCESS_FAULTS } from './process-faults.ts';
+import { REGION_FAULTS } from './region-faults.ts';
 import type { World } from './world.ts';
 
 const FAULTS: readonly Fault[] = [
@@ -27,12 +28,15 @@ export async function torment(world: World, dice: Dice, forMs: number): Promise<
   const endMs = performance.now() + forMs;
   const underWay = new Set<Promise<void>>();
   const failures: unknown[] = [];
+  const faults = world.options.servers.gateways === undefined ? FAULTS : [...FAULTS, ...REGION_FAULTS];
   world.setCalm(false);
   try {
     while (performance.now() < endMs && failures.length === 0) {
       await world.wait(Math.min(dice.wait(MEAN_PAUSE_MS), Math.max(0, endMs - performance.now())));
       if (underWay.size >= AT_ONCE_MAX) continue;
-      const striking = strike(world, draw(dice), dice.fork()).catch((error: unknown) => void failures.push(error));
+      const striking = strike(world, draw(faults, dice), dice.fork()).catch(
+        (error: unknown) => void failures.push(error),
+      );
       underWay.add(striking);
       void striking.then(() => underWay.delete(striking));
     }
@@ -47,11 +51,11 @@ async function strike(world: World, { name, strike: begin }: Fault, dice: Dice):
   if (await begin(world, dice)) world.count(name);
 }
 
-function draw(dice: Dice): Fault {
-  let at = dice.next() * FAULTS.reduce((sum, { weight }) => sum + weight, 0);
-  for (const fault of FAULTS) {
+function draw(faults: readonly Fault[], dice: Dice): Fault {
+  let at = dice.next() * faults.reduce((sum, { weight }) => sum + weight, 0);
+  for (const fault of faults) {
     at -= fault.weight;
     if (at < 0) return fault;
   }
-  return dice.pick(FAULTS);
+  return dice.pick(faults);
 }

@@ -16,16 +16,17 @@ const READY_WITHIN_MS = 60_000;
 /** Once faults stopped, members complete the stream within this time. */
 const WHOLE_WITHIN_MS = 60_000;
 
-/** Creates the stream of decisions, with a replica on each NATS server. */
+/** Creates the stream of decisions, with a replica on each NATS server that has JetStream. */
 export async function createStream(world: World): Promise<void> {
   const { observer, servers } = world.options;
-  const settings = decisionsStreamSettings(subjectsOf(), servers.ports.length) as unknown as StreamConfig;
+  const replicas = servers.withJetStream.length;
+  const settings = decisionsStreamSettings(subjectsOf(), replicas) as unknown as StreamConfig;
   const endMs = performance.now() + READY_WITHIN_MS;
   for (;;) {
     try {
       const manager = await observer.jetstreamManager();
       await manager.streams.add(settings);
-      return world.say(`the stream of decisions has ${servers.ports.length} replicas`);
+      return world.say(`the stream of decisions has ${replicas} replicas`);
     } catch (error) {
       if (performance.now() > endMs) throw error;
       await world.wait(200);

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { gatherStatus } from '../../src/cli/status/gather.ts';
+import type { MemberStatus } from '../../src/contract/status.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Violation } from '../simulation/history/history.ts';
 import type { Recorder } from '../simulation/service/clients/recorder.ts';
@@ -10,10 +11,11 @@ import type { Capabilities } from './capabilities.ts';
 import type { Host } from './host.ts';
 import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
+import { REGIONAL_WRITES, wrongTakersAmong } from './regions.ts';
 
 export const FIRST_IN_CHARGE = 'once faults stop, exactly one member takes the writes: the first that may run';
 
-/** One process's wires, one to each NATS server. */
+/** One process's wires, one to each NATS server of its region. */
 export interface Wires {
   readonly owner: string;
   readonly lines: readonly Wire[];
@@ -40,6 +42,8 @@ export interface WorldOptions {
   /** Ends everything early. */
   readonly signal: AbortSignal;
 }
+
+type Problem = readonly [property: string, detail: string];
 
 const READY_TIMEOUT_MS = 45_000;
 /** A busy machine takes this long to start a process. */
@@ -124,9 +128,9 @@ export class World {
   }
 
   /** Up to so many hosts that run and are in nobody's hands: they are in the caller's until it gives them back. */
-  take(count: number): Host[] {
+  take(count: number, isWanted: (host: Host) => boolean = () => true): Host[] {
     const free = this.options.hosts.filter(({ isTaken, isOut, isRunning }) => !isTaken && !isOut && isRunning);
-    const taken = this.options.dice.shuffle(free).slice(0, count);
+    const taken = this.options.dice.shuffle(free.filter(isWanted)).slice(0, count);
     for (const host of taken) host.isTaken = true;
     return taken;
   }
@@ -142,8 +146,8 @@ export class World {
   }
 
   /**
-   * Waits until every host that may run serves in the latest epoch, and the first of its members that may takes the writes; a
-   * violation where that is not so.
+   * Waits until every host that may run serves in the latest epoch, the first of its members that may is in charge of the writes,
+   * and those in other regions take their region's; a violation where that is not so.
    */
   async untilServing(): Promise<void> {
     const latestMs = performance.now() + START_TIMEOUT_MS;
@@ -157,17 +161,21 @@ export class World {
       this.options.signal.throwIfAborted();
       const serving = new Set(statuses.filter(({ state }) => state === 'serving').map(({ member }) => member));
       const missing = wanted.filter(({ id }) => !serving.has(id));
-      const inCharge = statuses.filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
-      const first = statuses[0]?.members.find((member) => wanted.some(({ id }) => id === member));
-      if (missing.length === 0 && inCharge.length === 1 && inCharge[0] === first) return;
+      const problem = missing.length > 0 ? notServing(missing) : this.#problemWithWrites(statuses, wanted);
+      if (problem === undefined) return;
       for (const host of missing) this.#giveUpOn(host);
-      if (performance.now() > endMs) {
-        const names = missing.map(({ id, running }) => `${id} (${running?.lastWords ?? 'never started'})`);
-        if (names.length === 0) return this.flag(FIRST_IN_CHARGE, `${inCharge} in place of ${first}`);
-        return this.flag('once faults stop, every member with a good disk serves', names.join('; '));
-      }
+      if (performance.now() > endMs) return this.flag(...problem);
       await this.wait(50);
     }
+  }
+
+  /** Checks who takes writes: one member is in charge, and those of other regions subscribe beside it. */
+  #problemWithWrites(statuses: readonly MemberStatus[], wanted: readonly Host[]): Problem | undefined {
+    const inCharge = statuses.filter(({ takesWrites }) => takesWrites).map(({ member }) => member);
+    const first = statuses[0]?.members.find((member) => wanted.some(({ id }) => id === member));
+    if (inCharge.length !== 1 || inCharge[0] !== first) return [FIRST_IN_CHARGE, `${inCharge} in place of ${first}`];
+    const wrong = wrongTakersAmong(statuses, this.options.servers.gateways !== undefined);
+    return wrong.length === 0 ? undefined : [REGIONAL_WRITES, wrong.join('; ')];
   }
 
   /** A host whose disk was damaged may stop whenever it meets the damage; it stays down then. */
@@ -176,4 +184,9 @@ export class World {
     host.isOut = true;
     this.say(`${host.id}: met the damage and stopped: ${host.running?.lastWords ?? ''}`);
   }
+}
+
+function notServing(hosts: readonly Host[]): Problem {
+  const names = hosts.map(({ id, running }) => `${id} (${running?.lastWords ?? 'never started'})`);
+  return ['once faults stop, every member with a good disk serves', names.join('; ')];
 }
