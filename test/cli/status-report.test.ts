@@ -177,3 +177,11 @@ test('the text does not mention regions while the members are in one, wherever a
   expect(tableOf(report)).toBe(tableOf(reportOf([...MEMBERS.map((id) => answer(id)), observer])));
   expect(report.members.map(({ region }) => region)).toEqual(['east', 'east', 'east', 'west']);
 });
+
+test('a member that takes the writes behind a leaf node is shown, though the server of the others has no name', () => {
+  const [hub, edge] = [[answer('n1'), answer('n2')], answer('n3', { region: 'edge' })];
+  expect(tableOf(reportOf([...hub, edge]))).not.toContain('region');
+  expect(tableOf(reportOf([...hub, { ...edge, takesRegionWrites: true }]))).toContain(
+    "n2      -       -\nn3      edge    takes its region's",
+  );
+});

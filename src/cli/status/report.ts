@@ -57,7 +57,7 @@ export interface ClusterReport {
   readonly members: readonly MemberRow[];
   /** The number of rules of retirement. Absent if no member has one. With one, stores cannot be rolled back. */
   readonly retirementRules?: number;
-  /** The regions of the members that answered. Absent unless there are several. */
+  /** The named regions of the members that answered. Absent if all are in one region. */
   readonly regions?: readonly string[];
 }
 
@@ -134,6 +134,8 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
   });
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const regions = distinct(answers.flatMap(({ region }) => region ?? []));
+  // A NATS server without a name is a region too. Members of earlier releases report none either, wherever they are.
+  const isSpread = regions.length > 1 || answers.some(({ takesRegionWrites }) => takesRegionWrites);
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -146,7 +148,7 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
     clash,
     members: rows,
     ...(retirementRules > 0 && { retirementRules }),
-    ...(regions.length > 1 && { regions }),
+    ...(isSpread && { regions }),
   };
 }
 
