@@ -74,7 +74,9 @@ export async function build(options: BuildOptions, undo: Undo): Promise<Built> {
     hosts.push(await newHost(id, dataDir));
   }
   undo.add(() => Promise.all(hosts.map((host) => host.kill())));
-  const observer = await connected(servers.urls, undo);
+  // The judge reads the stream message by message, which takes minutes from another region.
+  const nearStream = servers.urls.filter((_, index) => servers.withJetStream.includes(index));
+  const observer = await connected(nearStream, undo);
   const connections: NatsConnection[] = [];
   for (let index = 1; index <= options.connections; index += 1) {
     connections.push(await connected(await wire(`c${index}`), undo));
