@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { headers, type Msg, type NatsConnection } from 'nats';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/store/init.ts';
 import { run, temporaryDirectory } from '../cli/support.ts';
@@ -46,7 +47,7 @@ function newName(scope: string): string {
 
 /** Writes a new register from a region, until that is settled. */
 async function expectWon(region: Region, name = newName(region)): Promise<void> {
-  expect(await settleWrite(writers[region], name, region, name)).toMatchObject({ outcome: 'won' });
+  expect(await settleWrite(writers[region], name, JSON.stringify(region), name)).toMatchObject({ outcome: 'won' });
 }
 
 /** Makes one request to write, with a trace of its own. */
@@ -60,7 +61,7 @@ async function writeOnce(region: Region, name: string, opId = region as string) 
     timeout: 30_000,
   });
   const [outcome, ballot] = ['Register-Outcome', 'Register-Ballot'].map((header) => reply.headers?.get(header));
-  return { name, outcome, ballot, traceparent };
+  return { name, outcome, code: reply.headers?.get('Nats-Service-Error-Code'), ballot, traceparent };
 }
 
 /** Waits until each region's member answers its region's writes, and a home opens them. A busy machine may need tries. */
@@ -73,6 +74,14 @@ async function expectRegionalWrites(home: string): Promise<void> {
     };
     await expect.poll(attempt).toEqual({ answering: [region], ballot: expect.stringMatching(`^0/${home}/`) });
   }
+}
+
+/** Reads the first decisions of a pattern from the stream, in a region. Returns their names, sorted. */
+async function streamed(region: Region, pattern: string, count: number): Promise<string[]> {
+  const consumer = createRegisters(await nats.connect('consumer', serverIn(region)), PATIENT);
+  const found = new Set<string>();
+  for await (const { name } of consumer.decisions({ pattern })) if (found.add(name).size === count) break;
+  return [...found].sort();
 }
 
 /** Has all regions write during some steps, and expects every write to win and to stay. */
@@ -101,7 +110,8 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     operator = await nats.connect('operator', serverIn('north'));
     await until(HOME_IN_EAST);
     // JetStream refuses while it elects a leader.
-    await expect.poll(() => stele('stream', 'create'), { interval: 1_000 }).toMatchObject({ code: 0 });
+    const create = async () => expect(await stele('stream', 'create')).toMatchObject({ code: 0 });
+    await vi.waitFor(create, { timeout: 60_000, interval: 1_000 });
   });
 
   test("each region's member answers its region's writes, which are decided in round 0", async () => {
@@ -127,20 +137,18 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     const watcher = await nats.connect('watcher', serverIn('east'));
     watcher.subscribe('register.decided.orders.>', { callback: (_, message) => void heard.push(message) });
     await watcher.flush();
-    const consumer = createRegisters(await nats.connect('consumer', serverIn('west')), PATIENT);
     // On a busy machine a member may fall back, or publish again what the stream is slow to acknowledge.
     const attempt = async () => {
       const scope = newName('traced');
       const written = [];
       for (const region of REGIONS) written.push(await writeOnce(region, newName(scope.slice('orders.'.length))));
-      const stored: string[] = [];
-      for await (const { name } of consumer.decisions({ pattern: `${scope}.>` })) if (stored.push(name) === 3) break;
+      const stored = await streamed('west', `${scope}.>`, written.length);
       await expectRegionalWrites('n1');
       await watcher.flush();
       const published = heard
         .filter(({ subject }) => subject.startsWith(`register.decided.${scope}.`))
         .map(({ subject, headers }) => [subject.slice('register.decided.'.length), headers?.get('traceparent')]);
-      expect(stored.toSorted()).toEqual(written.map(({ name }) => name).toSorted());
+      expect(stored).toEqual(written.map(({ name }) => name).toSorted());
       expect(published).toEqual(written.map(({ name, traceparent }) => [name, traceparent]));
       return true;
     };
@@ -161,7 +169,7 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     await expectWon('west', 'orders.old.1');
     expect(await stele('retire', 'orders.old', '--yes', '--timeout', '60000')).toMatchObject({ code: 0 });
     for (const region of REGIONS) {
-      await expect.poll(() => writeOnce(region, newName('old'))).toMatchObject({ outcome: 'retired' });
+      await expect.poll(() => writeOnce(region, newName('old'))).toMatchObject({ outcome: 'refused', code: '410' });
     }
     const retired = async () => JSON.parse((await stele('retired', 'orders.old', '--json')).stdout);
     await expect.poll(retired, { interval: 1_000 }).toMatchObject({ isErased: true });
@@ -176,40 +184,44 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     });
   });
 
-  test('a change of the home loses no write, and the new home opens for all regions', async () => {
-    await whileWriting(async () => {
-      const change = () => stele('members', 'home', 'n2', '--timeout', '60000');
-      await expect.poll(change, { interval: 1_000 }).toMatchObject({ code: 0 });
-      await until({ n1: 'regional', n2: 'in charge', n3: 'regional' });
-    });
-    await expectRegionalWrites('n2');
-  });
+  test.each(['n2', 'n1'])(
+    '%s becomes the home without the loss of a write, and opens for all regions',
+    async (home) => {
+      await whileWriting(async () => {
+        const change = () => stele('members', 'home', home, '--timeout', '60000');
+        await expect.poll(change, { interval: 1_000 }).toMatchObject({ code: 0 });
+        await until({ n1: 'regional', n2: 'regional', n3: 'regional', [home]: 'in charge' });
+      });
+      await expectRegionalWrites(home);
+    },
+  );
 
   test("with the link between the home's region and another one cut, every region writes", async () => {
-    for (const wire of gateways.between('west', 'east')) wire.cut();
+    for (const wire of gateways.between('east', 'west')) wire.cut();
     undo.add(() => gateways.heal());
+    const waited = createRegisters(writers.west, PATIENT).waitFor('orders.cut.east');
     await inEachRegion((region) => expectWon(region, `orders.cut.${region}`));
     // Without a way to the home, only both phases can have decided it.
-    expect((await writeOnce('east', 'orders.cut.east', 'other')).ballot).toMatch(/^[1-9]/);
+    expect((await writeOnce('west', 'orders.cut.west', 'other')).ballot).toMatch(/^[1-9]/);
+    expect(await waited).toMatchObject({ value: 'east' });
     gateways.heal();
-    const consumer = createRegisters(await nats.connect('consumer', serverIn('north')), PATIENT);
-    const stored = new Set<string>();
-    for await (const { name } of consumer.decisions({ pattern: 'orders.cut.>' }))
-      if (stored.add(name).size === 3) break;
-    expect([...stored].sort()).toEqual(['orders.cut.east', 'orders.cut.north', 'orders.cut.west']);
+    expect(await streamed('north', 'orders.cut.>', 3)).toEqual(REGIONS.map((region) => `orders.cut.${region}`).sort());
   });
 
-  test("with the home's region lost, the two others write", async () => {
-    await members.end('west', 'SIGKILL');
-    await nats.servers[serverIn('west')]?.kill();
-    await Promise.all([expectWon('east'), expectWon('north')]);
-    await until({ n1: 'in charge', n3: 'regional' });
-    expect(await settleRead(writers.east, 'orders.cut.west')).toMatchObject({ value: 'west' });
+  test('with the region of the home and the stream lost, the two others write', async () => {
+    await members.end('east', 'SIGKILL');
+    for (const server of gateways.serversIn('east')) await nats.servers[server]?.kill();
+    await Promise.all([expectWon('west'), expectWon('north')]);
+    await until({ n2: 'in charge', n3: 'regional' });
+    await Promise.all([expectWon('west'), expectWon('north')]);
+    expect(await settleRead(writers.west, 'orders.cut.east')).toMatchObject({ value: '"east"' });
   });
 
-  test('the shipped roles have denied nothing', async () => {
+  test('the shipped roles have denied nothing that anybody needs', async () => {
     const logs = await nats.logs();
     expect(logs).toContain('Outbound gateway connection');
-    expect(logs.split('\n').filter((line) => /violation/i.test(line))).toEqual([]);
+    const denials = logs.split('\n').filter((line) => /violation/i.test(line));
+    // In any layout, members try to overhear the first releases, and do without if they may not: see `nats/denials.ts`.
+    expect(denials.filter((line) => !line.includes(`Subject "${subjectsOf().firstHellos}"`))).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { gatherStatus } from '../../src/cli/status/gather.ts';
 import { freePort } from '../cli/support.ts';
 import { exitOf, type MemberProcess, startMember } from './cluster.ts';
@@ -96,5 +96,6 @@ export async function untilParts(
       ]),
     );
   };
-  await expect.poll(look, { interval: 100 }).toEqual(parts);
+  // Hooks cannot use `expect.poll`.
+  await vi.waitFor(async () => expect(await look()).toEqual(parts), { timeout: 90_000, interval: 100 });
 }

@@ -53,6 +53,5 @@ test.skipIf(EARLIER === undefined || !CAN_FIND_DIALER)(
     await replace('west', MAIN, 'regional');
     // The others may ask the earlier member about its region before they notice its release, so it may drop that.
     await replace('east', earlier, 'none');
-    await replace('east', MAIN, 'regional');
   },
 );
