@@ -101,6 +101,7 @@ groups:
           description: Writes end unknown, or reads are unavailable. Clients can settle them by a retry.
           runbook_url: docs/RUNBOOK.md#writes-end-unknown
 
+      # Between regions that are over 100 ms apart, raise the limit to three round trips: the buckets double in size.
       - alert: SteleWritesSlow
         expr: >-
           histogram_quantile(0.99, sum by (cluster, le) (rate(stele_request_duration_seconds_bucket{op="write"}[5m])))
