@@ -172,7 +172,10 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
       await expect.poll(() => writeOnce(region, newName('old'))).toMatchObject({ outcome: 'refused', code: '410' });
     }
     const retired = async () => JSON.parse((await stele('retired', 'orders.old', '--json')).stdout);
-    await expect.poll(retired, { interval: 1_000 }).toMatchObject({ isErased: true });
+    const stores = REGIONS.map(() => ({ state: 'erased' }));
+    // As with any stream that has replicas.
+    const stream = { state: 'removed', remains: [{ where: 'raft logs' }] };
+    await expect.poll(retired, { interval: 1_000 }).toMatchObject({ stores, stream });
   });
 
   test.each(['west', 'east'] as const)('a drain of the member in the %s loses no write', async (region) => {
