@@ -119,7 +119,7 @@ export class Messenger {
 
   /**
    * Passes writes to the member that opens.
-   * @param onReplies gets their decisions, and an empty list if that member declines some or is not there.
+   * @param onReplies gets earlier decisions, and an empty list if that member declines some or is not there.
    * @returns a function that stops listening for replies.
    */
   pass(to: MemberId, writes: readonly Write[], onReplies: (replies: readonly Reply[]) => void): () => void {

@@ -12,8 +12,8 @@ export interface PassedWritesParts {
 /**
  * Carries out the writes that another member has passed to this one: see `Passer`. All openings name that member as a
  * passer meanwhile.
- * @param respond gets the decisions, once all writes are over. If some are undecided it also gets an empty list, which
- * tells the sender to propose them itself.
+ * @param respond gets the decisions that the sender may have missed, once all writes are over. If some are undecided it
+ * also gets an empty list, which tells the sender to propose them itself.
  */
 export function takePassedWrites(
   { requests, messenger, regions }: PassedWritesParts,
@@ -28,16 +28,20 @@ export function takePassedWrites(
   const removePasser = messenger.addPasser(from);
   const decided: DecidedReply[] = [];
   let left = writes.length;
+  let isDeclined = false;
+  const finish = () => {
+    removePasser();
+    if (decided.length > 0) respond(decided);
+    if (isDeclined) respond([]);
+  };
   for (const { name, proposal } of writes) {
     requests.writePassed(name, proposal, (result) => {
-      if (result !== undefined && 'decision' in result) {
+      if (result === undefined || !('decision' in result)) isDeclined = true;
+      // If this member has just got that very proposal chosen, it tells all members, and the value need not travel again.
+      else if (result.decision.proposal !== proposal)
         decided.push({ type: 'decided', name, decision: result.decision });
-      }
       left -= 1;
-      if (left > 0) return;
-      removePasser();
-      if (decided.length > 0) respond(decided);
-      if (decided.length < writes.length) respond([]);
+      if (left === 0) finish();
     });
   }
 }

@@ -31,6 +31,14 @@ describe('the member that opens', () => {
     expect(repliesIn(answers)).toEqual([[decided('a'), decided('b')]]);
   });
 
+  test('does not send back a value that it has just got chosen', () => {
+    const { receive, passed, answers } = world({ self: 'n1' });
+    const write = { name: 'a', proposal: DECISION.proposal };
+    receive({ type: 'pass', sender: processOf('n3'), writes: [write] });
+    passed.get('a')?.(WON);
+    expect(answers).toEqual([]);
+  });
+
   test('declines those that it has not decided', () => {
     const { receive, passed, answers } = world({ self: 'n1' });
     receive(passOf('n3', 'a', 'b'));

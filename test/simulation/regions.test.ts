@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import type { WriteCall } from './history/history.ts';
 import { drawOptions, inRegions, type Options } from './options.ts';
 import { explain } from './report.ts';
 import type { Scene } from './scene.ts';
@@ -112,6 +113,24 @@ test('writes of one register from all regions at once take no round with both ph
     expect((await Promise.all(writes)).map(({ outcome }) => outcome)).toEqual(['won', 'lost', 'lost']);
     expect(prepares.count).toBe(0);
   });
+});
+
+test.each([
+  [1_500, 1_200],
+  [2_500, 200],
+])('when %i writes a second overload the links, %i still win in the last two seconds', async (perSecond, wonMin) => {
+  const won = await measure(REGIONS, async (scene) => {
+    await scene.pass(1_000);
+    for (const { address } of scene.world.hosts) scene.world.network.links.limit(address, 2);
+    const writes: Promise<WriteCall>[] = [];
+    for (let at = 0; at < 8 * perSecond; at += 1) {
+      writes.push(scene.beginWrite(`n${1 + (at % 3)}`, `a.${at}`, 'v'.repeat(150), `a.${at}`));
+      await scene.pass(1_000 / perSecond);
+    }
+    await scene.finish(...writes);
+    return (await Promise.all(writes.slice(-2 * perSecond))).filter(({ outcome }) => outcome === 'won').length;
+  });
+  expect(won).toBeGreaterThan(wonMin);
 });
 
 describe('the regions of the majority go on within three seconds', () => {

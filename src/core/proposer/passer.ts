@@ -3,6 +3,7 @@ import type { Decide, Reply, Write } from '../../protocol/messages.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
+import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
 import { openingLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
@@ -27,7 +28,7 @@ export interface PasserParts {
 
 /**
  * Passes writes to the member that opens, if the members are in several regions: see `protocol/passing.ts`. The learner
- * settles them when it has counted the votes, usually a round trip before that member answers. All other writes, and
+ * settles them when it has counted the votes, or when that member reports their decisions. All other writes, and
  * those that the opener declines or leaves unanswered, go to this member's own proposer.
  */
 export class Passer implements Proposing {
@@ -41,10 +42,12 @@ export class Passer implements Proposing {
     const { settings, transport, fail } = context;
     this.#context = context;
     this.#parts = parts;
+    // Under overload, writes must wait here and not on the link, where they would delay the votes.
+    const batchWindow = new BatchWindow(context);
     this.#queue = new BatchQueue(
-      openingLimits(settings, transport, settings),
+      openingLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport, batchWindow),
       (task) => task.bytes,
-      (tasks) => this.#runBatch(tasks).catch(fail),
+      (tasks) => batchWindow.run(tasks.length, () => this.#runBatch(tasks).catch(fail)),
       context,
     );
   }
