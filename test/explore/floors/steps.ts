@@ -264,7 +264,8 @@ export class Steps {
       ballot: vote.ballot,
       proposal: vote.proposal,
     });
-    const isAccepted = state !== store.state;
+    // A store may hold the proposal already, from its donor. It votes for it by answering.
+    const isAccepted = reply?.type === 'accepted' && !store.votes.some((one) => describe(one) === describe(vote));
     const answers = keepsAnswer && reply !== null ? including(store.answers, vote, reply) : store.answers;
     if (!isAccepted && opener === undefined && answers === store.answers) return;
     const votes = isAccepted ? [...store.votes, vote] : store.votes;
