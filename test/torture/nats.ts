@@ -1,5 +1,5 @@
-import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { freePort } from '../cli/support.ts';
 import type { Gateways } from '../support/gateways.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 
@@ -22,6 +22,7 @@ export class NatsServers {
   readonly #routes: readonly number[];
   readonly #directory: string;
   readonly #servers: (NatsServer | undefined)[];
+  readonly #turns: Promise<void>[] = [];
   #memberPassword = RIGHT_PASSWORD;
 
   private constructor(ports: readonly number[], routes: readonly number[], directory: string, gateways?: Gateways) {
@@ -53,7 +54,18 @@ export class NatsServers {
   }
 
   /** @param more lines of its configuration file, beside the users. */
-  async start(index: number, more = ''): Promise<void> {
+  start(index: number, more = ''): Promise<void> {
+    return this.#inTurn(index, () => this.#start(index, more));
+  }
+
+  /** Lets the faults that start and kill one server take turns. */
+  #inTurn(index: number, work: () => Promise<void>): Promise<void> {
+    const turn = (this.#turns[index] ?? Promise.resolve()).then(work);
+    this.#turns[index] = turn.catch(() => undefined);
+    return turn;
+  }
+
+  async #start(index: number, more = ''): Promise<void> {
     const port = this.ports[index];
     if (port === undefined || this.isUp(index)) return;
     const server = await startNatsServer({
@@ -67,10 +79,13 @@ export class NatsServers {
 
   /** What members must log in with, on servers that start later too. */
   async setMemberPassword(password: string): Promise<void> {
+    if (password === this.#memberPassword) return;
     this.#memberPassword = password;
     const reload = async (server: NatsServer | undefined, index: number) => {
       try {
-        await server?.reload(this.#configOf(index));
+        // After a reload, 2.9.10 no longer finds the JetStream of another region: see docs/REGIONS.md.
+        if (this.withJetStream.includes(index)) await server?.reload(this.#configOf(index));
+        else await this.#inTurn(index, () => this.#restart(index));
       } catch (error) {
         // One that another fault has ended meanwhile starts with this password later.
         if (this.#servers[index] === server) throw error;
@@ -79,10 +94,20 @@ export class NatsServers {
     await Promise.all(this.#servers.map(reload));
   }
 
-  async kill(index: number): Promise<void> {
+  async #restart(index: number): Promise<void> {
+    if (!this.isUp(index)) return;
+    await this.#kill(index);
+    await this.#start(index);
+  }
+
+  kill(index: number): Promise<void> {
+    this.kills += 1;
+    return this.#inTurn(index, () => this.#kill(index));
+  }
+
+  async #kill(index: number): Promise<void> {
     const server = this.#servers[index];
     this.#servers[index] = undefined;
-    this.kills += 1;
     await server?.kill();
   }
 
@@ -115,24 +140,7 @@ export class NatsServers {
   }
 }
 
-/** Ports that nobody listens on, found by asking for all of them at once. */
+/** Finds ports that no outgoing connection takes while their server is down. */
 async function freePorts(count: number): Promise<number[]> {
-  const listeners = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer();
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject);
-        server.listen(0, '127.0.0.1', resolve);
-      });
-      return server;
-    }),
-  );
-  return await Promise.all(
-    listeners.map(async (server) => {
-      const address = server.address();
-      await new Promise((resolve) => server.close(resolve));
-      if (address === null || typeof address === 'string') throw new Error('the system gave no port');
-      return address.port;
-    }),
-  );
+  return await Promise.all(Array.from({ length: count }, freePort));
 }
