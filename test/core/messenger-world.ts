@@ -11,7 +11,7 @@ import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
 import { Router, type RouterParts } from '../../src/node/router.ts';
 import type { PeerMessage } from '../../src/ports.ts';
-import type { Opening } from '../../src/protocol/messages.ts';
+import type { Opening, Reply } from '../../src/protocol/messages.ts';
 import { contextOf } from '../support/member/context.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
@@ -22,6 +22,11 @@ const MEMBERS = ['n1', 'n2', 'n3'];
 export function openingOf(...names: string[]): Opening {
   const writes = names.map((name) => ({ name, proposal: proposal('v') }));
   return { ballot: ballotOf(0, 'n1', 3), number: 1, writes, chosen: [] };
+}
+
+/** The replies of an acceptor that accepts all of an opening. */
+export function acceptedOf({ ballot, writes }: Opening): Reply[] {
+  return writes.map(({ name }) => ({ type: 'accepted', name, ballot }));
 }
 
 /** The messenger and the router of a member that has met the others. What its acceptor is asked is for the test to answer. */

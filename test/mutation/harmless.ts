@@ -111,6 +111,12 @@ export const HARMLESS: Reasons = {
   'core/learner.ts': {
     'Learner.learn': [[TYPE_ERROR, 'this.#awaiting?.reconfiguration ⟶ this.#awaiting.reconfiguration']],
   },
+  'core/proposer/passer.ts': {
+    'Passer.#runBatch': [
+      ['A decided state has a proposal.', 'state.accepted !== null ⟶ true'],
+      ['Without an opener nothing is passed.', 'opener === undefined ⟶ false'],
+    ],
+  },
   'core/proposer/proposer.ts': {
     'Proposer.#selectOpenable': [
       ['A write that would just fit waits for the next opening.', 'bytes > batchBytesMax ⟶ bytes >= batchBytesMax'],
