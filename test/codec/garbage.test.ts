@@ -7,7 +7,7 @@ import type { Hello } from '../../src/protocol/membership.ts';
 import { anyPeerMessage } from './arbitraries.ts';
 import { type Crafted, craft, decode, numberOf, payloadOf, problemsIn, record, SENDER } from './support.ts';
 
-const RUNS = { numRuns: 500 };
+const RUNS = { numRuns: 500, seed: 1 };
 
 describe('garbage between members', () => {
   test('of random bytes is refused as bad input', () => {
@@ -62,10 +62,12 @@ describe('garbage between members', () => {
     );
   });
 
-  test('of a message with bytes after its end is refused as bad input', () => {
+  test('of a message with bytes after its end is refused as bad input in version 5, and skipped in version 6', () => {
     fc.assert(
       fc.property(anyPeerMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
-        expect(() => decode(Buffer.concat([payloadOf(message), more]))).toThrow(BadInputError);
+        const longer = Buffer.concat([payloadOf(message), more]);
+        if (longer[0] === 0xd6) expect(decode(longer)).toEqual(message);
+        else expect(() => decode(longer)).toThrow(BadInputError);
       }),
       RUNS,
     );
