@@ -66,3 +66,16 @@ test('tasks get every decision, and a change of members only those of epochs', (
   learner.learn([decide('1/n1/1', 'v'), { ...decide('1/n1/1', 'v'), name: epoch }]);
   expect([learned, ofEpochs]).toEqual([[NAME, epoch], [epoch]]);
 });
+
+test('a passer holds an opening once it has counted a quorum that includes its own saved vote', () => {
+  const { learner, learned } = world();
+  const opened = { number: 1, refusals: [] };
+  learner.onSaved(
+    OPENING,
+    writes.map(({ name }) => ({ type: 'accepted', name, ballot: FLOOR })),
+  );
+  learner.onVote(FLOOR, 'n1', opened);
+  expect(learned).toEqual([]);
+  learner.onVote(FLOOR, 'n2', opened);
+  expect([learned, learner.held.has(seriesOf(FLOOR), 1, 1)]).toEqual([['a', 'b'], true]);
+});
