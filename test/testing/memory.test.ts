@@ -3,6 +3,8 @@ import { BadInputError, RefusedError, RetiredError, UnknownOutcomeError } from '
 import { createMemoryRegisters, type WriteFault } from '../../src/testing/index.ts';
 import { startText } from '../docs/page.ts';
 
+const DAY_MS = 86_400_000;
+
 test('each call makes registers of its own', async () => {
   await using one = createMemoryRegisters();
   await using other = createMemoryRegisters();
@@ -79,8 +81,35 @@ test('time passes for the whole process, until the registers are disposed of', a
   expect(Date === globals[0] && performance === globals[1]).toBe(true);
 });
 
+/** Puts the real clocks back after a test, because other files share this process. */
+function restoreClocksAfterwards(): void {
+  const real = { Date, performance };
+  const [dateNow, performanceNow] = [Date.now, performance.now];
+  onTestFinished(() => {
+    vi.useRealTimers();
+    Object.assign(globalThis, real);
+    Date.now = dateNow;
+    performance.now = performanceNow;
+  });
+}
+
+test.each(['Date', 'performance'] as const)('a test may wrap `%s.now` after time has passed', async (name) => {
+  restoreClocksAfterwards();
+  const startMs = globalThis[name].now();
+  const passedDays = () => Math.round((globalThis[name].now() - startMs) / DAY_MS);
+  await using registers = createMemoryRegisters();
+  await registers.passTime(DAY_MS);
+  const found = globalThis[name].now;
+  globalThis[name].now = () => found() + 10 * DAY_MS;
+  expect(passedDays()).toBe(11);
+  globalThis[name].now = found;
+  expect(passedDays()).toBe(1);
+  await registers[Symbol.asyncDispose]();
+  expect(passedDays()).toBe(0);
+});
+
 test('names under a keep expire when a fake date is set, also after time has passed otherwise', async () => {
-  onTestFinished(() => void vi.useRealTimers());
+  restoreClocksAfterwards();
   const RealDate = Date;
   await using registers = createMemoryRegisters();
   await registers.passTime(1_000);

@@ -56,11 +56,30 @@ class Shift<Global extends { now(): number }> {
 
   #addLayer(): Layer<Global> {
     const below = this.#get();
-    const layer: Layer<Global> = { below, proxy: withNow(below, () => below.now() + layer.byMs), byMs: 0 };
+    const now = shiftedNow(below, () => layer.byMs);
+    const layer: Layer<Global> = { below, proxy: withNow(below, now), byMs: 0 };
     this.#layers.push(layer);
     this.#set(layer.proxy);
     return layer;
   }
+}
+
+/**
+ * Returns a `now` that adds to that of a global. A test may take it from the proxy and assign it, or a wrapper of it,
+ * to that global. It then calls itself, and the inner call reads the clock that was there first.
+ */
+function shiftedNow(global: { now(): number }, byMs: () => number): () => number {
+  const first = global.now;
+  let isReading = false;
+  return () => {
+    if (isReading) return first.call(global);
+    isReading = true;
+    try {
+      return global.now() + byMs();
+    } finally {
+      isReading = false;
+    }
+  };
 }
 
 /** Returns `Date` or `performance` with another time. */
