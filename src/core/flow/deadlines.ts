@@ -53,6 +53,9 @@ export class Deadlines<Item> {
     else previous.next = next;
     if (next === undefined) this.#last = previous;
     else next.previous = previous;
+    // A removed node that is already old would keep its young neighbours alive until the next full collection.
+    deadline.previous = undefined;
+    deadline.next = undefined;
   }
 
   #arm(delayMs: number): void {
@@ -64,17 +67,11 @@ export class Deadlines<Item> {
     this.#armed = false;
     const nowMs = this.#clock.now();
     const expired: Item[] = [];
-    let first = this.#first;
-    for (; first !== undefined && first.dueMs <= nowMs; first = first.next) {
-      first.isRemoved = true;
-      expired.push(first.item);
+    while (this.#first !== undefined && this.#first.dueMs <= nowMs) {
+      expired.push(this.#first.item);
+      this.remove(this.#first);
     }
-    this.#first = first;
-    if (first === undefined) this.#last = undefined;
-    else {
-      first.previous = undefined;
-      this.#arm(Math.max(RESOLUTION_MS, first.dueMs - nowMs));
-    }
+    if (this.#first !== undefined) this.#arm(Math.max(RESOLUTION_MS, this.#first.dueMs - nowMs));
     for (const item of expired) this.#onExpired(item);
   }
 }

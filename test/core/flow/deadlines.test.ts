@@ -107,3 +107,13 @@ test('an item is not lost where one that has expired is removed after it was add
   await clock.pass(1_000);
   expect(expired).toEqual(['a', 'b', 'c']);
 });
+
+test('an item that was removed or has expired holds on to no other', async () => {
+  const { clock, deadlines } = world();
+  const added = ['a', 'b', 'c'].map((item) => deadlines.add(item));
+  const links = () => added.map(({ previous, next }) => [previous?.item, next?.item].join());
+  if (added[1] !== undefined) deadlines.remove(added[1]);
+  expect(links()).toEqual([',c', ',', 'a,']);
+  await clock.pass(1_000);
+  expect(links()).toEqual([',', ',', ',']);
+});
