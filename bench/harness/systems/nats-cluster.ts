@@ -6,7 +6,8 @@ import { NATS_SERVER, type Server, startServer } from '../servers.ts';
 import { type Site, until } from '../site.ts';
 
 const SERVERS = 3;
-const ROUTED_TIMEOUT_MS = 200;
+/** Allows for the round trip between regions. */
+const ROUTED_TIMEOUT_MS = 1_000;
 
 export interface NatsClusterOptions {
   readonly binary: string;
