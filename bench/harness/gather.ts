@@ -9,7 +9,16 @@ import { startStele } from './systems/stele.ts';
 import { startZooKeeper } from './systems/zookeeper.ts';
 
 export const NO_ETCD_LIBRARY = 'the client in Go lacks the library of etcd (Debian: golang-etcd-server-dev).';
-export const SYSTEMS = ['stele', 'before', 'floor', 'jetstream-durable', 'jetstream', 'etcd', 'zookeeper'] as const;
+export const SYSTEMS = [
+  'stele',
+  'before',
+  'floor',
+  'machines',
+  'jetstream-durable',
+  'jetstream',
+  'etcd',
+  'zookeeper',
+] as const;
 export type SystemId = (typeof SYSTEMS)[number];
 
 export interface Where {
@@ -51,6 +60,13 @@ export async function gather(site: Site, wanted: readonly SystemId[], where: Whe
 
 type Start = (site: Site, where: Where) => Promise<Contender | string>;
 
+function baseline(id: 'floor' | 'machines'): Start {
+  return async (site, { natsServer }) => {
+    if ((await versionOf(natsServer)) === undefined) return `No ${id}: there is no nats-server at ${natsServer}.`;
+    return startFloor(site, natsServer, id);
+  };
+}
+
 /** The starters of the systems. Each returns its system, or a sentence that says why it cannot be measured. */
 const START: Record<SystemId, Start> = {
   stele: async (site, { stele: main, natsServer, hasGateways = false }) => {
@@ -67,10 +83,8 @@ const START: Record<SystemId, Start> = {
     const before = await startStele(site, { name: 'before', main, natsServer, members: 3, hasGateways });
     return { ...before, label: 'stele before' };
   },
-  floor: async (site, { natsServer }) => {
-    if ((await versionOf(natsServer)) === undefined) return `No floor: there is no nats-server at ${natsServer}.`;
-    return startFloor(site, natsServer);
-  },
+  floor: baseline('floor'),
+  machines: baseline('machines'),
   'jetstream-durable': async (site, { natsServer: binary }) => {
     const version = await versionOf(binary);
     if (version === undefined) return `No durable JetStream: there is no nats-server at ${binary}.`;

@@ -3,7 +3,7 @@
  * same rules, and nothing else. It has no protocol: no ballots, no look at earlier values, no time-outs, no recovery after a
  * crash. The difference to stele is the cost of the protocol, as long as writes pass the members in this way.
  *
- *     node --import tsx member.ts <its place among the members> <how many members> <nats url> <file>
+ *     node --import tsx member.ts <its place among the members> <how many members> <nats url> <file> [machines]
  */
 import { connect, type Msg, type MsgHdrs } from 'nats';
 import sqlite3 from 'sqlite3';
@@ -14,6 +14,7 @@ import { isFar } from '../../../src/protocol/round-zero.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { clockOf } from '../../../src/timing/timers.ts';
 import { decodeFrame, decodeVote, type Entry, encodeFrame, encodeVote } from './frames.ts';
+import { byAcceptorMachine, byProposerMachine, type Save } from './machines.ts';
 
 const HOME = 0;
 const OP_ID = '7f8a7c0e-3f52-4d0f-9a53-0c1f5f0d7c11';
@@ -24,8 +25,10 @@ PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA journal_mode 
 CREATE TABLE journal (id INTEGER PRIMARY KEY, block BLOB NOT NULL) STRICT`;
 
 const [self = 0, members = 0] = process.argv.slice(2, 4).map(Number);
-const [url = '', file = ''] = process.argv.slice(4);
-const save = await openJournal(file);
+const [url = '', file = '', manner] = process.argv.slice(4);
+const hasMachines = manner === 'machines';
+const journal = await openJournal(file);
+const save = hasMachines ? byAcceptorMachine(journal) : journal;
 const nats = await connect({ servers: url });
 const values = new Map<string, Uint8Array>();
 
@@ -56,14 +59,22 @@ function write(name: string, value: Uint8Array, onWon: (entry: Entry) => void): 
   openings.add({ id: lastId, name, value });
 }
 
+function open(entries: readonly Entry[]): Promise<void> {
+  const report = () => answer(entries);
+  return hasMachines ? byProposerMachine(() => collectVotes(entries), report) : collectVotes(entries).then(report);
+}
+
 /** Publishes an opening to all other members, and saves it here at the same time. */
-async function open(entries: readonly Entry[]): Promise<void> {
+function collectVotes(entries: readonly Entry[]): Promise<unknown> {
   lastOpening += 1;
   const number = lastOpening;
   const voted = new Promise<void>((resolve) => waiting.set(number, resolve));
   const frame = encodeFrame({ number, entries });
   if (members > 1) nats.publish('floor.open', frame);
-  await Promise.all([save(frame), members > 1 ? voted : undefined]);
+  return Promise.all([save(frame), members > 1 ? voted : undefined]);
+}
+
+function answer(entries: readonly Entry[]): void {
   for (const entry of entries) {
     nats.publish(`register.decided.${entry.name}`, entry.value, { headers: WON });
     values.set(entry.name, entry.value);
@@ -144,7 +155,7 @@ listen('register.read.>', (message) => {
 });
 
 /** Appends a block in one commit. A failed commit ends the process. */
-async function openJournal(path: string): Promise<(block: Buffer) => Promise<void>> {
+async function openJournal(path: string): Promise<Save> {
   const database = await new Promise<sqlite3.Database>((resolve, reject) => {
     const opened = new sqlite3.Database(path, (error) => (error === null ? resolve(opened) : reject(error)));
   });

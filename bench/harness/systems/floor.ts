@@ -9,21 +9,26 @@ import { startNatsCluster } from './nats-cluster.ts';
 const MEMBERS = 3;
 const MAIN = fileURLToPath(new URL('../floor/member.ts', import.meta.url));
 const READY_TIMEOUT_MS = 300;
+const BASELINES = {
+  floor: {
+    label: 'no protocol at all',
+    note: 'the same messages and commits as stele, batched in the same way, by members that do nothing else: it loses data',
+  },
+  machines: {
+    label: 'the machines alone',
+    note: 'no protocol either, but the XState machines of stele start each step: it loses data',
+  },
+};
 
 /** The messages and commits of stele without its protocol: see `floor/member.ts`. */
-export async function startFloor(site: Site, natsServer: string): Promise<Contender> {
-  const nats = await startNatsCluster(site, { binary: natsServer, name: 'floor' });
+export async function startFloor(site: Site, natsServer: string, id: keyof typeof BASELINES): Promise<Contender> {
+  const nats = await startNatsCluster(site, { binary: natsServer, name: id });
   const members = nats.addresses.map((address, place) => {
-    const told = [
-      String(place),
-      String(MEMBERS),
-      `nats://${address}`,
-      join(site.directory, 'floor', `${place}.sqlite`),
-    ];
+    const told = [String(place), String(MEMBERS), `nats://${address}`, join(site.directory, id, `${place}.sqlite`), id];
     const args = ['--import', import.meta.resolve('tsx'), MAIN, ...told];
-    return startServer(site, `floor ${place}`, process.execPath, args, hostOf(site, place));
+    return startServer(site, `${id} ${place}`, process.execPath, args, hostOf(site, place));
   });
-  await until('floor: three members', site.signal, async () => {
+  await until(`${id}: three members`, site.signal, async () => {
     const ended = endedOf(members);
     if (ended !== undefined) throw new Error(ended);
     const asked = members.map((_, place) =>
@@ -32,9 +37,8 @@ export async function startFloor(site: Site, natsServer: string): Promise<Conten
     return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled') || undefined;
   });
   return {
-    id: 'floor',
-    label: 'no protocol at all',
-    note: 'the same messages and commits as stele, batched in the same way, by members that do nothing else: it loses data',
+    id,
+    ...BASELINES[id],
     servers: [...nats.servers, ...members],
     startsCold: true,
     load: { system: 'stele', servers: nats.addresses },
