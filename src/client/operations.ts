@@ -68,9 +68,10 @@ export class ClientOperations {
    * Writes a register.
    * @throws the errors of `Registers.write` that can occur once something may have been sent.
    */
-  async write(entry: FrameEntry, { signal, timeoutMs = this.#options.timeoutMs, opId }: WriteOptions): Promise<Answer> {
+  write(entry: FrameEntry, { signal, timeoutMs = this.#options.timeoutMs, opId }: WriteOptions): Promise<Answer> {
     const { name, value } = entry;
-    const answer = await settleWrite(entry, (time) => this.#writes.attempt(entry, time, signal), {
+    const { cache } = this.#options;
+    const settled = settleWrite(entry, (time) => this.#writes.attempt(entry, time, signal), {
       timeoutMs,
       tryTimeoutMs: this.#options.tryTimeoutMs,
       firstTry: this.#options.firstTry,
@@ -79,9 +80,12 @@ export class ClientOperations {
       realm: this.#options.requester.realm,
       retired: () => this.#onRetired(name),
     });
-    const isWon = answer.outcome === 'won';
-    this.#options.cache?.keep(name, isWon ? { ...answer, tooLarge: undefined } : answer, isWon ? value : answer.bytes);
-    return answer;
+    if (cache === undefined) return settled;
+    return settled.then((answer) => {
+      const isWon = answer.outcome === 'won';
+      cache.keep(name, isWon ? { ...answer, tooLarge: undefined } : answer, isWon ? value : answer.bytes);
+      return answer;
+    });
   }
 
   /**

@@ -51,6 +51,12 @@ test.each([
   expect(await call(NOBODY, true, 'another')).toMatchObject({ code: 'STELE_REFUSED' });
 });
 
+test('a write that has won under an id that the library chose is remembered after 19,999 more', async () => {
+  await call(WON, false);
+  for (let count = 1; count < 20_000; count += 1) await begin(async () => WON, false, `other.${count}`);
+  expect(await call(NOBODY)).toMatchObject({ code: 'STELE_UNKNOWN', opId });
+});
+
 test('a write that another call has in progress is not called refused', async () => {
   void begin(() => new Promise(() => undefined));
   expect(await call(NOBODY)).toMatchObject({ code: 'STELE_UNKNOWN' });

@@ -2,6 +2,7 @@ import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../c
 import type { FrameEntry } from '../../contract/frame.ts';
 import { RecentNames } from '../../contract/recent-names.ts';
 import type { Answer, Attempt } from './attempt.ts';
+import { SeldomSearchedNames } from './seldom-searched.ts';
 import { type SettleOptions, settle, type TryTime } from './settle.ts';
 
 /*
@@ -17,7 +18,7 @@ const REMEMBERED_WRITES = 20_000;
 const inProgress = new Map<string, number>();
 const won = new RecentNames(REMEMBERED_WRITES);
 /** A caller can repeat these with the id of the outcome. They are many, and must not push out the others. */
-const wonWithGeneratedId = new RecentNames(REMEMBERED_WRITES);
+const wonWithGeneratedId = new SeldomSearchedNames(REMEMBERED_WRITES);
 /** Kept apart from the writes that won, so that those do not push them out. */
 const inDoubt = new RecentNames(REMEMBERED_WRITES);
 /** The writes that were reported as unknown for ever, because their names are retired. */
@@ -40,32 +41,26 @@ export function settleWrite(
   tryOnce: (time: TryTime) => Promise<Attempt>,
   { timeoutMs, tryTimeoutMs, firstTry, signal, hasOwnId, realm = '', retired }: SettleWriteOptions,
 ): Promise<Answer> {
+  const key = keyOf(write, realm);
   const options: SettleOptions = {
     timeoutMs,
     tryTimeoutMs,
     firstTry,
     signal,
     hasEffects: true,
+    onAnswer: ({ outcome }) => {
+      if (outcome === 'won') (hasOwnId ? won : wonWithGeneratedId).add(key);
+    },
     notStarted: hasOwnId
       ? `This call to write register ${write.name} started nothing, but any other call with its operation id may take effect`
       : `Register ${write.name} was not written`,
     inDoubt: (reason, cause) => {
-      inDoubt.add(keyOf(write, realm));
+      inDoubt.add(key);
       return unknownOutcome(write, reason, cause);
     },
-    retired: (isInDoubt) => errorOfRetired(write, keyOf(write, realm), retired(), isInDoubt),
+    retired: (isInDoubt) => errorOfRetired(write, key, retired(), isInDoubt),
   };
-  return (hasOwnId ? settleAmongOthers : settleFirst)(keyOf(write, realm), tryOnce, options);
-}
-
-async function settleFirst(
-  key: string,
-  tryOnce: (time: TryTime) => Promise<Attempt>,
-  options: SettleOptions,
-): Promise<Answer> {
-  const answer = await settle(tryOnce, options);
-  if (answer.outcome === 'won') wonWithGeneratedId.add(key);
-  return answer;
+  return hasOwnId ? settleAmongOthers(key, tryOnce, options) : settle(tryOnce, options);
 }
 
 async function settleAmongOthers(
@@ -78,9 +73,7 @@ async function settleAmongOthers(
   const isStartedElsewhere = () => calls() > 1 || wasStartedBefore();
   inProgress.set(key, calls() + 1);
   try {
-    const answer = await settle(tryOnce, { ...options, isStartedElsewhere, wasStartedBefore });
-    if (answer.outcome === 'won') won.add(key);
-    return answer;
+    return await settle(tryOnce, { ...options, isStartedElsewhere, wasStartedBefore });
   } finally {
     if (calls() > 1) inProgress.set(key, calls() - 1);
     else inProgress.delete(key);

@@ -15,6 +15,8 @@ export interface SettleOptions {
   readonly isStartedElsewhere?: () => boolean;
   /** Returns whether a call that has ended may have started it. */
   readonly wasStartedBefore?: () => boolean;
+  /** Called with the answer before the caller gets it. Cheaper than another promise for each operation. */
+  readonly onAnswer?: (answer: Answer) => void;
   /** The beginning of the sentence for an operation that was not started. */
   readonly notStarted: string;
   /** Creates the error for an operation without a certain answer. */
@@ -58,7 +60,10 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
       : await tryOnce({ tryMs: Math.min(tryMsOf(tries, options), leftMs), leftMs });
     firstTry?.note(performance.now() - startedMs);
     const attempt = inLightOfEarlierCalls(result, options);
-    if (attempt.type === 'answered') return attempt;
+    if (attempt.type === 'answered') {
+      options.onAnswer?.(attempt);
+      return attempt;
+    }
     // The last attempt often times out only because it had little time. An earlier answer tells more about the cause.
     if (attempt.type === 'in-doubt' && (doubt === undefined || attempt.failure.reason !== NO_ANSWER))
       doubt = attempt.failure;
