@@ -1,2 +1,2 @@
 /** The version of stele, as in package.json, which a bundled application does not have beside it. */
-export const VERSION = '0.4.0';
+export const VERSION = '0.4.1';
