@@ -158,8 +158,8 @@ export interface DecisionsOptions {
    */
   readonly durable?: string | undefined;
   /**
-   * The first decision (`start`, the default), those after this call (`now`), or a sequence. Has no effect on a known
-   * `durable`.
+   * The first decision (`start`, the default), those that the stream stores after this call (`now`), or a sequence.
+   * Has no effect on a known `durable`.
    */
   readonly from?: 'start' | 'now' | number | undefined;
   /**

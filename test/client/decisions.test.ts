@@ -5,7 +5,13 @@ import { connect } from '@nats-io/transport-node';
 import type { Msg } from 'nats';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { createRegisters, type Decisions, type KeptDecision, type Registers } from '../../src/index.ts';
-import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
+import {
+  askJetStream,
+  createDecisionsStream,
+  isInStream,
+  jetStreamConfig,
+  publishDecisions,
+} from '../support/decisions-stream.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
@@ -83,6 +89,7 @@ describe('decisions', () => {
 
   test.each([undefined, 'billing'])('from now on are those to come (durable: %s)', async (durable) => {
     await decide('before');
+    await expect.poll(() => isInStream(world.client, 'before')).toBe(true);
     const taken = take(registers.decisions({ from: 'now', durable }), 1);
     const consumers = async () => (await askJetStream(world.client, 'CONSUMER.NAMES.register_decided')).total;
     await expect.poll(consumers).toBe(1);

@@ -6,7 +6,13 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stored } from '../../src/client/decisions/jetstream.ts';
 import { Witness } from '../../src/client/decisions/witness.ts';
 import { createRegisters, type DecisionsOptions } from '../../src/index.ts';
-import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
+import {
+  askJetStream,
+  createDecisionsStream,
+  isInStream,
+  jetStreamConfig,
+  publishDecisions,
+} from '../support/decisions-stream.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 
@@ -46,6 +52,7 @@ describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing
       undo.add(() => nats.close());
       await createDecisionsStream(nats);
       await decide('history');
+      await expect.poll(() => isInStream(nats, 'history'), PATIENT).toBe(true);
       [received, pulls] = [[], 0];
       const requestMany: NatsConnection['requestMany'] = (...args) => {
         pulls += 1;

@@ -29,7 +29,13 @@ export async function createDecisionsStream(connection: NatsConnection, changed:
   if (error !== undefined) throw new Error(JSON.stringify(error));
 }
 
-/** Publishes decisions as a member does, and waits until NATS has them. */
+/** Returns whether the stream has stored the decision of a register. */
+export async function isInStream(connection: NatsConnection, name: string): Promise<boolean> {
+  const request = { last_by_subj: subjectsOf().decidedOf(name) };
+  return 'message' in (await askJetStream(connection, 'STREAM.MSG.GET.register_decided', request));
+}
+
+/** Publishes decisions as a member does, and waits until NATS has them. The stream may store them later. */
 export async function publishDecisions(connection: NatsConnection, names: readonly string[], value = '"alice"') {
   const publish = createDecisionPublisher({ connection });
   for (const name of names) {
