@@ -65,7 +65,7 @@ export class ClientOperations {
   }
 
   /**
-   * Writes a register.
+   * Writes a register. It is not `async`, so that a write in flight keeps one suspended function fewer.
    * @throws the errors of `Registers.write` that can occur once something may have been sent.
    */
   write(entry: FrameEntry, { signal, timeoutMs = this.#options.timeoutMs, opId }: WriteOptions): Promise<Answer> {

@@ -5,8 +5,8 @@ const NAMES_PER_TEXT = 250;
 
 /**
  * Like `RecentNames`, for names without line breaks that are often added and seldom looked up. It only collects them
- * in long texts, and hashes them at the next lookup. Hashing and keeping each name would be a fifth of what a write
- * costs the client.
+ * in long texts, and hashes them at the next lookup. So adding a name needs no hashing, and leaves no object that
+ * the garbage collector must keep.
  */
 export class SeldomSearchedNames {
   readonly #textsMax: number;
