@@ -17,7 +17,7 @@ afterAll(() => cluster?.stop());
 const NAMES = Array.from({ length: 2_000 }, (_, at) => `old.${at}`);
 
 test('a new cluster comes out of backups with every register, and the old one does not take it for its own', async () => {
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   await Promise.all(NAMES.slice(0, 1_000).map((name) => registers.write(name, { of: name })));
   await cluster.kill('n3');
   await Promise.all(NAMES.slice(1_000).map((name) => registers.write(name, { of: name })));

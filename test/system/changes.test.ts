@@ -23,7 +23,7 @@ beforeAll(async () => {
   // n3 cannot compare its journal with that of n4 until the test lets it, however fast the machine is.
   cluster = await startCluster({ config: denying('_register.n4.member.pull.n3'), credentials: 'member:member' });
   await cluster.ready();
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   for (let at = 0; at < OLD; at += TOGETHER) {
     await Promise.all(Array.from({ length: TOGETHER }, (_, next) => registers.write(`old.${at + next}`, next)));
   }

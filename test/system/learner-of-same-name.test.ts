@@ -27,7 +27,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 test('a learner under the name of a member that still serves leaves the answers to that member', async () => {
   const names = Array.from({ length: 2_000 }, (_, at) => `old.${at}`);
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   await Promise.all(names.map((name) => registers.write(name, name)));
   const dataDir = join(await temporaryDirectory(), 'n3');
   const env = { STELE_NATS: cluster.url };

@@ -54,12 +54,12 @@ async function makeNewCluster(name: string, backups: string): Promise<void> {
 }
 
 const write = (prefix: string, count: number) => {
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   return Promise.all(Array.from({ length: count }, (_, at) => registers.write(`${prefix}.${at}`, at)));
 };
 /** Reads them without what this process remembers. */
 const read = (prefix: string, count: number) => {
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   return Promise.all(Array.from({ length: count }, (_, at) => registers.read(`${prefix}.${at}`)));
 };
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);

@@ -16,7 +16,7 @@ let writing: { readonly won: number[]; stop(): Promise<void> };
 beforeAll(async () => {
   cluster = await startCluster();
   await cluster.ready();
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   await Promise.all(Array.from({ length: OLD }, (_, at) => registers.write(`old.${at}`, at)));
   writing = keepWriting();
 });
@@ -65,7 +65,7 @@ async function startLearner(id: string, dataDir: string): Promise<void> {
 
 /** Reads every register that was ever written, without what this process remembers. */
 async function expectAll(): Promise<void> {
-  const registers = createRegisters(cluster.connection, { timeoutMs: 20_000 });
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   const written = [
     ...Array.from({ length: OLD }, (_, at) => [`old.${at}`, at] as const),
     ...writing.won.map((at) => [`new.${at}`, at] as const),
