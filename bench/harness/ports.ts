@@ -1,10 +1,18 @@
 import { createServer, type Server } from 'node:net';
 
-/** Finds free ports, all at once so that they differ. */
+/** The system may offer a port again as long as its server has not started. */
+const handedOut = new Set<number>();
+
+/** Finds free ports that no earlier call has returned. */
 export async function freePorts(count: number): Promise<number[]> {
-  const listeners = await Promise.all(Array.from({ length: count }, listen));
-  const ports = listeners.map(portOf);
-  await Promise.all(listeners.map((listener) => new Promise((resolve) => listener.close(resolve))));
+  const ports: number[] = [];
+  while (ports.length < count) {
+    const listener = await listen();
+    const port = portOf(listener);
+    await new Promise((resolve) => listener.close(resolve));
+    if (!handedOut.has(port)) ports.push(port);
+    handedOut.add(port);
+  }
   return ports;
 }
 
