@@ -1,5 +1,5 @@
 /** The commit of the last release. After a release, name it here, and empty the exceptions. */
-export const LAST_RELEASE = 'bbb79fd';
+export const LAST_RELEASE = '0beb4de';
 
 /**
  * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed under
