@@ -157,5 +157,5 @@ function nameOf(item: unknown): string {
 
 const [, script] = process.argv;
 if (script === fileURLToPath(import.meta.url)) {
-  writeFileSync(new URL('../docs/STATE-CHARTS.md', import.meta.url), stateCharts());
+  writeFileSync(new URL('../docs/internals/STATE-CHARTS.md', import.meta.url), stateCharts());
 }

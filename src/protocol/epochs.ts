@@ -8,7 +8,7 @@ import { type Accepted, isOfEpochs, type Proposal, type RegisterState, sameAccep
 /*
  * Members change from one epoch to the next. A majority seals the old epoch, which ends its votes. The register of the
  * next epoch chooses the new members, by Paxos among the old ones. A new member copies what the sealed stores hold,
- * as decided, and only then votes in the new epoch. docs/PROTOCOL.md has the proof.
+ * as decided, and only then votes in the new epoch. docs/internals/PROTOCOL.md has the proof.
  */
 
 /** The epoch of a learner: a store that has no vote yet, and copies what the members hold until they name it. */

@@ -10,7 +10,7 @@ import type { RegisterState } from './register.ts';
  * every name that the entry covers. For Paxos, that acceptor has crashed for good as far as those registers go.
  *
  * An erased register looks like one that was never written. So whoever concludes anything from a store's lack of a
- * register must have applied the rules of that store first. docs/PROTOCOL.md has the argument.
+ * register must have applied the rules of that store first. docs/internals/PROTOCOL.md has the argument.
  */
 
 /** When a rule was requested, by the members' clocks, and what the request said of its sender. Nobody checks that. */

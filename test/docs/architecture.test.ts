@@ -1,11 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ROOT } from './page.ts';
+import { ROOT, readPage } from './page.ts';
 
-const page = readFileSync(join(ROOT, 'docs/ARCHITECTURE.md'), 'utf8');
+const page = readPage('docs/internals/ARCHITECTURE.md') + readPage('docs/internals/MECHANISMS.md');
 
-test('each source file that ARCHITECTURE names exists', () => {
+test('each source file that ARCHITECTURE or MECHANISMS names exists', () => {
   const paths = Array.from(page.matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g), ([, path = '']) => path);
   expect(paths).toContain('core/learner.ts');
   expect(paths.filter((path) => !existsSync(join(ROOT, 'src', path)))).toEqual([]);

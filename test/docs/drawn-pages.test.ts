@@ -6,7 +6,7 @@ import { stateCharts } from '../../scripts/state-charts.ts';
 import { readPage } from './page.ts';
 
 test('the state charts in docs/ are those of the machines: run `npm run charts` after a change of a machine', () => {
-  expect(readPage('docs/STATE-CHARTS.md')).toBe(stateCharts());
+  expect(readPage('docs/internals/STATE-CHARTS.md')).toBe(stateCharts());
 });
 
 test('docs/API.md has the exports and their docstrings: run `npm run api` after a change of one', () => {

@@ -1,8 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { RUNBOOK } from '../../src/contract/runbook.ts';
 import { deadLinksIn, linksOf } from './links.ts';
-import { ROOT } from './page.ts';
+import { anchorsOf, ROOT, readPage } from './page.ts';
 
 /** The folders that pages lead to. `dist/` is not among them, because a forge has nothing that is built. */
 const FOLDERS = ['.ci', 'bench', 'deploy', 'docs', 'examples', 'page', 'scripts', 'src', 'test'];
@@ -23,7 +24,26 @@ test('a link to a file that the reader lacks is found', () => {
   expect(deadLinksIn(ROOT, lacking)).toContain('README.md: docs/GUIDE.md');
 });
 
-test('README lists every page, or CONTRIBUTING does', () => {
-  const listed = ['README.md', 'CONTRIBUTING.md'].flatMap((page) => linksOf(ROOT, page));
-  expect(files.filter((path) => /^docs\/[^/]+\.md$/.test(path) && !listed.includes(path))).toEqual([]);
+test('the index of the manual lists every page', () => {
+  const listed = ['README.md', ...linksOf(ROOT, 'docs/README.md')].map((link) => join('docs', link));
+  expect(files.filter((path) => /^docs\/.+\.md$/.test(path) && !listed.includes(path))).toEqual([]);
+});
+
+/** Tells whether a page below `docs/`, or the anchor in it, is missing. */
+function isDead(link: string): boolean {
+  const [page = '', anchor] = `docs/${link}`.split('#');
+  return !files.includes(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
+}
+
+test('every link that an error or an alert of an earlier release prints still leads somewhere', () => {
+  const printed = readPage('test/docs/printed-links.txt').trimEnd().split('\n');
+  expect(printed.filter(isDead)).toEqual([]);
+});
+
+test('every page that the code or a deployment names exists, with its anchor', () => {
+  const named = files
+    .filter((path) => /^(src|deploy)\/.+\.(ts|ya?ml|conf|sh|service)$/.test(path))
+    .flatMap((path) => readPage(path).match(/(?<=docs\/)[\w/-]+\.md(#[\w-]+)?/g) ?? []);
+  expect(named).toContain('RUNBOOK.md#no-quorum');
+  expect([...named, ...Object.values(RUNBOOK)].filter(isDead)).toEqual([]);
 });

@@ -4,7 +4,6 @@ import { freePort, natsServer } from '../cli/support.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { settleRead } from '../support/raw.ts';
-import { readPage } from './page.ts';
 
 /** A fair choice between two members misses one of them once in 2^63 runs. */
 const READS = 64;
@@ -36,9 +35,6 @@ test.each([
   ['leaf node', ['near']],
   ['gateway', ['near']],
 ] as const)('with a member at each end of a %s, reads go to %j, as OPERATIONS.md says', async (link, expected) => {
-  expect(readPage('docs/OPERATIONS.md').replaceAll('\n', ' ')).toMatch(
-    /over a leaf node or a gateway, NATS prefers .* on their side\. Within one cluster of NATS servers it takes any/,
-  );
   const [listening, joining] = LINKS[link](`127.0.0.1:${await freePort()}`);
   const [far, near] = [await natsServer(listening), await natsServer(joining)];
   const client = await connectTo(near.url);

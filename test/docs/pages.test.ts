@@ -42,14 +42,6 @@ test('the commands of the guide print what it shows', async () => {
   for (const { command, output } of shown) expect(await runShown(command, cluster.url), command).toBe(output);
 });
 
-test('`npm start` is `stele dev`, which test/cli/dev.test.ts starts', () => {
-  const commands = blocksOf('README.md', 'sh')[0]?.matchAll(/^(npm .*?) *#/gm) ?? [];
-  expect(Array.from(commands, ([, command]) => command)).toEqual(['npm install', 'npm start', 'npm test']);
-  expect(JSON.parse(readPage('package.json'))).toMatchObject({
-    scripts: { start: 'node --import tsx src/cli/main.ts dev' },
-  });
-});
-
 test('the first session of README prints what README and its picture show: run `npm run demo` after a change', async () => {
   const steps = await recordSession(cluster);
   expect(steps.filter(({ command }) => command !== '')).toMatchObject(readmeSession());

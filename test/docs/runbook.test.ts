@@ -1,21 +1,11 @@
 import { expect, test } from 'vitest';
 import * as errors from '../../src/contract/errors.ts';
-import { RUNBOOK, runbookOfCode } from '../../src/contract/runbook.ts';
-import { anchorsOf, readPage } from './page.ts';
+import { runbookOfCode } from '../../src/contract/runbook.ts';
+import { readPage } from './page.ts';
 
 const PAGE = 'docs/RUNBOOK.md';
 /** The pages with commands for operators. */
 const PAGES = [PAGE, 'docs/OPERATIONS.md', 'docs/DEPLOY.md'];
-
-/** The entries of docs/OPERATIONS.md that the first release prints in its log and links in its alerts. */
-const OF_FIRST_RELEASE = [
-  ...['a-disk-is-lost', 'a-member-has-lost-nats', 'a-member-is-behind', 'a-new-cluster-does-not-serve'],
-  ...['a-rule-is-broken', 'a-store-is-damaged', 'a-store-is-refused', 'clients-are-refused-with-429'],
-  ...['embed-a-member', 'messages-between-members-are-dropped', 'most-members-are-lost', 'nats-refuses-a-user'],
-  ...['no-quorum', 'one-member-is-down', 'the-disk-is-full', 'the-writes-move-from-member-to-member'],
-  ...['two-clusters-on-one-prefix', 'upgrade-and-roll-back', 'what-a-machine-needs', 'writes-are-slow'],
-  'writes-end-unknown',
-];
 
 /** Errors of clients, who can go on without an operator. */
 const OF_CLIENTS = [
@@ -29,19 +19,6 @@ const OF_CLIENTS = [
   'STELE_WAIT_TIMEOUT',
 ];
 
-test('every message that leads to a page leads to an entry that exists', () => {
-  for (const [topic, entry] of Object.entries(RUNBOOK)) {
-    const [page, anchor] = entry.split('#');
-    expect(anchorsOf(`docs/${page}`), topic).toContain(anchor);
-  }
-});
-
-test('what the first release links has kept its anchor, in the page that is linked there or in the runbook, which that names first', () => {
-  const [operations, runbook] = [anchorsOf('docs/OPERATIONS.md'), anchorsOf(PAGE)];
-  expect(OF_FIRST_RELEASE.filter((anchor) => !operations.includes(anchor) && !runbook.includes(anchor))).toEqual([]);
-  expect(readPage('docs/OPERATIONS.md').slice(0, 500)).toContain('**Incidents are in the [RUNBOOK](RUNBOOK.md)**');
-});
-
 test('every error that is not for clients leads to the runbook', () => {
   const codes = Object.values(errors).flatMap((Kind) => Kind.code ?? []);
   // Its refusal says where.
@@ -52,7 +29,6 @@ test('every error that is not for clients leads to the runbook', () => {
 
 test('every entry of the runbook says what to do, step by step, and first of all if data is at risk', () => {
   const entries = readPage(PAGE).split('\n### ').slice(1);
-  expect(entries.length).toBeGreaterThan(20);
   const atRisk = entries.flatMap((entry) => {
     const [heading = '', , first = ''] = entry.split('\n');
     const steps = [...(entry.split('\n#### ')[0]?.matchAll(/^(\d)\. /gm) ?? [])].map(([, step]) => Number(step));

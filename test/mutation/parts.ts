@@ -9,7 +9,7 @@ export interface Part {
 }
 
 /**
- * The code that is mutated: `protocol/`, and the functions elsewhere on which the argument of docs/PROTOCOL.md rests.
+ * The code that is mutated: `protocol/`, and the functions elsewhere on which the argument of docs/internals/PROTOCOL.md rests.
  * Code that affects only speed or wording is left out.
  */
 export const PARTS: Readonly<Record<string, Part>> = {

@@ -27,7 +27,7 @@ afterAll(() => project.remove());
 test('every link of every packed page leads to a packed file', async () => {
   const root = join(project.directory, 'node_modules/stele');
   const files = await filesIn(root);
-  expect(files).toContain('docs/PAXOS.md');
+  expect(files).toContain('docs/internals/PAXOS.md');
   expect(deadLinksIn(root, files)).toEqual([]);
 });
 

@@ -13,7 +13,7 @@ The page cannot change anything; that of \`stele dev\` can.
 Members report to the page only while it is open in a browser. This user needs permission to publish
 on $SRV.STATS.register and _register.@.trace.watch, and to read, so that the page can list the first
 registers that were written earlier. Anyone who can reach the address sees those names and values,
-so keep it on this machine unless you know who that is (docs/PAGE.md).
+so keep it on this machine unless you know who that is (docs/OPERATIONS.md).
 
 Examples:
   stele page
