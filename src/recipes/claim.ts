@@ -1,5 +1,6 @@
 import type { Registers } from '../index.ts';
 import { assertId } from './arguments.ts';
+import { warnIfUnset } from './warnings.ts';
 
 /** The owner of a name. */
 export interface Claim {
@@ -19,6 +20,7 @@ export interface Claim {
  */
 export async function claim(registers: Registers, name: string, owner: string): Promise<Claim> {
   assertId('The owner', owner);
+  warnIfUnset('The owner of a claim', owner, 'Everybody who passes it owns the name. Give each owner its own id.');
   const { value } = await registers.write(name, owner);
   return { owner: value as string, isOurs: value === owner };
 }

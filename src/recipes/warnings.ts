@@ -1,0 +1,20 @@
+/** Bounds the memory and the noise of a program that earns a warning for each of very many names. */
+const WARNINGS_MAX = 100;
+const given = new Set<string>();
+
+/** Warns of a likely mistake that must not stop the program, once for each sentence. Browsers use the console. */
+export function warnOnce(sentence: string): void {
+  if (given.has(sentence) || given.size >= WARNINGS_MAX) return;
+  given.add(sentence);
+  if (typeof globalThis.process?.emitWarning === 'function') process.emitWarning(sentence, 'SteleWarning');
+  else console.warn(sentence);
+}
+
+/** The texts that a missing value turns into. */
+const UNSET = new Set(['', 'undefined', 'null', 'NaN', '[object Object]', '[object Promise]']);
+
+/** Warns of an identity that looks like an unset variable, because everybody with that mistake shares it. */
+export function warnIfUnset(what: string, id: string | number, consequence: string): void {
+  const text = String(id).trim();
+  if (UNSET.has(text)) warnOnce(`${what} is "${text}", which looks like a missing value. ${consequence}`);
+}
