@@ -1,4 +1,4 @@
-import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { BEHIND_MS_MAX, type ServiceStatus } from '../../src/contract/status.ts';
 import { DEFAULT_PREFIX, subjectsOf } from '../../src/contract/subjects.ts';
 import { CHANGE_ANSWER, type ChangeRequest } from '../../src/formats/epoch.ts';

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { type Server, startServer } from '../harness/servers.ts';
 import { until } from '../harness/site.ts';
 import type { Contender } from '../harness/systems/contender.ts';

@@ -1,4 +1,4 @@
-import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import type { RetireResult } from '../../src/contract/retirement.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { drive, type Figure } from '../harness/client.ts';

@@ -1,5 +1,5 @@
-import { getSystemErrorMap } from 'node:util';
 import type { Command } from 'commander';
+import { systemReason } from '../admin/files/system-reason.ts';
 import {
   AnswerTooLargeError,
   RefusedError,
@@ -30,16 +30,6 @@ export const EXIT = Object.freeze({
   /** Two members hold different decisions of a register. Unlike 1 it is never a failure of the command itself. */
   differ: 7,
 });
-
-const REASONS = new Map(getSystemErrorMap().values());
-
-/**
- * Describes a system error, such as `no such file or directory`. Returns undefined for any other error. Unlike the
- * message of the error it has no path, which may be a misplaced secret.
- */
-export function systemReason(error: unknown): string | undefined {
-  return REASONS.get(String((error as { code?: unknown } | undefined)?.code));
-}
 
 type Meaning = readonly [exitCode: number, outcome: string, status: number];
 

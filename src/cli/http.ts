@@ -8,9 +8,9 @@ import {
   type PerformanceEntry,
   PerformanceObserver,
 } from 'node:perf_hooks';
+import { systemReason } from '../admin/files/system-reason.ts';
 import type { Check, SteleNode } from '../node/index.ts';
 import { formatMetrics, type Histogram, type MetricSample, metric, millisecondsHistogram } from '../observe/counts.ts';
-import { systemReason } from './failure.ts';
 import { NotReadyError } from './patience.ts';
 
 /** An address to listen on. */

@@ -9,8 +9,6 @@ export const DEFAULT_NATS_PORT = 4222;
 export const DEFAULT_NODES = 3;
 /** The time for a read or a write, with all its attempts. */
 export const OPERATION_TIMEOUT_MS = 5_000;
-/** The time for the members to report their status. */
-export const STATUS_TIMEOUT_MS = 1_000;
 /** The longest time that a client command may wait: an hour. */
 const TIMEOUT_MS_MAX = 3_600_000;
 

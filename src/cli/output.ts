@@ -10,7 +10,7 @@ export async function writeOut(data: string | Uint8Array): Promise<void> {
     if (isFile()) writeAll(process.stdout.fd, Buffer.from(data));
     else await pass(data);
   } catch (error) {
-    const { diskFailure } = await import('./disk-failure.ts');
+    const { diskFailure } = await import('../admin/files/disk-failure.ts');
     const failure = diskFailure('Standard output', error, 'It is incomplete.');
     // Any other error means that the reader has left.
     if (failure !== error) throw failure;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, type Option } from 'commander';
+import { firstForeignByte } from '../admin/files/byte-lines.ts';
 import { VERSION } from '../version.ts';
-import { firstForeignByte } from './byte-lines.ts';
 import { addBackupCommand } from './commands/backup.ts';
 import { addCompactCommand } from './commands/compact.ts';
 import { addCompletionCommand } from './commands/completion.ts';

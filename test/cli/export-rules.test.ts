@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseLine } from '../../src/cli/journal/parse-line.ts';
-import { formatRule, rulesToWrite } from '../../src/cli/journal/rule-lines.ts';
+import { parseLine } from '../../src/admin/export/parse-line.ts';
+import { formatRule, rulesToWrite } from '../../src/admin/export/rule-lines.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { type Retirement, Retirements } from '../../src/contract/retirement.ts';
 import { startCluster } from '../support/cluster.ts';

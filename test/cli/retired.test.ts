@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { takeRules } from '../../src/admin/journal/entries.ts';
 import { tableOf } from '../../src/cli/commands/status.ts';
-import { takeRules } from '../../src/cli/journal/entries.ts';
 import { describeOverview, overviewOf } from '../../src/cli/retirement/overview.ts';
 import { listRules, withEarlierMoves } from '../../src/cli/retirement/rule-list.ts';
 import { reportOf } from '../../src/cli/status/report.ts';

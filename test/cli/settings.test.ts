@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from 'commander';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { settingsIn } from '../../src/cli/commands/node.ts';
-import { gatherStatus } from '../../src/cli/status/gather.ts';
 import { initStore } from '../../src/store/init.ts';
 import { undo } from '../support/undo.ts';
 import { natsServer, run, start, temporaryDirectory, until } from './support.ts';

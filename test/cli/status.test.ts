@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
+import { answersOf } from '../../src/admin/cluster/answers.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { explained } from '../../src/cli/failure.ts';
-import { gatherStatus } from '../../src/cli/status/gather.ts';
-import { answersOf, reportOf } from '../../src/cli/status/report.ts';
+import { reportOf } from '../../src/cli/status/report.ts';
 import type { MemberStatus, ServiceStatus } from '../../src/contract/status.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { connectTo } from '../support/connect.ts';

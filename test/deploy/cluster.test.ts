@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { makeLearner } from '../../src/admin/change/learner.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { parseAccess } from '../../src/cli/connect/access.ts';
 import { connectMember } from '../../src/cli/connect/connection.ts';
-import { makeLearner } from '../../src/cli/members/learner.ts';
-import { gatherStatus } from '../../src/cli/status/gather.ts';
 import { createRegisters } from '../../src/index.ts';
 import { permissionsOf } from '../../src/nats/denials.ts';
 import { createNode, initStore, type MemberEvent } from '../../src/node/index.ts';

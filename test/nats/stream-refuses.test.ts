@@ -1,5 +1,5 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { compareJournals } from '../../src/cli/stream/compare.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { compareJournals } from '../../src/admin/stream/compare.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
@@ -30,9 +30,8 @@ test('a stream that takes nothing is told of with the reason, counted, and waite
   expect(troublesIn(events)).toEqual([expect.stringMatching(/rejects decisions \(maximum messages exceeded\)/)]);
 
   const said: string[] = [];
-  const spy = vi.spyOn(process.stderr, 'write').mockImplementation((text) => said.push(String(text)) > 0);
-  onTestFinished(() => spy.mockRestore());
-  const repaired = compareJournals({ connection: client, subjects: subjectsOf(), repairs: true });
+  const tell = (what: string) => said.push(what);
+  const repaired = compareJournals({ connection: client, subjects: subjectsOf(), repairs: true, tell });
   await expect.poll(() => said.join('')).toMatch(/waiting for JetStream.*maximum messages exceeded/);
   await streams.update(STREAM, { max_msgs: -1 });
   expect(await repaired).toMatchObject({ journals: [{ member: 'n1' }] });

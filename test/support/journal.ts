@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { memberSource } from '../../src/cli/journal/pull.ts';
+import { memberSource } from '../../src/admin/journal/pull.ts';
 import { type Subjects, subjectsOf } from '../../src/contract/subjects.ts';
 import { Follower } from '../../src/follow/follower.ts';
 import { JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { gatherStatus } from '../../src/cli/status/gather.ts';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { initStore } from '../../src/store/init.ts';
 import { type Cluster, exitOf, initStoreBy, type MemberProcess, startCluster } from '../support/cluster.ts';

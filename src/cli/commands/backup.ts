@@ -3,6 +3,7 @@ import { problemWithMemberId } from '../../contract/names.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { Pulled } from '../../formats/journal.ts';
 import { action, EXIT } from '../failure.ts';
+import { orNothing } from '../interruption.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -43,14 +44,14 @@ export function addBackupCommand(program: Command): void {
 
 async function backup(file: string, flags: BackupFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { memberSource } = await import('../journal/pull.ts');
-  const { backupPages } = await import('../backup/backup-pages.ts');
-  const { writeBackup } = await import('../backup/backup-file.ts');
+  const { memberSource } = await import('../../admin/journal/pull.ts');
+  const { backupPages } = await import('../../admin/backup/backup-pages.ts');
+  const { writeBackup } = await import('../../admin/backup/backup-file.ts');
   return await withConnection(flags, async (connection) => {
     const pages = backupPages(memberSource(connection, subjectsOf(flags.prefix), { member: flags.member, epoch: 0 }));
     const progress = new Progress();
     const onPage = ({ next, sender }: Pulled, states: number) => progress.show(states, next.commit / sender.commits);
-    const summary = await writeBackup(file, pages, onPage).finally(() => progress.end());
+    const summary = await writeBackup(file, pages, onPage, orNothing).finally(() => progress.end());
     const { member, cluster, states, commits } = summary;
     if (flags.json) await printLine(JSON.stringify(summary));
     else

@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
+import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import type { ExportedRegister } from '../../admin/export/parse-line.ts';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import { matcherOf, problemWithPattern } from '../../contract/patterns.ts';
@@ -7,18 +9,9 @@ import type { Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
-import type { ExportedRegister } from '../journal/parse-line.ts';
-import {
-  addServiceFlags,
-  checked,
-  OPERATION_TIMEOUT_MS,
-  type ServiceFlags,
-  STATUS_TIMEOUT_MS,
-  timeoutOption,
-} from '../options.ts';
+import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { onReaderGone, say } from '../output.ts';
 import { Progress } from '../progress.ts';
-import { answersOf } from '../status/report.ts';
 
 const MORE = `
 Each register is a line of JSON: {"register":"orders.17","value":…,"opId":"…"}, with "base64"
@@ -65,10 +58,10 @@ export function addExportCommand(program: Command): void {
 
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { copyDecided } = await import('../journal/export.ts');
-  const { openOutput } = await import('../journal/export-output.ts');
-  const { formatRule, rulesToWrite } = await import('../journal/rule-lines.ts');
-  const { formatLine } = await import('../journal/lines.ts');
+  const { copyDecided } = await import('../../admin/export/export.ts');
+  const { openOutput } = await import('../export-output.ts');
+  const { formatRule, rulesToWrite } = await import('../../admin/export/rule-lines.ts');
+  const { formatLine } = await import('../../admin/export/lines.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));
   const progress = new Progress();
@@ -112,7 +105,7 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
  * @throws BadInputError if NATS distributes the prefix over groups. Nobody knows whether all of them are up.
  */
 async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promise<readonly ServiceStatus[]> {
-  const { gatherStatus } = await import('../status/gather.ts');
+  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
   const gathered = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);
   const answers = gathered.filter(({ prefix }) => prefix === flags.prefix);
   const { groupsBehind } = await import('../status/groups.ts');

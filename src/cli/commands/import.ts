@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
+import type { ImportedRules } from '../../admin/export/imported-rules.ts';
+import type { ExportedRegister } from '../../admin/export/parse-line.ts';
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many.ts';
@@ -8,11 +10,10 @@ import type { Retirement } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
-import type { ImportedRules } from '../journal/imported-rules.ts';
-import type { ExportedRegister } from '../journal/parse-line.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
+import { localSender } from '../retirement/sender.ts';
 
 const MORE = `
 The input is the output of \`stele export\`. Each register is written with the operation id of its
@@ -71,9 +72,9 @@ const THE_FIRST = 'The lines before it were imported.';
 
 async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { isReadOnce, readLines } = await import('../journal/lines.ts');
-  const { isRule } = await import('../journal/parse-line.ts');
-  const { ImportedRules } = await import('../journal/imported-rules.ts');
+  const { isReadOnce, readLines } = await import('../../admin/export/lines.ts');
+  const { isRule } = await import('../../admin/export/parse-line.ts');
+  const { ImportedRules } = await import('../../admin/export/imported-rules.ts');
   const isPipe = await isReadOnce(file);
   let total = 0;
   /** The rules that are read, but not applied yet. */
@@ -110,7 +111,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
   };
   return await withRegisters(flags, async (registers, connection) => {
     const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
-    const rules = new ImportedRules({ ...target, mayErase: flags.yes === true });
+    const rules = new ImportedRules({ ...target, mayErase: flags.yes === true, sender: localSender(), tell: say });
     await interruptible(soFar, () => importAll(registers, rules)).finally(() => say(`stele: ${showCounts(counts)}`));
     if (flags.json) await printLine(JSON.stringify(counts));
     if (counts.unknown > 0) return EXIT.unavailable;

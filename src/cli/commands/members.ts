@@ -1,8 +1,9 @@
 import { basename, resolve } from 'node:path';
 import type { Command } from 'commander';
+import type { ChangeKind } from '../../admin/change/checks.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
-import type { ChangeKind } from '../members/checks.ts';
+import { orNothing } from '../interruption.ts';
 import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -142,7 +143,8 @@ export function addMembersCommand(program: Command): void {
 
 async function listMembers(flags: ServiceFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { describe, lookAt } = await import('../members/present.ts');
+  const { describe } = await import('../members/present-report.ts');
+  const { lookAt } = await import('../../admin/cluster/present.ts');
   return await withConnection(flags, async (connection) => {
     const present = await lookAt(connection, flags);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
@@ -152,8 +154,8 @@ async function listMembers(flags: ServiceFlags): Promise<number> {
 
 async function runVerify(flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { verifyMembers } = await import('../members/verify/verify.ts');
-  const { describeVerified } = await import('../members/verify/report.ts');
+  const { verifyMembers } = await import('../../admin/verify/verify.ts');
+  const { describeVerified } = await import('../members/verify-report.ts');
   return await withConnection(flags, async (connection) => {
     const progress = new Progress();
     const options = { ...flags, timeoutMs: flags.timeout, onProgress: progress.show.bind(progress) };
@@ -165,8 +167,8 @@ async function runVerify(flags: MembersFlags): Promise<number> {
 
 async function runChange(change: ChangeKind, id: string, flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { changeMembers } = await import('../members/change.ts');
-  const { describe } = await import('../members/present.ts');
+  const { changeMembers } = await import('../../admin/change/change.ts');
+  const { describe } = await import('../members/present-report.ts');
   return await withConnection(flags, async (connection) => {
     let told = '';
     const tell = (what: string) => {
@@ -227,10 +229,10 @@ function addRewriteCommand(members: Command): void {
 }
 
 async function rewrite({ json, ...flags }: RewriteFlags): Promise<number> {
-  const { describeLoss, rewriteMembers } = await import('../members/rewrite.ts');
+  const { describeLoss, rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
   const progress = new Progress();
   const onProgress = (registers: number, share: number) => progress.show(registers, share);
-  const made = await rewriteMembers({ ...flags, onProgress }).finally(() => progress.end());
+  const made = await rewriteMembers({ ...flags, onProgress, guard: orNothing }).finally(() => progress.end());
   if (json) {
     await printLine(JSON.stringify(made));
     return EXIT.ok;

@@ -46,7 +46,7 @@ async function page(flags: PageFlags): Promise<number> {
   const { signal, requested, request } = listenForShutdown();
   onReaderGone(() => request('nobody reads its output'));
   const { withConnection } = await import('../connect/connection.ts');
-  const { lookAt } = await import('../members/present.ts');
+  const { lookAt } = await import('../../admin/cluster/present.ts');
   const { servePage } = await import('../page/server.ts');
   return await withConnection(flags, async (connection) => {
     const { prefix, inboxPrefix } = flags;

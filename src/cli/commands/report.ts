@@ -3,13 +3,15 @@ import { stat } from 'node:fs/promises';
 import { arch, availableParallelism, freemem, release, totalmem, type } from 'node:os';
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
+import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import { byteLines } from '../../admin/files/byte-lines.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { VERSION } from '../../version.ts';
-import { byteLines } from '../byte-lines.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
-import { addServiceFlags, type ServiceFlags, STATUS_TIMEOUT_MS } from '../options.ts';
+import { orNothing } from '../interruption.ts';
+import { addServiceFlags, type ServiceFlags } from '../options.ts';
 import { say } from '../output.ts';
-import { answersOf, reportOf } from '../status/report.ts';
+import { reportOf } from '../status/report.ts';
 
 const MORE = `
 The file has the versions of stele, Node, NATS and the system, the output of stele status, and the
@@ -42,9 +44,9 @@ export function addReportCommand(program: Command): void {
 }
 
 async function report(file: string, flags: ReportFlags): Promise<number> {
-  const { writeWhole } = await import('../whole-file.ts');
+  const { writeWhole } = await import('../../admin/files/whole-file.ts');
   const text = `${JSON.stringify(await collect(flags), undefined, 2)}\n`;
-  await writeWhole(file, (handle) => handle.writeFile(text));
+  await writeWhole(file, (handle) => handle.writeFile(text), orNothing);
   say(`Wrote ${file}. It has no values and no names of registers. Check it before you send it.`);
   return EXIT.ok;
 }
@@ -115,7 +117,7 @@ interface ReportFlags extends ServiceFlags {
 async function collect(flags: ReportFlags): Promise<object> {
   const { factsOf } = await import('../../store/verify.ts');
   const { connectClient } = await import('../connect/connection.ts');
-  const { gatherStatus } = await import('../status/gather.ts');
+  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
   const { data, log, prefix } = flags;
   const ofMembers = async (connection: NatsConnection) => {
     const members = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);

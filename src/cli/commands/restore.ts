@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
+import type { Summary } from '../../admin/backup/backup-file.ts';
+import { savedIn } from '../../admin/recovery/saved-registers.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import type { Pulled } from '../../formats/journal.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { isRetirementEntry } from '../../protocol/register.ts';
 import type { SavedRegister } from '../../store/restored-registers.ts';
-import type { Summary } from '../backup/backup-file.ts';
-import { savedIn } from '../backup/saved-registers.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { checked } from '../options.ts';
@@ -61,9 +61,9 @@ export function addRestoreCommand(program: Command): void {
 
 async function restore(files: readonly string[], flags: RestoreFlags): Promise<number> {
   const { id, members, data, json } = flags;
-  const { readBackup, statesIn, summaryOf } = await import('../backup/backup-file.ts');
+  const { readBackup, statesIn, summaryOf } = await import('../../admin/backup/backup-file.ts');
   const { restoreStores } = await import('../../store/restore.ts');
-  const { nameOfNewCluster } = await import('../members/new-cluster.ts');
+  const { nameOfNewCluster } = await import('../../admin/recovery/new-cluster.ts');
   // Check all files first, so that a damaged one is found before anything is created.
   const summaries: Summary[] = [];
   const entries: SavedRegister[] = [];

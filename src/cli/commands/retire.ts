@@ -82,7 +82,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const rule = checkedRule(name, mark);
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
-  const { NOT_ERASABLE, isNotErasable } = await import('../stream/erasure.ts');
+  const { NOT_ERASABLE, isNotErasable } = await import('../../admin/stream/erasure.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(

@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
+import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithRetiredName, Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, checked, type ServiceFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
+import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { describeOverview, overviewOf } from '../retirement/overview.ts';
-import { answersOf } from '../status/report.ts';
 
 const MORE = `
 The first table has the rules of \`stele retire\`, and the second the stores. With a name, both are
@@ -56,10 +56,10 @@ export function addRetiredCommand(program: Command): void {
 
 async function retired(name: string | undefined, flags: RetiredFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
-  const { memberSource } = await import('../journal/pull.ts');
-  const { takeRules } = await import('../journal/entries.ts');
+  const { memberSource } = await import('../../admin/journal/pull.ts');
+  const { takeRules } = await import('../../admin/journal/entries.ts');
   const { listRules, withEarlierMoves } = await import('../retirement/rule-list.ts');
-  const { streamProgressOf } = await import('../stream/erasure.ts');
+  const { streamProgressOf } = await import('../../admin/stream/erasure.ts');
   return await withConnection(flags, async (connection) => {
     const before = await statusesOf(connection, flags);
     const entriesOf = ({ retirement }: ServiceStatus) => retirement?.entries ?? 0;
@@ -84,7 +84,7 @@ async function retired(name: string | undefined, flags: RetiredFlags): Promise<n
 /** @throws BadInputError if NATS distributes the prefix over groups, and the errors of `answersOf`. */
 async function statusesOf(connection: NatsConnection, flags: RetiredFlags): Promise<readonly ServiceStatus[]> {
   const { prefix, inboxPrefix, timeout } = flags;
-  const { gatherStatus } = await import('../status/gather.ts');
+  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
   const { groupsBehind } = await import('../status/groups.ts');
   const answers = await gatherStatus(connection, timeout, { inboxPrefix, prefixes: [prefix] });
   const groups = answers.some((answer) => answer.prefix === prefix) ? [] : await groupsBehind(connection, flags);

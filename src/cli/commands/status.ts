@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import type { NatsConnection } from 'nats';
+import { answersOf, STATUS_TIMEOUT_MS, silence } from '../../admin/cluster/answers.ts';
+import type { MemberAnswer } from '../../admin/cluster/gather.ts';
 import { UnavailableError } from '../../contract/errors.ts';
 import { counted } from '../../contract/mark-words.ts';
 import { problemWithPrefix } from '../../contract/names.ts';
@@ -9,11 +11,10 @@ import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, type NatsFlags, STATUS_TIMEOUT_MS, timeoutOption } from '../options.ts';
+import { addServiceFlags, checked, type NatsFlags, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
-import type { MemberAnswer } from '../status/gather.ts';
 import { regionLines } from '../status/regions.ts';
-import { answersOf, type ClusterReport, reportOf, silence } from '../status/report.ts';
+import { type ClusterReport, reportOf } from '../status/report.ts';
 import { columnsOf } from '../status/table.ts';
 
 const COLUMNS = ['member', 'state', 'incarnation', 'registers', 'lag', 'pending', 'version', 'note'] as const;
@@ -113,7 +114,7 @@ async function status(flags: StatusFlags): Promise<number> {
 
 async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise<number> {
   const { prefix, cluster, timeout, json, inboxPrefix } = flags;
-  const { gatherStatus, silentOf } = await import('../status/gather.ts');
+  const { gatherStatus, silentOf } = await import('../../admin/cluster/gather.ts');
   const answers = await gatherStatus(connection, timeout, { inboxPrefix, prefixes: prefix });
   const prefixes = prefix === UNGIVEN ? prefixesAmong(answers, cluster) : prefix;
   const silent = silentOf(prefixes, answers);

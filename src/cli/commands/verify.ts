@@ -49,7 +49,7 @@ async function verifiedStore(path: string) {
 }
 
 async function verifiedBackup(path: string) {
-  const { summaryOf } = await import('../backup/backup-file.ts');
+  const { summaryOf } = await import('../../admin/backup/backup-file.ts');
   const summary = await summaryOf(path);
   return { ...summary, what: `a backup with ${summary.states} states of registers` };
 }

@@ -11,8 +11,8 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from 'nats';
+import { systemReason } from '../../admin/files/system-reason.ts';
 import { BadInputError } from '../../contract/errors.ts';
-import { systemReason } from '../failure.ts';
 import type { NatsFlags } from '../options.ts';
 import { NotReadyError } from '../patience.ts';
 import { isSameLogin, type Login, parseServers, type Server } from './servers.ts';

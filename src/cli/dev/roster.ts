@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
+import { makeLearner } from '../../admin/change/learner.ts';
+import { lookAt, type Present } from '../../admin/cluster/present.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import type { Action, MemberStage } from '../../formats/recording.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { connectClient } from '../connect/connection.ts';
 import { sentenceOf } from '../failure.ts';
-import { makeLearner } from '../members/learner.ts';
-import { lookAt, type Present } from '../members/present.ts';
 import { say } from '../output.ts';
 import type { Network } from './network.ts';
 import { steleCommand } from './own-command.ts';

@@ -1,11 +1,12 @@
+import { isObserver } from '../../admin/cluster/answers.ts';
+import type { StreamProgress } from '../../admin/stream/erasure.ts';
 import { counted, showKeep, showTime } from '../../contract/mark-words.ts';
 import { runbookOf } from '../../contract/runbook.ts';
 import type { RetirementStatus, ServiceStatus } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
-import { isObserver, reportOf } from '../status/report.ts';
+import { reportOf } from '../status/report.ts';
 import { columnsOf, showDuration } from '../status/table.ts';
-import type { StreamProgress } from '../stream/erasure.ts';
 import type { ListedRule, RuleList } from './rule-list.ts';
 import { showMade } from './words.ts';
 

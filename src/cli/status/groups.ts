@@ -1,8 +1,9 @@
 import type { NatsConnection } from 'nats';
+import { STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import { gatherStatus } from '../../admin/cluster/gather.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { type ServiceFlags, STATUS_TIMEOUT_MS } from '../options.ts';
-import { gatherStatus } from './gather.ts';
+import type { ServiceFlags } from '../options.ts';
 
 /*
  * Groups exist only in the subject mappings of NATS (docs/SCALE.md), which no client can read. But they show in one

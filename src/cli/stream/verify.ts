@@ -1,9 +1,10 @@
 import type { MsgRequest, StoredMsg } from 'nats';
+import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
 import { BadInputError, RetiredError } from '../../contract/errors.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
 import { walk } from '../../stream/walk.ts';
 import { EXIT } from '../failure.ts';
-import { compareJournals, NAMES_SHOWN } from './compare.ts';
+import { say } from '../output.ts';
 import { apiErrorOf, type CommandResult, requireStream, type StreamContext } from './context.ts';
 
 const MESSAGE_NOT_FOUND = 10_037;
@@ -39,7 +40,7 @@ export async function verify(context: StreamContext): Promise<CommandResult> {
 /** Makes the members publish the decisions that the stream lacks. */
 export async function repair(context: StreamContext): Promise<CommandResult> {
   await requireStream(context);
-  const { journals } = await compareJournals({ ...context, repairs: true });
+  const { journals } = await compareJournals({ ...context, repairs: true, tell: say });
   const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);
   return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
 }

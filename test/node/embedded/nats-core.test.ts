@@ -1,7 +1,7 @@
 import { type ConnectionOptions, connect } from '@nats-io/transport-node';
 import { headers, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
-import { makeLearner } from '../../../src/cli/members/learner.ts';
+import { makeLearner } from '../../../src/admin/change/learner.ts';
 import { createRegisters } from '../../../src/index.ts';
 import { temporaryDirectory } from '../../cli/support.ts';
 import { Embedding, troublesIn } from '../../support/embedding.ts';

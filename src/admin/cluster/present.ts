@@ -1,0 +1,92 @@
+import type { NatsConnection } from 'nats';
+import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
+import type { MemberState } from '../../events.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { answersOf, isObserver, STATUS_TIMEOUT_MS } from './answers.ts';
+import { gatherStatus } from './gather.ts';
+
+export interface Where {
+  readonly prefix: string;
+  readonly inboxPrefix?: string | undefined;
+}
+
+/** A member of the latest epoch. */
+export interface Voter {
+  readonly member: MemberId;
+  /** The store that votes for it. Null if it did not answer. */
+  readonly storeId: string | null;
+  /** `moving` while it changes from an earlier epoch. */
+  readonly state: MemberState | 'moving' | 'down';
+  readonly takesWrites: boolean;
+  readonly registers: number | null;
+  /** See `MemberStatus`. */
+  readonly behindMs: number | null;
+  /** See `MemberStatus`. */
+  readonly savingMs: number | null;
+}
+
+/** A store without a vote that copies the registers of the members. */
+export interface PresentLearner extends Replica {
+  /** Whether it answers reads. An observer does, and can never vote. */
+  readonly observes: boolean;
+  readonly registers: number;
+  /** See `MemberStatus`. */
+  readonly behindMs: number | null;
+}
+
+/** The voters of a cluster, and its learners. `--json` prints this object. */
+export interface Present {
+  readonly cluster: string;
+  readonly epoch: number;
+  /** The home first. */
+  readonly members: readonly Voter[];
+  readonly learners: readonly PresentLearner[];
+}
+
+/**
+ * Asks the members of a cluster for the voters of the latest epoch.
+ * @param learner a member whose learner must answer too. Without it, a slow learner may be missing.
+ * @throws UnavailableError if no member answers.
+ */
+export async function lookAt(
+  connection: NatsConnection,
+  { prefix, inboxPrefix }: Where,
+  learner?: MemberId,
+): Promise<Present> {
+  const learns = ({ member, epoch }: ServiceStatus) => epoch === NO_EPOCH && member === learner;
+  const isEnough = (all: readonly ServiceStatus[]) => learner === undefined || all.some(learns);
+  const all = answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+  // Of two processes under one id, only the member can serve: the other is still waiting to be refused.
+  const answers = all.toSorted((a, b) => Number(b.state === 'serving') - Number(a.state === 'serving'));
+  const epoch = Math.max(...answers.map((answer) => answer.epoch));
+  const [latest] = answers.filter((answer) => answer.epoch === epoch);
+  const learners = answers.filter((answer) => answer.epoch === NO_EPOCH);
+  return {
+    cluster: latest?.cluster ?? '',
+    epoch,
+    members: (latest?.members ?? []).map((member) => voterOf(member, epoch, answers)),
+    learners: learners.map((answer) => {
+      const { member, storeId, registers, peers } = answer;
+      // A learner of an earlier release reports 0 when it hears nobody.
+      const behindMs = peers.some(({ up }) => up) ? answer.behindMs : null;
+      return { member, storeId, observes: isObserver(answer), registers, behindMs };
+    }),
+  };
+}
+
+function voterOf(member: MemberId, epoch: number, answers: readonly ServiceStatus[]): Voter {
+  const own = answers.filter((answer) => answer.member === member);
+  const answer = own.find((one) => one.epoch === epoch);
+  if (answer === undefined) {
+    const state = own.length > 0 ? 'moving' : 'down';
+    return { member, storeId: null, state, takesWrites: false, registers: null, behindMs: null, savingMs: null };
+  }
+  const { storeId, state, takesWrites, registers, behindMs, savingMs = null } = answer;
+  return { member, storeId, state, takesWrites, registers, behindMs, savingMs };
+}
+
+/** Returns whether a member reports that its disk hangs. */
+export function hasSilentDisk({ savingMs }: Voter): boolean {
+  return savingMs !== null && savingMs >= DISK_SILENT_MS;
+}

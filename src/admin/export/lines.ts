@@ -1,0 +1,81 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { BadInputError } from '../../contract/errors.ts';
+import { parseJsonBytes } from '../../contract/json-bytes.ts';
+import { beginning, byteLines, COMPRESSED } from '../files/byte-lines.ts';
+import { systemReason } from '../files/system-reason.ts';
+import { type ExportedRegister, LINE_BYTES_MAX, type Line, parseLine } from './parse-line.ts';
+
+/** The first bytes of other kinds of files, in hex, and what to do with them. */
+const KINDS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^(?:fffe|feff|..00|00)/,
+    'is in UTF-16, as > of Windows PowerShell writes it. Save it as UTF-8 (iconv -f UTF-16 -t UTF-8), or export with --to.',
+  ],
+  [COMPRESSED, 'is compressed. Unpack it first.'],
+  [beginning('stele backup '), 'is a backup of a member. `stele restore` makes a cluster out of it.'],
+  [beginning('SQLite format 3'), 'is a database. `stele export` prints the registers of a running cluster.'],
+];
+
+/** Describes a file that is not lines of text, and what to do. Returns undefined if its beginning does not show it. */
+function foreignKindOf(begin: Buffer): string | undefined {
+  const bytes = begin.toString('hex', 0, 16);
+  return KINDS.find(([pattern]) => pattern.test(bytes))?.[1];
+}
+
+/** Formats a register as a line of JSON, from which `parseLine` returns the same bytes. */
+export function formatLine({ name, bytes, opId }: ExportedRegister): string {
+  const value = plainJson(bytes);
+  const held = value === undefined ? `"base64":"${Buffer.from(bytes).toString('base64')}"` : `"value":${value}`;
+  return `{"register":${JSON.stringify(name)},${held},"opId":${JSON.stringify(opId)}}\n`;
+}
+
+/** Returns whether the file can be read only once, like a pipe: `stele import <(stele export)`. */
+export async function isReadOnce(file: string): Promise<boolean> {
+  return file === '-' || (await stat(file).catch(() => undefined))?.isFile() === false;
+}
+
+/**
+ * Reads the registers and rules in a file; `-` is standard input.
+ * @param meaning the consequence of a refusal, as a sentence.
+ * @param bytes the bytes to read. The whole file by default.
+ * @throws BadInputError for the first line that is not a register.
+ */
+export async function* readLines(
+  file: string,
+  meaning: string,
+  bytes = Number.POSITIVE_INFINITY,
+): AsyncGenerator<Line> {
+  if (bytes === 0) return;
+  const input = file === '-' ? process.stdin : createReadStream(file, { end: bytes - 1 });
+  const name = file === '-' ? 'standard input' : file;
+  let number = 0;
+  try {
+    for await (const line of byteLines(input, LINE_BYTES_MAX)) {
+      number += 1;
+      const kind = number === 1 ? foreignKindOf(line) : undefined;
+      if (kind !== undefined) throw new BadInputError(`${name} ${kind} ${meaning}`);
+      const parsed = parseLine(line);
+      if (typeof parsed === 'string')
+        throw new BadInputError(`Line ${number} of ${name} is not a register: ${parsed} ${meaning}`);
+      if (parsed !== undefined) yield parsed;
+    }
+  } catch (error) {
+    throw readFailure(name, error);
+  }
+}
+
+function readFailure(name: string, error: unknown): unknown {
+  const reason = systemReason(error);
+  return reason === undefined ? error : new BadInputError(`${name} cannot be read: ${reason}.`, error);
+}
+
+/** Returns the JSON in bytes as JavaScript formats it. */
+function plainJson(bytes: Uint8Array): string | undefined {
+  const json = parseJsonBytes(bytes);
+  try {
+    return json !== undefined && JSON.stringify(json.value) === json.text ? json.text : undefined;
+  } catch {
+    return undefined; // It is nested too deeply for that.
+  }
+}

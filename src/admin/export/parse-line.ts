@@ -1,0 +1,112 @@
+import { firstNotAllowed } from '../../contract/characters.ts';
+import { assertNoMisspelt, isKnownField, shownField } from '../../contract/entry-fields.ts';
+import { bytesOfBase64, parseJsonBytes } from '../../contract/json-bytes.ts';
+import { memberSlices } from '../../contract/json-slices.ts';
+import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
+import { parseRetirement, problemWithRepeats, type Retirement } from '../../contract/retirement.ts';
+import { asError } from '../../contract/thrown.ts';
+import { firstForeignByte } from '../files/byte-lines.ts';
+import { faultInJson } from './json-fault.ts';
+
+/** A register in a line of an export. */
+export interface ExportedRegister {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  /** The operation that wrote it. Undefined if a line that was written by hand has none. */
+  readonly opId: string | undefined;
+}
+
+/** A line of an export. */
+export type Line = ExportedRegister | Retirement;
+
+export function isRule(line: Line): line is Retirement {
+  return 'kind' in line;
+}
+
+/** The longest line: the largest value of NATS as base64, and its name. */
+export const LINE_BYTES_MAX = 100_000_000;
+/**
+ * The invisible character with which Windows marks a file as UTF-8. It can also be in the middle, if files were
+ * joined.
+ */
+const MARK = Buffer.from('\ufeff');
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const NO_NAME = 'it needs a field "register" with the name, such as "orders.17".';
+const LIST = "it begins a list. `jq -c '.[]'` makes a line of each of its registers.";
+
+/**
+ * Parses a line as the service parses the entry of a write: the value is the exact text of the field "value".
+ * @returns a description of the problem if the line is neither a register nor a rule. Undefined for an empty line.
+ */
+export function parseLine(line: Buffer): Line | string | undefined {
+  if (line.length > LINE_BYTES_MAX) return `it is longer than ${LINE_BYTES_MAX} bytes, the limit for a register.`;
+  const bytes = line.subarray(0, MARK.length).equals(MARK) ? line.subarray(MARK.length) : line;
+  const json = parseJsonBytes(bytes);
+  if (json === undefined) return problemWithText(bytes);
+  if (Array.isArray(json.value)) return LIST;
+  if (typeof json.value !== 'object' || json.value === null) return NO_NAME;
+  let repeated: string | undefined;
+  const [valueText] = memberSlices(json.text, 'value', (_, field) => {
+    if (isKnownField(field)) repeated = field;
+  });
+  if (repeated !== undefined) return `it has the field ${shownField(repeated)} more than once. Delete one.`;
+  const fields = json.value as Fields;
+  if ('retire' in fields && !('register' in fields)) return ruleOf(fields, json.text);
+  return problemWithSpelling(fields) ?? registerOf(fields, valueText);
+}
+
+function ruleOf({ retire: name, ...mark }: Fields, text: string): Retirement | string {
+  const rule = problemWithRepeats(text) ?? parseRetirement(name, mark);
+  return typeof rule === 'string' ? `it has the field "retire", but is no rule either. ${rule}` : rule;
+}
+
+function problemWithSpelling(fields: Fields): string | undefined {
+  try {
+    assertNoMisspelt(fields, 'write');
+    return undefined;
+  } catch (error) {
+    return asError(error).message.replace(/^The entry/, 'it');
+  }
+}
+
+function problemWithText(bytes: Buffer): string | undefined {
+  const foreign = firstForeignByte(bytes);
+  if (foreign !== undefined) {
+    return `it has ${foreign}, which is not UTF-8. Save the file as UTF-8, one from Windows by iconv -f WINDOWS-1252 -t UTF-8.`;
+  }
+  const text = bytes.toString();
+  if (text.trim() === '') return undefined;
+  return text.trimStart().startsWith('[') ? LIST : faultInJson(text);
+}
+
+function registerOf(
+  { register: name, opId, base64 }: Fields,
+  valueText: string | undefined,
+): ExportedRegister | string {
+  if (name === undefined) return NO_NAME;
+  // Many languages write null for an absent field.
+  const problem = problemWithName(name) ?? (opId === undefined || opId === null ? undefined : problemWithId(opId));
+  const bytes = problem ?? bytesIn(valueText, base64 ?? undefined);
+  return typeof bytes === 'string' ? bytes : { name: String(name), bytes, opId: (opId as string | null) ?? undefined };
+}
+
+/** Returns the bytes of the value in a line, or a description of the problem. */
+function bytesIn(valueText: string | undefined, base64: unknown): Uint8Array | string {
+  if (base64 === undefined) {
+    return valueText === undefined
+      ? 'it needs a field "value" with any JSON, or "base64" with bytes.'
+      : Buffer.from(valueText);
+  }
+  // Beside a "base64", null stands for an absent value.
+  if (valueText !== undefined && valueText !== 'null') return 'it has both "value" and "base64". Delete one.';
+  if (typeof base64 !== 'string') return 'its "base64" is not a string. Put it in double quotes.';
+  const wrong = firstNotAllowed(base64, /[A-Za-z0-9+/=]/);
+  const because = wrong === undefined ? '' : `, because it has ${wrong}`;
+  return bytesOfBase64(base64) ?? `its "base64" is not base64${because}: it takes A-Z a-z 0-9 + /, and = at the end.`;
+}
+
+function problemWithId(opId: unknown): string | undefined {
+  return problemWithOpId(opId) ?? problemWithBlanksAround(String(opId));
+}

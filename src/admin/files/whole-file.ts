@@ -1,0 +1,105 @@
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { type FileHandle, link, open, readdir, rename, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { BadInputError } from '../../contract/errors.ts';
+import { exists, sync } from '../../store/files.ts';
+import { type JobLock, lockForJob } from '../../store/lock/job-lock.ts';
+import { hasNoLinks } from '../../store/publish.ts';
+import type { Guard } from '../../store/restore.ts';
+import { isErrno } from '../../store/sqlite/codes.ts';
+import { diskFailure } from './disk-failure.ts';
+import { systemReason } from './system-reason.ts';
+
+/** The end of the name of an unfinished file, with the id of its process. Earlier releases left the id out. */
+const DRAFT = /^\.(?:(\d+)_)?[0-9a-f]{8}\.part$/;
+
+/**
+ * Writes a new file, readable by its owner only. It has another name until it is complete and on disk, and is deleted
+ * after a failure.
+ * @param guard deletes it after a signal too.
+ * @throws BadInputError if the file already exists, another command is writing it, or it cannot be created.
+ * @throws StoreFailedError if the disk is full, or fails.
+ */
+export async function writeWhole<Result>(
+  path: string,
+  write: (file: FileHandle) => Promise<Result>,
+  guard: Guard = (_, work) => work(),
+): Promise<Result> {
+  if (await exists(path)) throw taken(path);
+  await removeDrafts(path);
+  const draft = `${path}.${process.pid}_${randomBytes(4).toString('hex')}.part`;
+  const discard = () => rmSync(draft, { force: true });
+  return await guard(discard, async () => {
+    let lock: JobLock | undefined;
+    try {
+      const file = await open(draft, 'wx', 0o600).catch((error: unknown) => {
+        throw new BadInputError(`${path} cannot be created: ${systemReason(error)}. Choose another path.`, error);
+      });
+      // If a command that starts at the same moment takes the draft for an abandoned one, `giveName` says so.
+      lock = await lockForJob(draft).catch(() => undefined);
+      const result = await written(file, write).finally(() => file.close());
+      await giveName(draft, path);
+      return result;
+    } catch (error) {
+      throw diskFailure(path, error, 'The incomplete file was deleted.');
+    } finally {
+      discard();
+      await lock?.release();
+    }
+  });
+}
+
+async function written<Result>(file: FileHandle, write: (file: FileHandle) => Promise<Result>): Promise<Result> {
+  const result = await write(file);
+  await sync(file);
+  return result;
+}
+
+/**
+ * Deletes the files of killed commands.
+ * @throws BadInputError if the command of one is still running.
+ */
+async function removeDrafts(path: string): Promise<void> {
+  const [directory, name] = [dirname(path), basename(path)];
+  for (const one of await readdir(directory).catch(() => [])) {
+    const found = one.startsWith(name) ? DRAFT.exec(one.slice(name.length)) : null;
+    if (found === null) continue;
+    const draft = join(directory, one);
+    // A draft that cannot be opened is gone, or belongs to another user.
+    const lock = await lockForJob(draft).catch(() => null);
+    if (lock === null) continue;
+    if (lock === undefined) {
+      throw new BadInputError(
+        `Another stele command (process ${found[1] ?? 'unknown'}) is writing ${path}, as ${draft} until it is complete. Nothing was changed. Wait for it, or choose another name.`,
+      );
+    }
+    await rm(draft, { force: true }).finally(() => lock.release());
+  }
+}
+
+/**
+ * Renames a finished file to its final name. Unlike a rename, a link replaces no file, but some file systems have
+ * none.
+ * @throws BadInputError if such a file exists by now, or the draft does not.
+ */
+export async function giveName(draft: string, path: string): Promise<void> {
+  try {
+    await link(draft, path);
+  } catch (error) {
+    if (isErrno(error) && error.code === 'EEXIST') throw taken(path);
+    if (isErrno(error) && error.code === 'ENOENT') {
+      throw new BadInputError(
+        `The unfinished file ${draft} was deleted, probably by another stele command that is writing ${path}. This one created nothing. Wait for the other, or choose another name.`,
+        error,
+      );
+    }
+    if (!hasNoLinks(error)) throw error;
+    if (await exists(path)) throw taken(path);
+    await rename(draft, path);
+  }
+}
+
+function taken(path: string): BadInputError {
+  return new BadInputError(`The file ${path} already exists and was left unchanged. Choose another name.`);
+}

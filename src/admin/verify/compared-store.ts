@@ -1,0 +1,91 @@
+import { UnavailableError } from '../../contract/errors.ts';
+import type { Retirements } from '../../contract/retirement.ts';
+import { heldAt } from '../../follow/source.ts';
+import { JOURNAL_END, JOURNAL_START } from '../../formats/journal.ts';
+import { digestOf } from '../../formats/page-digest.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import { type Held, NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { withRules } from '../journal/entries.ts';
+import type { MemberSource } from '../journal/pull.ts';
+import { Tally } from './tally.ts';
+
+/**
+ * The store of a member or an observer, as a comparison asks it. It drops out at its first failure: from then on, every
+ * question returns undefined.
+ */
+export class ComparedStore {
+  readonly member: MemberId;
+  readonly observes: boolean;
+  /** The decisions of other stores that it does not hold. */
+  readonly lacking = new Tally<null>();
+  /** Why it has dropped out. */
+  problem: string | undefined;
+  /** Its last commit, and its number of registers, when the comparison began. */
+  end = { commit: 0, registers: 0 };
+  readonly #source: MemberSource;
+  #after = JOURNAL_START;
+
+  /** @param epoch the epoch in which the store votes; `NO_EPOCH` for an observer. */
+  constructor({ member, storeId }: Replica, epoch: number, source: MemberSource) {
+    this.member = member;
+    this.observes = epoch === NO_EPOCH;
+    this.#source = async (pull) => {
+      const page = await source(pull);
+      // Votes of two epochs cannot be counted together, and a new member would not be compared.
+      if (page.sender.epoch !== epoch) this.#dropOut('the members changed meanwhile');
+      if (page.sender.storeId !== storeId) this.#dropOut('another store answers under its id');
+      return page;
+    };
+  }
+
+  async findEnd(): Promise<void> {
+    const page = await this.#ask(() => this.#source({ type: 'pull', after: JOURNAL_END, withProposals: false }));
+    if (page !== undefined) this.end = { commit: page.sender.commits, registers: page.end?.registers ?? 0 };
+  }
+
+  /** The part of its journal that is read, from 0 to 1. */
+  get share(): number {
+    return this.#after.commit < this.end.commit ? this.#after.commit / this.end.commit : 1;
+  }
+
+  /** Returns the names in the next page of its journal. Undefined once it is read up to `end`. */
+  async nextNames(): Promise<string[] | undefined> {
+    if (this.share === 1) return undefined;
+    const page = await this.#ask(() => this.#source({ type: 'pull', after: this.#after, withProposals: false }));
+    this.#after = page?.next ?? JOURNAL_END;
+    return page?.registers.map(({ name }) => name);
+  }
+
+  /** Returns the digest of some registers. Null if they exceed a page, so that it would not cover all of them. */
+  digestOf(names: readonly string[]): Promise<string | null | undefined> {
+    return this.#ask(async () => {
+      const pull = { type: 'pull', after: JOURNAL_END, names, withProposals: true, wantsDigest: true } as const;
+      const { registers, next, end, digest } = await this.#source(pull);
+      // Only a member that overlooks the names uses the position.
+      if (end !== undefined) this.#dropOut('it runs a release before 0.1.3. Upgrade it');
+      // Members before 0.2.2 send the proposals instead of a digest.
+      return next.skip < names.length ? null : (digest ?? (await digestOf(registers)));
+    });
+  }
+
+  /** Returns the states of some registers, and adds the rules of retirement of this store to `rules`. */
+  statesOf(names: readonly string[], rules: Retirements): Promise<ReadonlyMap<string, Held> | undefined> {
+    return this.#ask(() => heldAt(withRules(this.#source, rules), names));
+  }
+
+  #dropOut(problem: string): never {
+    this.problem ??= problem;
+    throw new UnavailableError(problem);
+  }
+
+  async #ask<Result>(question: () => Promise<Result>): Promise<Result | undefined> {
+    if (this.problem !== undefined) return undefined;
+    try {
+      return await question();
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      this.problem ??= 'it did not send its journal: it is down, too slow for --timeout, or needs an upgrade';
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,108 @@
+/*
+ * Compares stores without a set of all names. Every vote and decision is in the journal of its store, so all journals
+ * are read once, side by side. The names in a page form a range, and every store is asked for its digest of that range.
+ * Only if the digests differ are the proposals fetched, and judged one register at a time.
+ *
+ * Stores save registers in nearly the same order. So a range is in a few blocks at each of them, and most names were
+ * just compared when they come up in another journal. Those are skipped. If the orders differ, they are compared again.
+ * A store has one request at a time, and serves it as it serves a backup.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Retirements } from '../../contract/retirement.ts';
+import { sha256 } from '../../formats/page-digest.ts';
+import type { ComparedStore } from './compared-store.ts';
+import { RecentlySeen } from './recently-seen.ts';
+import { Tally } from './tally.ts';
+import { type Answer, type Finding, type Version, verdictOn } from './verdict.ts';
+
+/** The time for a write in flight to reach all members. A slower one is reported as undecided, or as lacking. */
+const SETTLE_MS = 1_000;
+/** The number of hexadecimal digits that are shown of the digest of a value. */
+const SHOWN_DIGITS = 12;
+
+/** A proposal without its value, which is a user's data. */
+export interface ShownVersion extends Omit<Version, 'proposal'> {
+  readonly opId: string;
+  readonly bytes: number;
+  /** The beginning of the SHA-256 of the value. */
+  readonly sha256: string;
+}
+
+export interface ShownRegister {
+  readonly name: string;
+  readonly versions: readonly ShownVersion[];
+}
+
+interface Range {
+  readonly names: readonly string[];
+  /** The time from which no write of these registers is in flight. */
+  readonly settledMs: number;
+}
+
+export class Comparison {
+  readonly found: Readonly<Record<Finding, Tally<ShownRegister>>> = {
+    differences: new Tally(),
+    contradicted: new Tally(),
+    undecided: new Tally(),
+  };
+  readonly #stores: readonly ComparedStore[];
+  readonly #voters: number;
+  readonly #rules = new Retirements();
+  readonly #seen = new RecentlySeen();
+
+  /** @param voters the number of members in the epoch, including those that are down. */
+  constructor(stores: readonly ComparedStore[], voters: number) {
+    this.#stores = stores;
+    this.#voters = voters;
+  }
+
+  /**
+   * Compares every register that a store holds now. Later writes do not prolong it.
+   * @param onProgress receives the completed part, from 0 to 1.
+   */
+  async run(onProgress: (share: number) => void): Promise<void> {
+    await Promise.all(this.#stores.map((store) => store.findEnd()));
+    const beganMs = performance.now();
+    let ranges: readonly Range[] = [];
+    do {
+      // Every store reads past the ranges first, and so has their blocks in memory. Loading them by name instead would
+      // read one block at a time, each behind a commit.
+      const next = await Promise.all(this.#stores.map((store) => this.#nextRange(store, beganMs)));
+      for (const range of ranges) await this.#compare(range);
+      ranges = next.flatMap((range) => range ?? []);
+      onProgress(this.#stores.reduce((sum, { share }) => sum + share, 0) / this.#stores.length);
+    } while (ranges.length > 0);
+  }
+
+  /** Reads a journal up to the next page with names that were not just seen. Returns undefined at its end. */
+  async #nextRange(store: ComparedStore, beganMs: number): Promise<Range | undefined> {
+    for (let page = await store.nextNames(); page !== undefined; page = await store.nextNames()) {
+      const names = this.#seen.add(page);
+      // The last page can include writes that began after the comparison did.
+      if (names.length > 0) return { names, settledMs: (store.share < 1 ? beganMs : performance.now()) + SETTLE_MS };
+    }
+    return undefined;
+  }
+
+  async #compare({ names, settledMs }: Range): Promise<void> {
+    const digests = new Set(await Promise.all(this.#stores.map((store) => store.digestOf(names))));
+    digests.delete(undefined);
+    if (digests.size <= 1 && !digests.has(null)) return;
+    await sleep(Math.max(0, settledMs - performance.now()));
+    const states = await Promise.all(this.#stores.map((store) => store.statesOf(names, this.#rules)));
+    // Members apply a rule at different moments, so only some of them may still hold the registers that it covers.
+    for (const name of names.filter((one) => !this.#rules.covers(one))) {
+      const answers = this.#stores.flatMap(({ member, observes }, at): Answer[] =>
+        states[at] === undefined ? [] : [{ member, observes, held: states[at].get(name) }],
+      );
+      const { finding, versions, lacking } = verdictOn(answers, this.#voters);
+      for (const store of this.#stores) if (lacking.includes(store.member)) store.lacking.add(name, null);
+      if (finding) this.found[finding].add(name, { name, versions: await Promise.all(versions.map(shown)) });
+    }
+  }
+}
+
+async function shown({ proposal: { opId, value }, ...version }: Version): Promise<ShownVersion> {
+  return { ...version, opId, bytes: value.length, sha256: (await sha256(value)).slice(0, SHOWN_DIGITS) };
+}

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { requireSense } from '../../src/admin/change/checks.ts';
+import { Readiness } from '../../src/admin/change/readiness.ts';
+import type { Present, PresentLearner, Voter } from '../../src/admin/cluster/present.ts';
+
+const TIMEOUT_MS = 10_000;
+const FAR_BEHIND = { registers: 100, behindMs: null };
+
+function present(voters: readonly Partial<Voter>[], learner?: Partial<PresentLearner>): Present {
+  const complete = { registers: 1_000, behindMs: 0 };
+  const members = voters.map((changed, at): Voter => {
+    const member = `n${at + 1}`;
+    return { member, storeId: member, state: 'serving', takesWrites: false, savingMs: 0, ...complete, ...changed };
+  });
+  const learners = learner ? [{ member: 'n3', storeId: 'new', observes: false, ...complete, ...learner }] : [];
+  return { cluster: 'c', epoch: 0, members, learners };
+}
+
+const withLearner = (registers: number) => present([{}, {}, {}], { registers, behindMs: null });
+
+test('a learner that copies nothing ends the change at the deadline', () => {
+  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  expect(readiness.awaited(withLearner(0), 0)).toBe('n3 has copied 0 % of the registers');
+  expect(() => readiness.awaited(withLearner(0), TIMEOUT_MS)).toThrow(/has 0 of 1000 registers.*Nothing was changed/);
+});
+
+test('a learner that gets closer may take longer than the timeout', () => {
+  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  for (const tenths of [0, 1, 2, 3]) {
+    expect(readiness.awaited(withLearner(100 * tenths), tenths * TIMEOUT_MS)).toContain(`${10 * tenths} %`);
+  }
+  expect(readiness.awaited(present([{}, {}, {}], {}), 4 * TIMEOUT_MS)).toBeUndefined();
+});
+
+test('a learner that copies more slowly than clients write ends the change', () => {
+  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  readiness.awaited(withLearner(0), 0);
+  const later = present([{ registers: 2_000 }, {}, {}], { registers: 500, behindMs: null });
+  expect(() => readiness.awaited(later, TIMEOUT_MS)).toThrow('got no closer in 10 s');
+});
+
+test('a learner that stops answering while the members compare ends the change', () => {
+  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  expect(readiness.awaited(present([{}, FAR_BEHIND, {}], {}), 0)).toContain('n2 compares');
+  expect(() => readiness.awaited(present([{}, {}, {}]), TIMEOUT_MS)).toThrow('no longer answers');
+});
+
+test('a member that is far behind delays only a change that needs it', () => {
+  const lagging = present([{}, {}, FAR_BEHIND]);
+  expect(new Readiness('home', 'n2', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
+  expect(new Readiness('remove', 'n3', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
+  const needed = present([{ state: 'down' }, {}, FAR_BEHIND]);
+  const readiness = new Readiness('home', 'n2', TIMEOUT_MS, 0);
+  expect(readiness.awaited(needed, 0)).toContain('n3 compares');
+  expect(() => readiness.awaited(needed, TIMEOUT_MS)).toThrow(/needs n3.*Nothing was changed/);
+});
+
+test('members that cannot compare with a stuck one remove it at the deadline', () => {
+  const stuck = present([{ behindMs: null }, { behindMs: null }, FAR_BEHIND]);
+  const readiness = new Readiness('remove', 'n3', TIMEOUT_MS, 0);
+  expect(readiness.awaited(stuck, 0)).toContain('compare');
+  expect(readiness.awaited(stuck, TIMEOUT_MS)).toBeUndefined();
+});
+
+test('a replacement is refused while too few of the other members are up', () => {
+  expect(() => requireSense('replace', 'n3', present([{}, { state: 'down' }, {}], {}))).toThrow('Start n2 first');
+});
