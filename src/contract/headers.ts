@@ -1,4 +1,4 @@
-import type { MsgHdrs, ServiceMsg } from 'nats';
+import type { Msg, MsgHdrs } from 'nats';
 import { BadInputError } from './errors.ts';
 
 export const OUTCOME_HEADER = 'Register-Outcome';
@@ -168,8 +168,8 @@ function linesOf(fields: Map<string, string[]>): string {
 }
 
 /** Returns the bytes of a message's headers. Undefined if it has none, or if the library keeps them elsewhere. */
-export function headerBytesOf(message: ServiceMsg): Uint8Array | undefined {
-  const { _msg, _rdata } = (message as Wrapped).msg ?? (message as Inside);
+export function headerBytesOf(message: Msg): Uint8Array | undefined {
+  const { _msg, _rdata } = message as Inside;
   const length = _msg?.hdr;
   if (typeof length !== 'number' || length < 0 || !(_rdata instanceof Uint8Array)) return undefined;
   return _rdata.subarray(0, length);
@@ -179,9 +179,4 @@ export function headerBytesOf(message: ServiceMsg): Uint8Array | undefined {
 interface Inside {
   readonly _msg?: { readonly hdr?: unknown };
   readonly _rdata?: unknown;
-}
-
-/** A service of the package `nats` wraps its messages. */
-interface Wrapped {
-  readonly msg?: Inside;
 }

@@ -27,7 +27,7 @@ const LASTING = '{ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true }';
 
 /**
  * Checks a connection before anything is opened for it. From here on it has the type of `nats` 2, whichever library
- * made it: `nats-libraries/` and `addGuardedService` handle the differences.
+ * made it: `nats-libraries/` handles the differences.
  * @throws BadInputError for a value that is no connection.
  * @throws ConnectionClosedError for a connection that is closed or draining.
  */

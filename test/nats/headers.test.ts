@@ -1,4 +1,4 @@
-import { headers, type MsgHdrs, type ServiceMsg } from 'nats';
+import { headers, type Msg, type MsgHdrs } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { problemWithName } from '../../src/contract/names.ts';
 import type { WriteResult } from '../../src/contract/outcomes.ts';
@@ -65,6 +65,6 @@ describe('the headers of a reply', () => {
 test('an operation id is found by way of the library where the bytes of the headers are not to be seen', () => {
   const head = headers();
   head.set('register-op-id', 'op-1');
-  expect(opIdIn({ headers: head } as ServiceMsg)).toBe('op-1');
-  expect(opIdIn({} as ServiceMsg)).toBeUndefined();
+  expect(opIdIn({ headers: head } as Msg)).toBe('op-1');
+  expect(opIdIn({} as Msg)).toBeUndefined();
 });

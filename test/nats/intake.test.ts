@@ -1,4 +1,4 @@
-import type { ServiceMsg } from 'nats';
+import type { Msg } from 'nats';
 import { expect, test } from 'vitest';
 import { Intake } from '../../src/nats/service/intake.ts';
 
@@ -11,15 +11,15 @@ function world() {
   const failures: unknown[] = [];
   const handler = {
     onFailure: (error: unknown) => void failures.push(error),
-    handle: ({ subject }: ServiceMsg) => {
+    handle: ({ subject }: Msg) => {
       if (subject === 'broken') throw new Error(subject);
       handled.push(subject);
       nowMs += 4;
     },
-    refuse: ({ subject }: ServiceMsg) => void refused.push(subject),
+    refuse: ({ subject }: Msg) => void refused.push(subject),
   };
   const take = (subject: string | number, bytes = 1) =>
-    intake.take(handler, { subject: String(subject), data: { length: bytes } } as ServiceMsg);
+    intake.take(handler, { subject: String(subject), data: { length: bytes } } as Msg);
   const pass = (forMs: number) => {
     nowMs += forMs;
   };

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { connect, headers, Match, type MsgHdrs, type ServiceMsg } from 'nats';
+import { connect, headers, Match, type Msg, type MsgHdrs } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
 import { headerBytesOf, readyHeaders } from '../../src/contract/headers.ts';
 import { startNatsServer } from '../support/nats-server.ts';
@@ -22,11 +22,12 @@ async function startEcho() {
     await connection.close();
     await server.stop();
   });
-  const service = await connection.services.add({ name: 'echo', version: '1.0.0' });
-  const seen: ServiceMsg[] = [];
-  service.addEndpoint('echo', (_error, message) => {
-    seen.push(message);
-    message.respond(message.data, { headers: readyHeaders(LINES) });
+  const seen: Msg[] = [];
+  connection.subscribe('echo', {
+    callback: (_error, message) => {
+      seen.push(message);
+      message.respond(message.data, { headers: readyHeaders(LINES) });
+    },
   });
   return { connection, seen };
 }
@@ -98,9 +99,9 @@ test('a message without headers shows none', async () => {
   expect(seen.map(headerBytesOf)).toEqual([undefined]);
 });
 
-test.each([{}, { msg: {} }, { msg: { _msg: { hdr: '5' }, _rdata: new Uint8Array(9) } }, { msg: { _msg: { hdr: 5 } } }])(
+test.each([{}, { _msg: {} }, { _msg: { hdr: '5' }, _rdata: new Uint8Array(9) }, { _msg: { hdr: 5 } }])(
   'a message that looks otherwise inside shows none: %j',
   (message) => {
-    expect(headerBytesOf(message as unknown as ServiceMsg)).toBeUndefined();
+    expect(headerBytesOf(message as unknown as Msg)).toBeUndefined();
   },
 );

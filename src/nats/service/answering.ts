@@ -1,4 +1,4 @@
-import type { ServiceMsg } from 'nats';
+import type { Msg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import { type Answered, type ReadResult, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { Intake } from './intake.ts';
@@ -19,7 +19,7 @@ export interface AnsweringOptions {
 }
 
 /** Handles a request, and answers it now or later. */
-export type CarryOut = (message: ServiceMsg, answer: SendReply) => void;
+export type CarryOut = (message: Msg, answer: SendReply) => void;
 
 /**
  * Returns a handler that answers each request once, whatever happens. If something throws, the answer is
@@ -30,14 +30,14 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const brokenReply = () => bareReply(ifBroken, undefined);
   // Built once, because a flooded member has no time for more.
   const busyReply = options.refuse(BUSY);
-  const refuse = (message: ServiceMsg, receivedMs: number): void => {
+  const refuse = (message: Msg, receivedMs: number): void => {
     const { headers } = busyReply;
     const reply = headers === undefined ? busyReply : { ...busyReply, headers: copyOf(headers) };
     replies.send(message, reply);
     onAnswered([BUSY], performance.now() - receivedMs);
     underWay.end();
   };
-  const handle = (message: ServiceMsg, receivedMs: number): void => {
+  const handle = (message: Msg, receivedMs: number): void => {
     let isAnswered = false;
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
@@ -54,7 +54,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     }
   };
   const handler = { handle, refuse, onFailure };
-  return (message: ServiceMsg): void => {
+  return (message: Msg): void => {
     underWay.begin();
     intake.take(handler, message);
   };

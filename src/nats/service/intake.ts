@@ -1,4 +1,4 @@
-import type { ServiceMsg } from 'nats';
+import type { Msg } from 'nats';
 import { attempt, type OnFailure } from '../../timing/timers.ts';
 
 /** The time for requests in one turn of the event loop. */
@@ -11,16 +11,16 @@ const WAIT_MAX_MS = 1_000;
 
 /** The two ways to end a request. `receivedMs` is the time at which it arrived, by `performance.now()`. */
 export interface Handler {
-  readonly handle: (message: ServiceMsg, receivedMs: number) => void;
+  readonly handle: (message: Msg, receivedMs: number) => void;
   /** Refuses it without parsing it. */
-  readonly refuse: (message: ServiceMsg, receivedMs: number) => void;
+  readonly refuse: (message: Msg, receivedMs: number) => void;
   /** Receives the errors of both. */
   readonly onFailure: OnFailure;
 }
 
 interface Waiting {
   readonly handler: Handler;
-  readonly message: ServiceMsg;
+  readonly message: Msg;
   readonly receivedMs: number;
 }
 
@@ -43,7 +43,7 @@ export class Intake {
   }
 
   /** Handles a request at once, or after those that wait. */
-  take(handler: Handler, message: ServiceMsg): void {
+  take(handler: Handler, message: Msg): void {
     const receivedMs = this.#now();
     if (!this.#isPaused) this.#spend(handler, message, receivedMs, receivedMs);
     else if (this.#waiting.length - this.#first >= REQUESTS_MAX || this.#bytes >= BYTES_MAX) {
@@ -54,7 +54,7 @@ export class Intake {
     }
   }
 
-  #spend({ handle, refuse, onFailure }: Handler, message: ServiceMsg, receivedMs: number, beganMs: number): void {
+  #spend({ handle, refuse, onFailure }: Handler, message: Msg, receivedMs: number, beganMs: number): void {
     const work = beganMs - receivedMs > WAIT_MAX_MS ? refuse : handle;
     try {
       work(message, receivedMs);

@@ -19,8 +19,8 @@ const BEGINNING_MS = 5_000;
 const START_AGAIN_MS = 2_000;
 
 /**
- * Keeps the service of a member running: it restarts the service whenever NATS ends it. The library ends a
- * service as soon as one of its subscriptions is denied, and a mistake in the permissions of a running
+ * Keeps the service of a member running: it restarts the service whenever NATS ends it. A service
+ * ends as soon as one of its subscriptions is denied, and a mistake in the permissions of a running
  * cluster must not end all of its members.
  */
 export class KeptService {
@@ -118,7 +118,7 @@ export class KeptService {
     this.#lifetime.onEnd(unfollow);
   }
 
-  /** A young service has only just asked for the subscription, and the library ends it by itself. */
+  /** A young service has only just asked for the subscription, and ends by itself. */
   #onDenied(): void {
     const lost = this.#service;
     if (lost === undefined || this.#lifetime.hasEnded || !this.#lasts()) return;

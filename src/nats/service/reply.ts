@@ -1,4 +1,4 @@
-import type { Msg, MsgHdrs, NatsConnection, ServiceMsg } from 'nats';
+import type { Msg, MsgHdrs, NatsConnection } from 'nats';
 import { inAscii } from '../../contract/characters.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import {
@@ -150,10 +150,14 @@ export function resultHeaders(result: WriteResult | ReadResult, problem: Partial
 
 /** Builds headers. Names and ids were checked before, so none of them can contain a line break. */
 export function headersOf({ outcome, decision, code, error }: Heading): MsgHdrs {
-  let lines = decision === undefined ? `${OUTCOME_HEADER}: ${outcome}\r\n` : decisionLines(decision, outcome);
-  if (code !== undefined) lines += `${ERROR_CODE_HEADER}: ${code}\r\n`;
-  if (error !== undefined) lines += `${ERROR_HEADER}: ${oneLine(error)}\r\n`;
-  return readyHeaders(lines);
+  const lines = decision === undefined ? `${OUTCOME_HEADER}: ${outcome}\r\n` : decisionLines(decision, outcome);
+  return readyHeaders(lines + problemLines(code, error));
+}
+
+/** Returns the header lines with which a NATS service reports an error. */
+export function problemLines(code: number | undefined, error: string | undefined): string {
+  const codeLine = code === undefined ? '' : `${ERROR_CODE_HEADER}: ${code}\r\n`;
+  return error === undefined ? codeLine : `${codeLine}${ERROR_HEADER}: ${oneLine(error)}\r\n`;
 }
 
 /** The start of the last `decisionLines`. Most decisions have the same ballot, that of the home's openings. */
@@ -175,7 +179,7 @@ export function decisionLines({ ballot, proposal }: Decision, outcome?: string):
  * the header's name does not matter: if an id were overlooked, the retry would lose to its own first attempt.
  * @throws BadInputError if there are several, or the headers are ill-formed.
  */
-export function opIdIn(message: ServiceMsg): string | undefined {
+export function opIdIn(message: Msg): string | undefined {
   return soleOpId(headerBytesOf(message)) ?? opIdAmong(headersIn(message));
 }
 
@@ -189,7 +193,7 @@ function soleOpId(block: Uint8Array | undefined): string | undefined {
 }
 
 /** Returns the headers of a message. The library parses them on access. */
-function headersIn(message: ServiceMsg): MsgHdrs | undefined {
+function headersIn(message: Msg): MsgHdrs | undefined {
   try {
     return message.headers;
   } catch (error) {

@@ -1,11 +1,11 @@
-import type { ServiceMsg } from 'nats';
+import type { Msg } from 'nats';
 import { BadInputError } from '../../contract/errors.ts';
 import { refused } from '../../contract/outcomes.ts';
 import type { Operations } from './operations.ts';
 import { bareReply, opIdIn, type SendReply, valueReply } from './reply.ts';
 
 /** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
-export function writeBySubject(operations: Operations, name: string, message: ServiceMsg, answer: SendReply): void {
+export function writeBySubject(operations: Operations, name: string, message: Msg, answer: SendReply): void {
   let opId: string | undefined;
   try {
     opId = opIdIn(message);

@@ -1,4 +1,4 @@
-import type { NatsConnection, ServiceMsg } from 'nats';
+import type { Msg, NatsConnection } from 'nats';
 import { NatsUnfitError } from '../../contract/errors.ts';
 import { type MemberApi, type Refused, refused } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
@@ -8,13 +8,12 @@ import type { Tracing } from '../../ports.ts';
 import { watchPayloadLimit } from '../connection.ts';
 import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
-import { addGuardedService, Switch } from './guarded-service.ts';
 import { Intake } from './intake.ts';
 import { Operations } from './operations.ts';
 import { bareReply, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { readBySubject, writeBySubject } from './request-subject.ts';
-import type { NatsService } from './services-protocol.ts';
+import { ProtocolService } from './services-protocol.ts';
 import { traceIn } from './trace-context.ts';
 import { UnderWay } from './under-way.ts';
 
@@ -46,6 +45,8 @@ export interface RegisterServiceOptions {
  * observer.
  */
 type Form = 'subject' | 'envelope' | 'batch' | 'observer';
+
+type EndpointKind = 'status' | 'write' | 'read';
 
 export interface RegisterService {
   /**
@@ -86,54 +87,41 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const operations = new Operations({ member, valueBytesMax, payloadBytesMax, newOpId, tracer, onFailure });
   const status = (): ServiceStatus => ({ ...member.status(), prefix: subjects.prefix });
   const { member: id, incarnation } = status();
-  const writes = new Switch();
-  const reads = new Switch();
-  reads.turn(true);
-  const switchOf = (subject: string) => {
-    if ([subjects.write, subjects.writes, subjects.batchWrites].includes(subject)) return writes;
-    const isRead = [subjects.read, subjects.reads, subjects.batchReads, subjects.passedReadOf('*')].includes(subject);
-    return isRead ? reads : undefined;
-  };
-  const service = await addGuardedService(
-    { connection, replies, onFailure, switchOf },
-    {
-      name: SERVICE_NAME,
-      version,
-      description: 'Write-once registers',
-      queue: SERVICE_NAME,
-      metadata: { member: id, incarnation: String(incarnation), prefix: subjects.prefix },
-      statsHandler: async () => status(),
-    },
-  );
-  let stopping = false;
+  const service = new ProtocolService<EndpointKind>({
+    connection,
+    replies,
+    onFailure,
+    name: SERVICE_NAME,
+    version,
+    description: 'Write-once registers',
+    metadata: { member: id, incarnation: String(incarnation), prefix: subjects.prefix },
+    data: status,
+  });
+  service.turn('write', false);
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
   const { intake = new Intake() } = options;
   const refuseBare = (refusal: Refused) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
-  const room = (message: ServiceMsg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
+  const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
     const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
-    const take = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
-    service.addEndpoint(form === 'subject' ? op : `${op}-${form}`, {
-      subject,
-      queue: subjects.queue,
-      handler: (error, message) => {
-        if (error === null) take(message);
-      },
-    });
+    const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
+    const name = form === 'subject' ? op : `${op}-${form}`;
+    service.addEndpoint({ name, kind: op, subject, queue: subjects.queue, handle });
   };
-  service.addEndpoint('status', {
+  service.addEndpoint({
+    name: 'status',
+    kind: 'status',
     subject: subjects.statusOf(id),
-    handler: (error, message) => {
-      if (error === null) replies.send(message, statusReply(status()));
-    },
+    queue: SERVICE_NAME,
+    handle: (message) => replies.send(message, statusReply(status())),
   });
   const openWrites = () => {
-    const operationsOf = (message: ServiceMsg) => operations.tracedBy(traceIn(message));
+    const operationsOf = (message: Msg) => operations.tracedBy(traceIn(message));
     endpoint('write', 'subject', subjects.writes, (message, answer) =>
       writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
     );
@@ -150,7 +138,6 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     );
   };
   const open = () => {
-    if (stopping) return;
     if (!isObserver) openWrites();
     endpoint('read', 'subject', subjects.reads, ({ subject }, answer) =>
       readBySubject(operations, subjects.nameIn(subject), answer),
@@ -166,13 +153,13 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       readBySubject(operations, message.string(), answer),
     );
   };
-  const takeWrites = (takes: boolean) => writes.turn(takes);
-  const stopOnce = () => {
-    takeWrites(false);
-    stopping = true;
-    return stop(service, connection, underWay);
+  return {
+    stopped: service.stopped,
+    open,
+    takeWrites: (takes) => service.turn('write', takes),
+    takeReads: (takes) => service.turn('read', takes),
+    stop: () => stop(service, connection, underWay),
   };
-  return { stopped: service.stopped, open, takeWrites, takeReads: (takes) => reads.turn(takes), stop: stopOnce };
 }
 
 /** Handles a write, unless its reply subject shows that it was a mistake. */
@@ -201,7 +188,11 @@ export function problemWithReplySubject(reply: string): string | undefined {
 /** The outcome to report if something threw. */
 const IF_BROKEN = { write: { outcome: 'unknown' }, read: { outcome: 'unavailable' } } as const;
 
-async function stop(service: NatsService, connection: NatsConnection, underWay: UnderWay): Promise<void> {
+async function stop(
+  service: ProtocolService<EndpointKind>,
+  connection: NatsConnection,
+  underWay: UnderWay,
+): Promise<void> {
   await service.stop();
   await underWay.none();
   if (!connection.isClosed()) await connection.flush().catch(() => undefined);

@@ -1,122 +1,195 @@
 import { randomUUID } from 'node:crypto';
-import type { Msg, NatsConnection, ServiceMsg, Subscription } from 'nats';
+import type { Msg, MsgHdrs, NatsConnection, Subscription } from 'nats';
+import { readyHeaders } from '../../contract/headers.ts';
+import { asError } from '../../contract/thrown.ts';
+import { followClosed } from '../../nats-libraries/connection-status.ts';
 import { listen } from '../../nats-libraries/guarded-callbacks.ts';
-import { respond } from '../../nats-libraries/sending.ts';
 import type { OnFailure } from '../../timing/timers.ts';
+import { problemLines, type Replies, type ServiceReply } from './reply.ts';
 
-/** The description of a NATS service. */
 export interface ServiceOptions {
+  readonly connection: NatsConnection;
+  readonly replies: Replies;
+  /** Receives the errors that a handler throws. */
+  readonly onFailure: OnFailure;
   readonly name: string;
   readonly version: string;
   readonly description: string;
-  /** The queue group of endpoints that name none. */
-  readonly queue: string;
   readonly metadata: Record<string, string>;
   /** Returns the `data` of each endpoint in the statistics. */
-  readonly statsHandler: () => Promise<unknown>;
+  readonly data: () => unknown;
 }
 
-interface EndpointOptions {
+interface EndpointOptions<Kind> {
+  readonly name: string;
   readonly subject: string;
-  readonly queue?: string;
-  readonly handler: (error: Error | null, message: ServiceMsg) => void;
+  readonly queue: string;
+  /** Endpoints of one kind are switched on and off together. */
+  readonly kind: Kind;
+  readonly handle: (request: Msg) => void;
 }
 
-/** The part of a service of the package `nats` that a member uses. */
-export interface NatsService {
-  /** Resolves once the service has ended, with an error if NATS ended one of its subscriptions. */
-  readonly stopped: Promise<Error | null>;
-  addEndpoint(name: string, options: EndpointOptions): unknown;
-  /** Unsubscribes. Resolves once the requests that were delivered before are handled. */
-  stop(): Promise<unknown>;
+interface Endpoint<Kind> extends EndpointOptions<Kind> {
+  /** Undefined while the endpoint is switched off. */
+  subscription: Subscription | undefined;
+  readonly counts: { requests: number; tookMs: number; errors: number; lastError: string | undefined };
 }
 
-interface Endpoint {
-  readonly about: { readonly name: string; readonly subject: string; readonly queue_group: string };
-  requests: number;
-  tookMs: number;
+interface Answer {
+  readonly endpoints?: readonly object[];
+  readonly [field: string]: unknown;
 }
+
+const NOTHING = new Uint8Array(0);
 
 /**
- * Speaks the NATS services protocol over a connection of `@nats-io/nats-core`, which has no services of its own. It
- * answers `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with the fields that the package `nats` sends.
+ * Speaks the NATS services protocol: it answers `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with the fields that a service
+ * of the package `nats` sends. That one does not suit a member, because it cannot switch an endpoint off, and ends the
+ * process if NATS refuses one of its answers. `@nats-io/nats-core` has none.
  */
-export class ProtocolService implements NatsService {
+export class ProtocolService<Kind> {
+  /** Resolves once the service has ended, with an error if NATS ended one of its subscriptions. */
   readonly stopped: Promise<Error | null>;
-  readonly #connection: NatsConnection;
   readonly #options: ServiceOptions;
-  readonly #onFailure: OnFailure;
   readonly #id = randomUUID();
-  readonly #started = new Date().toISOString();
-  readonly #endpoints: Endpoint[] = [];
-  readonly #subscriptions: Subscription[] = [];
+  readonly #endpoints: Endpoint<Kind>[] = [];
+  readonly #switchedOff = new Set<Kind>();
+  readonly #discovery: readonly Subscription[];
   readonly #ending = new AbortController();
 
-  constructor(connection: NatsConnection, options: ServiceOptions, onFailure: OnFailure) {
-    this.#connection = connection;
+  constructor(options: ServiceOptions) {
     this.#options = options;
-    this.#onFailure = onFailure;
+    const started = new Date().toISOString();
+    this.#discovery = [
+      ...this.#answer('PING', () => ({})),
+      ...this.#answer('STATS', () => ({ started, endpoints: this.#statistics() })),
+      ...this.#answer('INFO', () => ({ description: options.description, endpoints: this.#endpoints.map(describe) })),
+    ];
     const { signal } = this.#ending;
+    signal.addEventListener(
+      'abort',
+      followClosed(options.connection, () => this.stop()),
+    );
     this.stopped = new Promise((resolve) => {
-      signal.addEventListener('abort', () => void this.#drain().then(() => resolve(signal.reason)));
+      signal.addEventListener('abort', () => void this.#drainAll().then(() => resolve(signal.reason)));
     });
-    void connection.closed().then(() => this.stop());
-    this.#answer('PING', async () => ({}));
-    this.#answer('STATS', async () => ({ started: this.#started, endpoints: await this.#statistics() }));
-    this.#answer('INFO', async () => ({
-      description: options.description,
-      endpoints: this.#endpoints.map(({ about }) => about),
-    }));
   }
 
-  addEndpoint(name: string, { subject, queue = this.#options.queue, handler }: EndpointOptions): void {
-    const endpoint: Endpoint = { about: { name, subject, queue_group: queue }, requests: 0, tookMs: 0 };
-    this.#subscribe(subject, { queue }, (message) => {
-      const startMs = performance.now();
-      // A member calls nothing of a `ServiceMsg` that a plain message lacks.
-      handler(null, message as ServiceMsg);
-      endpoint.requests += 1;
-      endpoint.tookMs += performance.now() - startMs;
-    });
+  /** Adds an endpoint, unless the service has ended. */
+  addEndpoint(options: EndpointOptions<Kind>): void {
+    if (this.#ending.signal.aborted) return;
+    const counts = { requests: 0, tookMs: 0, errors: 0, lastError: undefined };
+    const endpoint = { ...options, subscription: undefined, counts };
     this.#endpoints.push(endpoint);
+    // Subscribe in any case, so that a missing permission shows now, and not when the endpoint is needed.
+    this.#turnOn(endpoint);
+    if (this.#switchedOff.has(options.kind)) this.#turnOff(endpoint);
   }
 
+  /**
+   * Switches the endpoints of a kind, also those that are added later. One that is off stays visible in `nats micro`,
+   * and still handles the requests that were delivered before.
+   */
+  turn(kind: Kind, isOn: boolean): void {
+    if (this.#ending.signal.aborted) return;
+    if (isOn) this.#switchedOff.delete(kind);
+    else this.#switchedOff.add(kind);
+    for (const endpoint of this.#endpoints.filter((one) => one.kind === kind)) {
+      if (isOn) this.#turnOn(endpoint);
+      else this.#turnOff(endpoint);
+    }
+  }
+
+  /** Unsubscribes. Resolves once the requests that were delivered before are handled. */
   stop(): Promise<unknown> {
     this.#ending.abort(null);
     return this.stopped;
   }
 
-  /** Answers a question to all services, to those of this name, and to this instance. */
-  #answer(verb: 'PING' | 'INFO' | 'STATS', fields: () => Promise<object>): void {
-    const { name, version, metadata } = this.#options;
-    const common = { type: `io.nats.micro.v1.${verb.toLowerCase()}_response`, name, id: this.#id, version, metadata };
-    for (const subject of [`$SRV.${verb}`, `$SRV.${verb}.${name}`, `$SRV.${verb}.${name}.${this.#id}`]) {
-      this.#subscribe(subject, {}, async (message) => {
-        respond(message, Buffer.from(JSON.stringify({ ...common, ...(await fields()) })));
-      });
+  #turnOn(endpoint: Endpoint<Kind>): void {
+    const { subject, queue } = endpoint;
+    endpoint.subscription ??= this.#subscribe(subject, { queue }, (request) => this.#handle(endpoint, request));
+  }
+
+  #turnOff(endpoint: Endpoint<Kind>): void {
+    void drain(endpoint.subscription);
+    endpoint.subscription = undefined;
+  }
+
+  #handle({ handle, counts }: Endpoint<Kind>, request: Msg): void {
+    const startMs = performance.now();
+    try {
+      handle(request);
+    } catch (error) {
+      counts.errors += 1;
+      counts.lastError = asError(error).message;
+      this.#options.replies.send(request, { payload: NOTHING, headers: errorHeaders(500, counts.lastError) });
+      this.#options.onFailure(error);
     }
+    counts.requests += 1;
+    counts.tookMs += performance.now() - startMs;
   }
 
-  async #statistics(): Promise<object[]> {
-    const data = await this.#options.statsHandler();
-    return this.#endpoints.map(({ about, requests, tookMs }) => ({
-      ...about,
-      num_requests: requests,
-      num_errors: 0,
-      processing_time: Math.round(tookMs * 1e6),
-      average_processing_time: Math.round((tookMs * 1e6) / Math.max(1, requests)),
-      data,
-    }));
+  /** Answers a question to all services, to those of this name, and to this instance. */
+  #answer(verb: 'PING' | 'INFO' | 'STATS', fields: () => Answer): Subscription[] {
+    const { name, version, metadata, replies } = this.#options;
+    const common = { type: `io.nats.micro.v1.${verb.toLowerCase()}_response`, name, id: this.#id, version, metadata };
+    return [`$SRV.${verb}`, `$SRV.${verb}.${name}`, `$SRV.${verb}.${name}.${this.#id}`].map((subject) =>
+      this.#subscribe(subject, {}, (request) => replies.send(request, replyOf({ ...common, ...fields() }))),
+    );
   }
 
-  #subscribe(subject: string, options: { queue?: string }, receive: (message: Msg) => unknown): void {
-    const callback = (error: Error | null, message: Msg) =>
-      error === null ? receive(message) : this.#ending.abort(error);
-    this.#subscriptions.push(listen(this.#connection, subject, { ...options, callback }, this.#onFailure));
+  #statistics(): object[] {
+    const data = this.#options.data();
+    return this.#endpoints.map((endpoint) => {
+      const { requests, tookMs, errors, lastError } = endpoint.counts;
+      return {
+        ...describe(endpoint),
+        num_requests: requests,
+        num_errors: errors,
+        last_error: lastError,
+        processing_time: Math.round(tookMs * 1e6),
+        average_processing_time: Math.round((tookMs * 1e6) / Math.max(1, requests)),
+        data,
+      };
+    });
   }
 
-  async #drain(): Promise<void> {
-    if (this.#connection.isClosed()) return;
-    await Promise.allSettled(this.#subscriptions.map(async (subscription) => await subscription.drain()));
+  #subscribe(subject: string, options: { queue?: string }, receive: (request: Msg) => void): Subscription {
+    const { connection, onFailure } = this.#options;
+    const callback = (error: Error | null, request: Msg) =>
+      error === null ? receive(request) : this.#ending.abort(error);
+    return listen(connection, subject, { ...options, callback }, onFailure);
   }
+
+  async #drainAll(): Promise<void> {
+    await Promise.all([...this.#endpoints.map(({ subscription }) => subscription), ...this.#discovery].map(drain));
+  }
+}
+
+function describe({ name, subject, queue }: EndpointOptions<unknown>): object {
+  return { name, subject, queue_group: queue };
+}
+
+async function drain(subscription: Subscription | undefined): Promise<void> {
+  // It fails if the subscription has ended already, as that of a closed connection has.
+  await subscription?.drain().catch(() => undefined);
+}
+
+function replyOf(answer: Answer): ServiceReply {
+  // The first endpoint is kept if possible, because its statistics have the status of the member.
+  return { payload: Buffer.from(JSON.stringify(answer)), ifTooLarge: (bytesMax) => shortened(answer, 1, bytesMax) };
+}
+
+/** Builds an answer with only its first endpoints. If that is too large, it loses those, and then its payload. */
+function shortened(answer: Answer, endpoints: number, bytesMax: number): ServiceReply {
+  const error = `This answer is incomplete, because it is larger than the ${bytesMax} bytes that NATS carries (max_payload).`;
+  const headers = errorHeaders(413, error);
+  if (endpoints < 0) return { payload: NOTHING, headers };
+  const payload = Buffer.from(JSON.stringify({ ...answer, endpoints: answer.endpoints?.slice(0, endpoints) }));
+  return { payload, headers, ifTooLarge: () => shortened(answer, endpoints - 1, bytesMax) };
+}
+
+function errorHeaders(code: number, error: string): MsgHdrs {
+  return readyHeaders(problemLines(code, error));
 }

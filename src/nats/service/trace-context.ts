@@ -1,4 +1,4 @@
-import type { ServiceMsg } from 'nats';
+import type { Msg } from 'nats';
 import { headerBytesOf } from '../../contract/headers.ts';
 import type { Proposal } from '../../protocol/register.ts';
 
@@ -19,7 +19,7 @@ const HEADER_BYTES_MIN = `NATS/1.0\r\ntraceparent:${'-'.repeat(55)}\r\n\r\n`.len
 const linesOfTraces = new WeakMap<Proposal, string>();
 
 /** Returns the header lines of the trace that a request belongs to; undefined if it has none that is well-formed. */
-export function traceIn(request: ServiceMsg): string | undefined {
+export function traceIn(request: Msg): string | undefined {
   const bytes = headerBytesOf(request);
   if (bytes === undefined || bytes.length < HEADER_BYTES_MIN) return undefined;
   return traceAmong(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'));
