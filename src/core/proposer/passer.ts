@@ -26,6 +26,8 @@ export interface PasserParts {
   readonly openers: Openers;
 }
 
+type PassEnd = 'decided' | 'declined' | 'unanswered';
+
 /**
  * Passes writes to the member that opens, if the members are in several regions: see `protocol/passing.ts`. The learner
  * settles them when it has counted the votes, or when that member reports their decisions. All other writes, and
@@ -35,8 +37,9 @@ export class Passer implements Proposing {
   readonly #context: MemberContext;
   readonly #parts: PasserParts;
   readonly #queue: BatchQueue<Task>;
-  /** When a passed write was last decided. */
-  #decidedMs = Number.NEGATIVE_INFINITY;
+  #passes = 0;
+  /** When a passed write was last decided, and the number of its pass. */
+  readonly #progress = { atMs: Number.NEGATIVE_INFINITY, pass: 0 };
 
   constructor(context: MemberContext, parts: PasserParts) {
     const { settings, transport, fail } = context;
@@ -81,33 +84,55 @@ export class Passer implements Proposing {
         writes.push({ name, proposal });
       }
     }
-    if (opener === undefined || passed.length === 0 || (await this.#pass(opener, passed, writes))) return;
-    this.#parts.openers.giveUp(opener);
+    if (opener === undefined || passed.length === 0) return;
+    const end = await this.#pass(opener, passed, writes);
+    if (end === 'decided') return;
+    if (end === 'declined' || !this.#isOpenerWorking) this.#parts.openers.giveUp(opener);
     for (const task of passed) this.propose(task);
   }
 
-  /** @returns whether all tasks are done. Otherwise the opener has declined, or is silent. */
-  #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<boolean> {
+  get #isOpenerWorking(): boolean {
+    const { clock, settings } = this.#context;
+    return clock.now() - this.#progress.atMs < Math.min(settings.phaseTimeoutMs, settings.operationTimeoutMs);
+  }
+
+  /** Passes writes, and waits for at most `operationTimeoutMs`, however many retries keep their tasks alive. */
+  #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<PassEnd> {
     const { clock, settings, lifetime } = this.#context;
     const pass = lifetime.child();
-    let left = tasks.length;
+    this.#passes += 1;
+    const number = this.#passes;
+    let end: PassEnd = 'unanswered';
+    let [waiting, undecided] = [tasks.length, tasks.length];
     const onDone = (isDecided: boolean) => {
       if (pass.hasEnded) return;
-      if (isDecided) this.#decidedMs = clock.now();
-      left -= 1;
-      if (left === 0) pass.end();
+      waiting -= 1;
+      if (isDecided) {
+        undecided -= 1;
+        this.#progress.atMs = clock.now();
+        this.#progress.pass = number;
+      }
+      if (undecided === 0) end = 'decided';
+      if (waiting === 0) pass.end();
     };
     for (const task of tasks) task.onDone = onDone;
-    // An opener that decides other writes is only busy. Rounds with both phases would add to its load.
-    const watch = () =>
-      pass.after(settings.phaseTimeoutMs, () => {
-        if (clock.now() - this.#decidedMs < settings.phaseTimeoutMs) watch();
+    // An opener that still decides earlier passes is only busy, and rounds with both phases would add to its load. If it
+    // decides later ones, this pass or its answer was lost.
+    const wait = (leftMs: number) => {
+      const stepMs = Math.min(settings.phaseTimeoutMs, leftMs);
+      pass.after(stepMs, () => {
+        if (stepMs < leftMs && this.#isOpenerWorking && this.#progress.pass <= number) wait(leftMs - stepMs);
         else pass.end();
       });
-    watch();
-    const onReplies = (replies: readonly Reply[]) => (replies.length === 0 ? pass.end() : this.#learn(replies));
+    };
+    wait(settings.operationTimeoutMs);
+    const onReplies = (replies: readonly Reply[]) => {
+      if (replies.length > 0) return this.#learn(replies);
+      end = 'declined';
+      pass.end();
+    };
     pass.onEnd(this.#parts.messenger.pass(opener, writes, onReplies));
-    return new Promise((resolve) => pass.onEnd(() => resolve(left === 0)));
+    return new Promise((resolve) => pass.onEnd(() => resolve(end)));
   }
 
   #learn(replies: readonly Reply[]): void {

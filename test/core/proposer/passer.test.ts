@@ -146,16 +146,45 @@ describe('after a phase timeout', () => {
     expect(own).toEqual(['without n1', 'propose a']);
   });
 
-  test('those of a busy one wait, for as long as it decides others', async () => {
+  test('those of a busy one wait, while it decides earlier passes', async () => {
     const { own, write, pass, decide } = world();
-    await write('a');
     await write('b');
+    await write('a');
     await pass(phaseTimeoutMs / 2);
     decide('b');
     await pass(phaseTimeoutMs / 2);
     expect(own).toEqual([]);
     await pass(phaseTimeoutMs);
     expect(own).toEqual(['without n1', 'propose a']);
+  });
+
+  test('a pass that later ones have overtaken was lost, and the opener is kept', async () => {
+    const { own, write, pass, decide } = world();
+    await write('a');
+    await write('b');
+    await pass(phaseTimeoutMs / 2);
+    decide('b');
+    await pass(phaseTimeoutMs / 2);
+    expect(own).toEqual(['propose a']);
+  });
+
+  test('neither retries nor other decisions make a pass outlast the timeout of an operation', async () => {
+    const { own, write, pass, decide } = world({ operationTimeoutMs: 2 * phaseTimeoutMs });
+    const others = ['b', 'c', 'd', 'e'];
+    await write('a', ...others);
+    for (const other of others) {
+      decide(other);
+      await write('a');
+      await pass(phaseTimeoutMs / 2);
+    }
+    expect(own).toEqual(['propose a']);
+  });
+
+  test('an opener is given up if its writes time out first, as between very distant regions', async () => {
+    const { own, write, pass } = world({ operationTimeoutMs: phaseTimeoutMs / 2 });
+    await write('a');
+    await pass(phaseTimeoutMs);
+    expect(own).toEqual(['without n1']);
   });
 
   test('writes that have timed out do not make an opener look busy', async () => {
@@ -166,6 +195,6 @@ describe('after a phase timeout', () => {
     await pass(phaseTimeoutMs / 4);
     await write('c');
     await pass(phaseTimeoutMs);
-    expect([results.get('a')?.type, own]).toEqual(['timeout', ['without n1', 'propose c']]);
+    expect([results.get('a')?.type, own]).toEqual(['timeout', ['without n1', 'without n1', 'propose c']]);
   });
 });
