@@ -1,21 +1,18 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { createProgram } from '../../src/cli/program.ts';
 import { ROOT } from '../docs/page.ts';
 import { MAIN } from '../support/command.ts';
-import { undoAfterFile } from '../support/undo.ts';
-import { buildRelease, commitIn } from '../upgrade/release.ts';
+import { builtRelease } from '../upgrade/releases.ts';
 import { namesIn, outputBreaks, programOf, unrunCommands, usageBreaks } from './command-breaks.ts';
 import { runSession } from './command-session.ts';
-import { EXCEPTIONS, LAST_RELEASE, unexpected } from './last-release.ts';
+import { EXCEPTIONS, LAST_VERSION, unexpected } from './last-release.ts';
 
-describe.skipIf((await commitIn(LAST_RELEASE)) === undefined)('as in the last release (needs the history)', () => {
+describe('as in the last release', () => {
   let release: string;
   beforeAll(async () => {
-    release = await buildRelease(LAST_RELEASE);
-    undoAfterFile.add(() => rm(release, { recursive: true }));
+    release = await builtRelease(LAST_VERSION);
   });
 
   test('each command, flag, variable and code of an error exists', async () => {

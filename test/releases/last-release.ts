@@ -1,5 +1,8 @@
-/** The commit of the last release. After a release, name it here, and empty the exceptions. */
-export const LAST_RELEASE = '0beb4de';
+import { COMMITS } from '../upgrade/commits.ts';
+
+/** The last release. After a release, add it to `COMMITS`, name it here, and empty the exceptions. */
+export const LAST_VERSION = '0.4.1';
+export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
  * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed under

@@ -3,12 +3,14 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../docs/page.ts';
 import { undo } from '../support/undo.ts';
-import { checkOut, commitIn } from '../upgrade/release.ts';
-import { EXCEPTIONS, LAST_RELEASE, unexpected } from './last-release.ts';
+import type { Version } from '../upgrade/commits.ts';
+import { checkOut } from '../upgrade/release.ts';
+import { needRelease } from '../upgrade/releases.ts';
+import { EXCEPTIONS, LAST_VERSION, unexpected } from './last-release.ts';
 import { typeBreaks } from './type-breaks.ts';
 
 /** The planted breaks edit the sources of 0.2.2, which never change. */
-const PLANTED_IN = 'fe0aa27';
+const PLANTED_IN = '0.2.2';
 
 /** A file below `src`, a text in it, its replacement, and the breaks that this causes. */
 const PLANTED: readonly (readonly [string, string | RegExp, string, ...string[]])[] = [
@@ -30,15 +32,15 @@ const PLANTED: readonly (readonly [string, string | RegExp, string, ...string[]]
   ['recipes/claim.ts', "owner: 'me')", "owner: 'me', note?: string)"],
 ];
 
-async function sourcesOf(commit: string): Promise<string> {
-  const folder = await checkOut(commit);
+async function sourcesOf(version: Version): Promise<string> {
+  const folder = await checkOut(await needRelease(version));
   undo.add(() => rm(folder, { recursive: true }));
   return folder;
 }
 
-describe.skipIf((await commitIn('fa7fa9c')) === undefined)('the exported types (need the history)', () => {
+describe('the exported types', () => {
   test('fit the programs of the last release', async () => {
-    expect(unexpected(typeBreaks(await sourcesOf(LAST_RELEASE), ROOT), EXCEPTIONS.types)).toEqual([]);
+    expect(unexpected(typeBreaks(await sourcesOf(LAST_VERSION), ROOT), EXCEPTIONS.types)).toEqual([]);
   });
 
   test('show each planted break, and nothing else', async () => {
@@ -53,7 +55,7 @@ describe.skipIf((await commitIn('fa7fa9c')) === undefined)('the exported types (
   });
 
   test('show the breaks that slipped into 0.2', async () => {
-    expect(typeBreaks(await sourcesOf('fa7fa9c'), await sourcesOf(PLANTED_IN))).toEqual(
+    expect(typeBreaks(await sourcesOf('0.1.4'), await sourcesOf(PLANTED_IN))).toEqual(
       expect.arrayContaining([
         'passes NodeOptions.nats.close',
         'gets Settings.homeAwayMs',

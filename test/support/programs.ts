@@ -37,7 +37,8 @@ export function needNode24(): string {
   return path;
 }
 
-function skipWithout(what: string, missing: string): void {
+/** Acts like `need` for anything else that is absent. `missing` is the command that provides it. */
+export function skipWithout(what: string, missing: string): void {
   if (process.env.CI) throw new Error(`This test needs ${what}: ${missing}`);
   const running = TestRunner.getCurrentTest();
   const waiting = running === undefined ? tests.filter(({ result }) => result === undefined) : [running];

@@ -12,7 +12,7 @@ export default class Skipped implements Reporter {
       }
     }
     for (const [missing, tests] of skipped) {
-      console.log(`\nSkipped for want of programs. To run them: ${missing}\n  ${tests.join('\n  ')}`);
+      console.log(`\nSkipped because something is missing. To run them: ${missing}\n  ${tests.join('\n  ')}`);
     }
   }
 }

@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { connect, type NatsConnection } from 'nats';
@@ -6,21 +5,20 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import * as library from '../../src/index.ts';
 import * as recipes from '../../src/recipes/index.ts';
 import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
-import { buildRelease, commitIn } from './release.ts';
+import { builtRelease } from './releases.ts';
 
 /** The first release with `idempotentEndpoint`. */
-const EARLIER = await commitIn('78b7f9b');
+const EARLIER = '0.2.1';
 
 type Release = typeof library & typeof recipes;
 type Options = Partial<recipes.IdempotentEndpointOptions>;
 
-describe.skipIf(EARLIER === undefined)('idempotency keys beside release 0.2.1 (needs the history)', () => {
+describe('idempotency keys beside release 0.2.1', () => {
   const releases = { now: { ...library, ...recipes } } as Record<'old' | 'now', Release>;
-  let folder: string;
   let cluster: TestCluster;
   let nats: NatsConnection;
   beforeAll(async () => {
-    folder = await buildRelease(EARLIER ?? '');
+    const folder = await builtRelease(EARLIER);
     const load = (path: string) => import(pathToFileURL(join(folder, 'dist', path)).href);
     releases.old = { ...(await load('index.js')), ...(await load('recipes/index.js')) };
     cluster = await startTestCluster({ members: 1 });
@@ -29,7 +27,6 @@ describe.skipIf(EARLIER === undefined)('idempotency keys beside release 0.2.1 (n
   afterAll(async () => {
     await nats?.close();
     await cluster?.stop();
-    await rm(folder, { recursive: true, force: true });
   });
 
   /** Returns a scope, a handler, and a function that starts a copy of the service, with a client of its own. */

@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { run } from '../cli/support.ts';
@@ -6,14 +5,14 @@ import { startCluster } from '../support/cluster.ts';
 import { plant } from '../support/planted.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';
-import { buildRelease, commitIn } from './release.ts';
+import type { Version } from './commits.ts';
+import { builtRelease } from './releases.ts';
 
 /** 0.2.1 sends no digests, and 0.1.2 does not send registers by name either. */
-const [WITHOUT_DIGESTS, WITHOUT_NAMES] = [await commitIn('78b7f9b'), await commitIn('1f05689')];
+const [WITHOUT_DIGESTS, WITHOUT_NAMES] = ['0.2.1', '0.1.2'] as const;
 
-async function clusterOf(commit = '') {
-  const release = await buildRelease(commit);
-  undo.add(() => rm(release, { recursive: true }));
+async function clusterOf(version: Version) {
+  const release = await builtRelease(version);
   const main = join(release, 'dist/cli/main.js');
   const cluster = await startCluster({ main });
   undo.add(() => cluster.stop());
@@ -23,22 +22,19 @@ async function clusterOf(commit = '') {
   return { cluster, main, verify };
 }
 
-test.skipIf(WITHOUT_DIGESTS === undefined)(
-  'members of 0.2.1 are compared, with each other and with this release (needs the history)',
-  async () => {
-    const { cluster, main, verify } = await clusterOf(WITHOUT_DIGESTS);
-    expect(await verify()).toMatchObject({ code: 0 });
-    await plant(cluster, [
-      { name: 'split', at: ['n1', 'n2'], value: 'alice' },
-      { name: 'split', at: ['n3'], value: 'bob' },
-    ]);
-    for (const id of cluster.members) cluster.start(id, undefined, [], id === 'n3' ? main : undefined);
-    await cluster.ready();
-    expect(await verify()).toMatchObject({ code: 7, stdout: expect.stringContaining('decisions: 1\n  split\n') });
-  },
-);
+test('members of 0.2.1 are compared, with each other and with this release', async () => {
+  const { cluster, main, verify } = await clusterOf(WITHOUT_DIGESTS);
+  expect(await verify()).toMatchObject({ code: 0 });
+  await plant(cluster, [
+    { name: 'split', at: ['n1', 'n2'], value: 'alice' },
+    { name: 'split', at: ['n3'], value: 'bob' },
+  ]);
+  for (const id of cluster.members) cluster.start(id, undefined, [], id === 'n3' ? main : undefined);
+  await cluster.ready();
+  expect(await verify()).toMatchObject({ code: 7, stdout: expect.stringContaining('decisions: 1\n  split\n') });
+});
 
-test.skipIf(WITHOUT_NAMES === undefined)('members of 0.1.2 are never said to agree (needs the history)', async () => {
+test('members of 0.1.2 are never said to agree', async () => {
   const { verify } = await clusterOf(WITHOUT_NAMES);
   expect(await verify()).toMatchObject({ code: 3, stdout: expect.stringMatching(/n1 was not compared: .*upgrade/i) });
 });

@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
@@ -11,17 +10,16 @@ import { REGIONS, type Region } from '../support/gateways.ts';
 import { inEachRegion, startPlainRegions } from '../support/plain-regions.ts';
 import { MEMBER_IN, RegionalMembers, untilParts } from '../support/regional-members.ts';
 import { undo } from '../support/undo.ts';
-import { buildRelease, commitIn } from './release.ts';
+import { builtRelease } from './releases.ts';
 
 /** A release that knows nothing of regions. */
-const EARLIER = await commitIn('78b7f9b');
+const EARLIER = '0.2.1';
 
-test.skipIf(EARLIER === undefined || !CAN_FIND_DIALER)(
-  'regions take their own writes only while no member runs an earlier release (needs the history, and Linux)',
+test.skipIf(!CAN_FIND_DIALER)(
+  'regions take their own writes only while no member runs an earlier release (needs Linux)',
   { timeout: 300_000 },
   async () => {
-    const release = await buildRelease(EARLIER ?? '');
-    undo.add(() => rm(release, { recursive: true }));
+    const release = await builtRelease(EARLIER);
     const earlier = join(release, 'dist/cli/main.js');
     const [{ urls, clients }, directory] = [await startPlainRegions(5), await temporaryDirectory()];
     const members = new RegionalMembers({ directory, accessOf: (region) => [urls[region]], owner: undo });

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -32,13 +32,19 @@ export async function buildRelease(commit: string): Promise<string> {
  * Copies the sources of an earlier release from the history, and gives them the packages of this one.
  * @returns their folder; the caller removes it.
  */
-export async function checkOut(commit: string): Promise<string> {
+export async function checkOut(commit: string, paths = SOURCES): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'stele-release-'));
-  const archive = join(folder, 'source.tar');
-  await run('git', ['archive', '--output', archive, commit, ...SOURCES], { cwd: ROOT });
-  await run('tar', ['-xf', archive, '-C', folder]);
+  await extract(commit, folder, paths);
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   return folder;
+}
+
+/** Copies files of a commit into a folder. */
+export async function extract(commit: string, folder: string, paths = SOURCES): Promise<void> {
+  const archive = join(folder, 'source.tar');
+  await run('git', ['archive', '--output', archive, commit, ...paths], { cwd: ROOT });
+  await run('tar', ['-xf', archive, '-C', folder]);
+  await rm(archive);
 }
 
 /** Compiles `src` to `dist`, file by file. The types were checked when it was released. */
