@@ -6,6 +6,7 @@ import {
   type StreamErasure,
   streamAddressOf,
 } from '../contract/decisions-stream.ts';
+import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
 import { copyOf, keepsAll, type StreamInfo, storageOf } from '../contract/stream-storage.ts';
 import { type Subjects, subjectsOf } from '../contract/subjects.ts';
@@ -29,8 +30,6 @@ import { serveCommand } from './tools.ts';
 
 /** A purge of millions of messages takes a while. */
 const PURGE_TIMEOUT_MS = 60_000;
-const STREAM_NOT_FOUND = 10_059;
-const SEQUENCE_NOT_FOUND = 10_043;
 /** JetStream's words for a message that is gone, where it has only a general code. */
 const NOTHING_TO_DELETE = /no message found|stream store EOF|message not found/;
 
@@ -201,7 +200,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     const request = { seq: sequence, no_erase: how === 'unlink' };
     const { error } = await this.#api.call(`STREAM.MSG.DELETE.${this.#api.name}`, request);
     if (error === undefined) return true;
-    if (error.err_code === SEQUENCE_NOT_FOUND || NOTHING_TO_DELETE.test(error.description)) return false;
+    if (error.err_code === JETSTREAM_CODES.sequenceNotFound || NOTHING_TO_DELETE.test(error.description)) return false;
     throw new Error(`JetStream did not delete a message of the stream of decisions: ${error.description}`);
   }
 
@@ -218,7 +217,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   async #askForInfo(): Promise<StreamInfo | undefined> {
     try {
       const { error, ...info } = await this.#api.call<StreamInfo>(`STREAM.INFO.${this.#api.name}`);
-      if (error?.err_code === STREAM_NOT_FOUND) return undefined;
+      if (error?.err_code === JETSTREAM_CODES.streamNotFound) return undefined;
       if (error !== undefined)
         throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
       this.#messages.probe();

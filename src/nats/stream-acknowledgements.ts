@@ -1,13 +1,15 @@
 import type { Msg } from 'nats';
+import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
 import { sentenceOfRefusal, sentenceOfStreamElsewhere } from './stream-faults.ts';
 import type { Garbage } from './transport.ts';
 
 const NO_RESPONDERS = 503;
-/** The error for a subject that has a message already. */
-const WRONG_LAST_SEQUENCE = 10_071;
 /** The errors for a duplicate of a message that the replicas are still storing: by its id, and by its subject. */
-const IN_FLIGHT: ReadonlySet<number | undefined> = new Set([10_158, 10_164]);
+const IN_FLIGHT: ReadonlySet<number | undefined> = new Set([
+  JETSTREAM_CODES.sameIdInFlight,
+  JETSTREAM_CODES.sameSubjectInFlight,
+]);
 const DUPLICATES_MAX = 65_536;
 /** The interval at which lasting trouble is reported. */
 const TELL_AGAIN_MS = 60_000;
@@ -79,7 +81,7 @@ export class StreamAcknowledgements {
       return Number.isSafeInteger(seq) ? seq : undefined;
     }
     if (IN_FLIGHT.has(error.err_code)) return undefined;
-    if (error.err_code === WRONG_LAST_SEQUENCE || error.description?.includes('per subject')) {
+    if (error.err_code === JETSTREAM_CODES.wrongLastSequence || error.description?.includes('per subject')) {
       if (this.duplicates.size >= DUPLICATES_MAX) this.duplicates.clear();
       this.duplicates.add(name);
     } else this.#refuse(error.description ?? 'JetStream gave no reason');

@@ -1,4 +1,5 @@
 import type { Msg } from 'nats';
+import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
 import type { StreamApi } from './stream-api.ts';
 
 /*
@@ -11,7 +12,6 @@ import type { StreamApi } from './stream-api.ts';
  */
 
 const NO_MESSAGE = 404;
-const MESSAGE_NOT_FOUND = 10_037;
 /** Without the leader, the tries before "no message" counts: at first, and once somebody else has answered. */
 const DIRECT_TRIES = 16;
 const CONTESTED_TRIES = 256;
@@ -84,7 +84,7 @@ export class StreamMessages {
     this.#hasLeader = true;
     const { message, error } = answer;
     if (message !== undefined) return { subject: message.subject, sequence: message.seq, stamp: stampOf(message.time) };
-    if (error?.err_code === MESSAGE_NOT_FOUND) return undefined;
+    if (error?.err_code === JETSTREAM_CODES.messageNotFound) return undefined;
     throw new Error(`JetStream did not return a message: ${error?.description}`);
   }
 }

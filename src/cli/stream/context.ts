@@ -2,11 +2,10 @@ import type { JetStreamManager, NatsConnection, NatsError, StreamInfo } from 'na
 import type { Registers } from '../../client/index.ts';
 import { decisionsStreamOf } from '../../contract/decisions-stream.ts';
 import { BadInputError, NatsUnfitError, UnavailableError } from '../../contract/errors.ts';
+import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { type Subjects, subjectsOf } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
-
-const STREAM_NOT_FOUND = 10_059;
 
 export interface StreamFlags extends ServiceFlags {
   readonly replicas?: number;
@@ -78,7 +77,7 @@ export async function findStream(manager: JetStreamManager, name: string): Promi
   try {
     return await manager.streams.info(name);
   } catch (error) {
-    if (apiErrorOf(error)?.err_code === STREAM_NOT_FOUND) return undefined;
+    if (apiErrorOf(error)?.err_code === JETSTREAM_CODES.streamNotFound) return undefined;
     throw error;
   }
 }

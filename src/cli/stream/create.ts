@@ -2,12 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StreamConfig, StreamInfo } from 'nats';
 import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
 import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { apiErrorOf, type CommandResult, findStream, requireStream, type StreamContext } from './context.ts';
 
 /** The number of replicas that survives the loss of any one NATS server. */
 const REPLICAS_IN_A_CLUSTER = 3;
-/** The error of a single server that is asked for several replicas. */
-const NOT_CLUSTERED = 10_074;
 
 /**
  * Creates the stream of decisions, unless it exists with the right settings.
@@ -49,7 +48,7 @@ async function addStream({ manager, replicas }: StreamContext, config: StreamCon
   try {
     return await manager.streams.add(config);
   } catch (error) {
-    if (replicas !== undefined || apiErrorOf(error)?.err_code !== NOT_CLUSTERED) throw error;
+    if (replicas !== undefined || apiErrorOf(error)?.err_code !== JETSTREAM_CODES.notClustered) throw error;
     return await manager.streams.add({ ...config, num_replicas: 1 });
   }
 }

@@ -2,12 +2,12 @@ import type { MsgRequest, StoredMsg } from 'nats';
 import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
 import { BadInputError, RetiredError } from '../../contract/errors.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
+import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { walk } from '../../stream/walk.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
 import { apiErrorOf, type CommandResult, requireStream, type StreamContext } from './context.ts';
 
-const MESSAGE_NOT_FOUND = 10_037;
 /** The number of messages that are fetched at once. */
 const AT_ONCE = 500;
 
@@ -110,7 +110,7 @@ async function messageFor({ manager, stream }: StreamContext, request: MsgReques
   try {
     return await manager.streams.getMessage(stream, request);
   } catch (error) {
-    if (apiErrorOf(error)?.err_code === MESSAGE_NOT_FOUND) return undefined;
+    if (apiErrorOf(error)?.err_code === JETSTREAM_CODES.messageNotFound) return undefined;
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { listen } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { Connection, Message } from '../connection.ts';
 import type { Decided } from '../outcomes.ts';
-import { closedError } from './jetstream.ts';
+import { closedError } from './connection-watch.ts';
 
 /** Says where the members announce some decisions, and how to read them. */
 export interface Watched {

@@ -1,98 +1,11 @@
 import type { StreamAddress } from '../../contract/decisions-stream.ts';
 import { RefusedError } from '../../contract/errors.ts';
-import { isError } from '../../contract/thrown.ts';
+import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { Pulse } from '../../nats-libraries/pulse.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
-
-/** Callbacks for changes of a connection. */
-export interface ConnectionListener {
-  /** Called when the connection is lost. */
-  onLost?(): void;
-  /**
-   * Called when the connection and its subscriptions are back.
-   * @param downSinceMs the time of the loss on the wall clock. Undefined if it was not noticed.
-   */
-  onBack?(downSinceMs: number | undefined): void;
-  /** Called when the connection is closed for good, by the caller or because NATS rejected it. */
-  onClosed(error: RefusedError): void;
-}
-
-/**
- * Follows the status of a connection, once for all followers: an iterator of the status lives until the connection
- * closes. A program may pass a connection that can only request and subscribe; then nothing is known about its
- * status.
- */
-export class ConnectionWatch {
-  static readonly #known = new WeakMap<Connection, ConnectionWatch>();
-  readonly #connection: Connection;
-  readonly #followers = new Set<ConnectionListener>();
-  #downSinceMs: number | undefined;
-
-  static of(connection: Connection): ConnectionWatch {
-    const known = ConnectionWatch.#known.get(connection) ?? new ConnectionWatch(connection);
-    ConnectionWatch.#known.set(connection, known);
-    return known;
-  }
-
-  private constructor(connection: Connection) {
-    this.#connection = connection;
-    void this.#listen();
-    void connection.closed?.().then((cause) => this.#end(cause));
-  }
-
-  /**
-   * Adds a follower.
-   * @returns a function that removes it.
-   */
-  follow(follower: ConnectionListener): () => void {
-    this.#followers.add(follower);
-    const unwatch = Pulse.of(this.#connection).watch();
-    return () => {
-      unwatch();
-      this.#followers.delete(follower);
-    };
-  }
-
-  async #listen(): Promise<void> {
-    for await (const { type } of this.#connection.status?.() ?? []) {
-      if (type === 'disconnect') this.#tellLost();
-      if (type === 'reconnect') void this.#tellBack();
-    }
-  }
-
-  #tellLost(): void {
-    this.#downSinceMs ??= Date.now();
-    for (const follower of [...this.#followers]) follower.onLost?.();
-  }
-
-  async #tellBack(): Promise<void> {
-    try {
-      await this.#connection.flush();
-    } catch {
-      return; // The connection was lost again: another return follows, or the end.
-    }
-    const downSinceMs = this.#downSinceMs;
-    this.#downSinceMs = undefined;
-    for (const follower of [...this.#followers]) follower.onBack?.(downSinceMs);
-  }
-
-  #end(cause: unknown): void {
-    const error = closedError(cause);
-    for (const follower of [...this.#followers]) follower.onClosed(error);
-  }
-}
-
-export function closedError(cause?: unknown): RefusedError {
-  const why = isError(cause) ? ` (${cause.message})` : '';
-  return new RefusedError(
-    503,
-    `The connection to NATS is closed for good${why}, so no more decisions arrive. Connect again.`,
-    cause,
-  );
-}
+import { type ConnectionListener, ConnectionWatch, closedError } from './connection-watch.ts';
 
 const ASK_TIMEOUT_MS = 5_000;
 /** The longest time that the end of a loop waits for a request. */
@@ -176,7 +89,7 @@ export class JetStream {
   /** Returns a consumer. Undefined if there is none of this name. */
   async find(consumer: string, timeoutMs?: number): Promise<ConsumerInfo | undefined> {
     const reply = await this.#ask(`CONSUMER.INFO.${this.#stream}.${consumer}`, {}, timeoutMs);
-    return reply.error?.err_code === CONSUMER_NOT_FOUND ? undefined : this.#checked(reply);
+    return reply.error?.err_code === JETSTREAM_CODES.consumerNotFound ? undefined : this.#checked(reply);
   }
 
   async create(config: ConsumerConfig): Promise<ConsumerInfo> {
@@ -197,13 +110,13 @@ export class JetStream {
   /** Returns the sequence of the last message on a subject: 0 if there is none, undefined if JetStream does not say. */
   async lastSequence(subject: string): Promise<number | undefined> {
     const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { last_by_subj: subject }).catch(() => undefined);
-    return reply?.error?.err_code === MESSAGE_NOT_FOUND ? 0 : reply?.message?.seq;
+    return reply?.error?.err_code === JETSTREAM_CODES.messageNotFound ? 0 : reply?.message?.seq;
   }
 
   /** Returns the first message at or after a sequence, by default on any subject. Undefined if there is none. */
   async nextFrom(sequence: number, subject = '>'): Promise<Stored | undefined> {
     const reply = await this.#ask(`STREAM.MSG.GET.${this.#stream}`, { seq: sequence, next_by_subj: subject });
-    if (reply.error?.err_code === MESSAGE_NOT_FOUND) return undefined;
+    if (reply.error?.err_code === JETSTREAM_CODES.messageNotFound) return undefined;
     this.#checked(reply);
     return reply.message && { sequence: reply.message.seq, storedMs: Date.parse(reply.message.time) };
   }
@@ -283,13 +196,13 @@ export class JetStream {
 
   #checked({ error, ...info }: ApiResponse): ConsumerInfo {
     if (error === undefined) return info;
-    if (error.err_code !== STREAM_NOT_FOUND) {
-      const isPassing = error.code === 503 || PASSING.has(error.err_code);
+    if (error.err_code !== JETSTREAM_CODES.streamNotFound) {
+      const isTransient = error.code === 503 || TRANSIENT.has(error.err_code);
       throw new RefusedError(
         error.code,
         `JetStream refused to read decisions: ${error.description}.`,
         error,
-        isPassing,
+        isTransient,
       );
     }
     throw new RefusedError(
@@ -304,17 +217,14 @@ type ApiResponse = ConsumerInfo & {
   readonly error?: { readonly code: number; readonly err_code: number; readonly description: string };
 };
 
-const CONSUMER_NOT_FOUND = 10_014;
-const MESSAGE_NOT_FOUND = 10_037;
-const STREAM_NOT_FOUND = 10_059;
 /** The errors for a stream, and for a consumer, whose servers are down. */
-const OFFLINE: readonly unknown[] = [10_118, 10_119];
-/** The errors that pass by themselves, although JetStream does not give them the status 503. */
-const PASSING: ReadonlySet<unknown> = new Set([
-  10_006, // JetStream is not clustered yet: the server is starting.
-  10_007, // The stream is not assigned to the server yet.
-  10_009, // The server is no longer the leader.
-  10_026, // The stream has as many consumers as it allows, until idle ones expire.
+const OFFLINE: readonly unknown[] = [JETSTREAM_CODES.streamOffline, JETSTREAM_CODES.consumerOffline];
+/** Transient errors to which JetStream does not give the status 503. */
+const TRANSIENT: ReadonlySet<unknown> = new Set([
+  JETSTREAM_CODES.clusterNotActive,
+  JETSTREAM_CODES.notAssigned,
+  JETSTREAM_CODES.notLeader,
+  JETSTREAM_CODES.tooManyConsumers, // Idle consumers expire.
   ...OFFLINE,
 ]);
 /** The statuses of a normal end: no messages, or none in time. */

@@ -5,7 +5,7 @@ import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
 import type { Decided } from '../outcomes.ts';
 import { subscribe, type Watched } from './announcements.ts';
-import { ConnectionWatch } from './jetstream.ts';
+import { ConnectionWatch } from './connection-watch.ts';
 
 /** The time after which a subscription has usually reached all NATS servers of a cluster. */
 const PAUSE_MIN_MS = 100;

@@ -6,8 +6,8 @@ import type { WatchOptions } from '../options.ts';
 import type { WatchedDecision, WatchGap, WatchItem } from '../outcomes.ts';
 import type { Watch } from '../subscriptions.ts';
 import { decidedIn, subscribe, type Watched } from './announcements.ts';
+import { ConnectionWatch } from './connection-watch.ts';
 import { withGapsIfTested } from './earlier-loops.ts';
-import { ConnectionWatch } from './jetstream.ts';
 
 /** A queue for one loop. A gap replaces the items without room. The loop ends, or throws, after the last item. */
 class Mailbox {
