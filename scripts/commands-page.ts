@@ -8,8 +8,8 @@ const HEAD = `# Commands
 Written from the commands' help by \`npm run commands\`.
 
 \`stele <command> --help\` explains each flag, and has examples. Every flag has an environment variable,
-such as \`STELE_OP_ID\` for \`--op-id\`. [OPERATIONS](OPERATIONS.md) has the flags for
-[credentials and TLS](OPERATIONS.md#credentials-and-tls), and the
+such as \`STELE_OP_ID\` for \`--op-id\`. Other pages have the flags for
+[credentials and TLS](SECURITY.md#credentials-and-tls), and the
 [exit codes](OPERATIONS.md#exit-codes).
 `;
 

@@ -3,7 +3,7 @@
 #
 #   npm install && deploy/groups/start.sh [DIRECTORY]
 #
-# PORT is the port of the NATS server. In production, run each member as docs/OPERATIONS.md says, with the --prefix below.
+# PORT is the port of the NATS server. In production, run each member as docs/DEPLOY.md says, with the --prefix below.
 
 set -eu
 here=$(dirname "$0")

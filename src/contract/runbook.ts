@@ -9,7 +9,7 @@ export const RUNBOOK = {
   STELE_STORE_VERSION: 'UPGRADES.md#replace-one-member-at-a-time',
   STELE_STORE_CORRUPT: 'RUNBOOK.md#a-store-is-damaged',
   STELE_STORE_FAILED: 'RUNBOOK.md#the-disk-is-full',
-  STELE_DRIVER_MISSING: 'OPERATIONS.md#what-a-machine-needs',
+  STELE_DRIVER_MISSING: 'DEPLOY.md#the-sqlite-driver',
   STELE_INVARIANT: 'RUNBOOK.md#an-invariant-is-broken',
   STELE_PREFIX_TAKEN: 'RUNBOOK.md#two-clusters-on-one-prefix',
   STELE_CONNECTION_CLOSED: 'RUNBOOK.md#a-member-has-lost-nats',

@@ -47,3 +47,11 @@ test('every page that the code or a deployment names exists, with its anchor', (
   expect(named).toContain('RUNBOOK.md#no-quorum');
   expect([...named, ...Object.values(RUNBOOK)].filter(isDead)).toEqual([]);
 });
+
+test('each link of README to a line of code leads to the line that declares that name', () => {
+  const links = [...readPage('README.md').matchAll(/\[`(\w+)`\]\(([^)#]+)#L(\d+)\)/g)];
+  expect(links).not.toEqual([]);
+  for (const [link, name, path = '', line] of links) {
+    expect(readPage(path).split('\n')[Number(line) - 1], link).toMatch(new RegExp(` ${name}[:(]`));
+  }
+});

@@ -14,7 +14,7 @@ let project: Project;
 let example: string;
 beforeAll(async () => {
   project = await createProject();
-  [example = ''] = blocksOf('README.md', 'js');
+  example = blocksOf('README.md', 'js').find((block) => block.includes('createRegisters')) ?? '';
   await project.write('readme.ts', example);
   const guide = blocksOf('docs/GUIDE.md', 'ts');
   const isMember = (block: string) => block.includes('createNode');
