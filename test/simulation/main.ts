@@ -22,6 +22,7 @@ interface Flags {
   readonly shrink: boolean;
   readonly minority: boolean;
   readonly regions: boolean;
+  readonly oneFault: boolean | string;
   /** Undefined for runs of both kinds. */
   readonly service?: boolean;
 }
@@ -37,6 +38,11 @@ const flags = new Command('simulate')
   .option('--minority', 'let a minority fail without end, and check that the majority serves', false)
   .option('--regions', 'spread the members over regions with every seed, and not only with every fifth', false)
   .option('--service', 'only runs of the library against the service, over a simulated NATS')
+  .option(
+    '--one-fault [name]',
+    'run the service with each single fault in turn, or those that match; one seed by default',
+    false,
+  )
   .option('--no-service', 'only runs of the members')
   .option('--no-shrink', 'do not look for a smaller failing run')
   .option(
@@ -50,28 +56,35 @@ const flags = new Command('simulate')
 process.exitCode = (flags.controls ? await runControls(flags) : await runSeeds(flags)) ? 0 : 1;
 
 async function runSeeds(flags: Flags): Promise<boolean> {
-  const { seed, runs, minutes, trace, minority, service } = flags;
+  const { seed, runs, minutes, trace, minority, service, oneFault } = flags;
   const startedMs = Date.now();
-  const runsMax = runs ?? (minutes === undefined ? 200 : Number.POSITIVE_INFINITY);
+  const runsByDefault = oneFault ? 1 : 200;
+  const runsMax = runs ?? (minutes === undefined ? runsByDefault : Number.POSITIVE_INFINITY);
   const endMs = startedMs + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   const tally = new Tally(startedMs);
   const failed: Run[] = [];
   const withLibrary = new ServiceRuns();
-  const [runsLibrary, runsMembers] = [service ?? !minority, !service];
+  const [runsLibrary, runsMembers] = [service ?? !minority, !service && !oneFault];
   for (let index = 0; index < runsMax && Date.now() < endMs; index += 1) {
-    if (runsLibrary)
-      await withLibrary.run(seed + index, hasRegions(seed + index, flags), trace && !runsMembers && index === 0);
+    if (runsLibrary) await runService(seed + index, flags, withLibrary, trace && !runsMembers && index === 0);
     if (runsMembers) await runMembers(seed + index, flags, tally, failed);
   }
   if (runsMembers) print(tally.text(Date.now()));
   print(withLibrary.text());
-  const seeds = [...failed.map(({ options }) => options.seed), ...withLibrary.failedSeeds];
+  const seeds = [...failed.map(({ options }) => options.seed), ...new Set(withLibrary.failedSeeds)];
   console.log(seeds.length === 0 ? 'no violation' : `VIOLATIONS with seeds ${seeds.join(', ')}`);
   return seeds.length === 0;
 }
 
 function hasRegions(seed: number, { regions }: Flags): boolean {
   return regions || seed % 5 === 0;
+}
+
+async function runService(seed: number, flags: Flags, runs: ServiceRuns, isTraced: boolean): Promise<void> {
+  const { oneFault } = flags;
+  const isSpread = hasRegions(seed, flags);
+  if (oneFault) await runs.runQuiet(seed, isSpread, oneFault === true ? /./ : new RegExp(oneFault), isTraced);
+  else await runs.run(seed, isSpread, isTraced);
 }
 
 async function runMembers(seed: number, flags: Flags, tally: Tally, failed: Run[]): Promise<void> {

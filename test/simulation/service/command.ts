@@ -1,5 +1,6 @@
 import { formatCall } from '../history/history.ts';
 import { SERVICE_MISTAKES } from './mistakes.ts';
+import { quietRuns } from './operations/quiet-runs.ts';
 import { type ServiceRun, simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
 
@@ -8,7 +9,7 @@ import { SCENES } from './scenes.ts';
 const VIOLATIONS_MAX = 5;
 
 /** Describes the violations of a run, and how to repeat it. Yields nothing for a run without any. */
-export function* explainService({ seed, world, violations }: ServiceRun): Generator<string> {
+export function* explainService({ seed, world, violations }: ServiceRun, flag = '--service'): Generator<string> {
   const [first] = violations;
   if (first === undefined) return;
   for (const { property, register, detail } of violations.slice(0, VIOLATIONS_MAX)) {
@@ -16,7 +17,7 @@ export function* explainService({ seed, world, violations }: ServiceRun): Genera
   }
   for (const call of world.recorder.calls) if (call.register === first.register) yield `  ${formatCall(call)}`;
   const regions = world.regions === undefined ? '' : ' --regions';
-  yield `To repeat it: npm run simulate -- --service${regions} --seed ${seed} --runs 1 --trace`;
+  yield `To repeat it: npm run simulate -- ${flag}${regions} --seed ${seed} --runs 1 --trace`;
 }
 
 /** Counts the seeds that catch each planted mistake with `part` in its name. Returns whether all seeds caught all. */
@@ -43,11 +44,21 @@ export class ServiceRuns {
   readonly #counts = new Map<string, number>();
 
   async run(seed: number, hasRegions: boolean, isTraced: boolean): Promise<void> {
-    const run = await simulateService(seed, { hasRegions });
-    const { world, violations } = run;
+    this.#add(await simulateService(seed, { hasRegions }), isTraced);
+  }
+
+  /** Runs a seed with each single fault whose name matches. */
+  async runQuiet(seed: number, hasRegions: boolean, only: RegExp, isTraced: boolean): Promise<void> {
+    for await (const run of quietRuns(seed, hasRegions, only)) {
+      this.#add(run, isTraced && only.test(run.name), `--one-fault '${run.name}'`);
+    }
+  }
+
+  #add(run: ServiceRun, isTraced: boolean, flag?: string): void {
+    const { seed, world, violations } = run;
     const { calls, refusals, listings, retirements } = world.recorder;
     const trace = isTraced ? [...world.log, ...calls.map(formatCall)] : [];
-    for (const line of [...trace, ...explainService(run)]) console.log(line);
+    for (const line of [...trace, ...explainService(run, flag)]) console.log(line);
     this.#runs += 1;
     if (violations.length > 0) this.failedSeeds.push(seed);
     for (const { kind, outcome, isRetired } of calls)

@@ -3,6 +3,7 @@ import type { SteleNode } from '../../../src/node/index.ts';
 import type { Store } from '../../../src/ports.ts';
 import type { Settings } from '../../../src/settings.ts';
 import { type Disk, emptyDisk } from '../disk.ts';
+import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';
 import { openUnjudged } from './unjudged-store.ts';
 import type { VirtualProcess } from './virtual-process.ts';
@@ -16,6 +17,7 @@ const MACHINE: Machine = {
 /** Runs a member as `createNode` does, with its transport and its service, but on a simulated store. */
 export class MemberHost {
   readonly name: string;
+  readonly disk = new HangingDisk();
   readonly #world: ServiceWorld;
   readonly #disk: Disk;
   #process: VirtualProcess | undefined;
@@ -44,6 +46,7 @@ export class MemberHost {
     const process = this.#world.spawn(this.name);
     this.#process = process;
     const store = openUnjudged(this.#disk, process);
+    this.disk.attach(store, process);
     process.enter(() => {
       this.#run(store, { ...this.#world.settings, ...changed })
         .catch((error: unknown) => this.#world.recorder.flag('a healthy member goes on', `${this.name}: ${error}`))

@@ -20,6 +20,7 @@ interface Play {
   readonly scene?: Scene;
   readonly tampering?: Tampering;
   readonly hasRegions?: boolean;
+  readonly isQuiet?: boolean;
 }
 
 const FAULTY_MS = 12_000;
@@ -58,9 +59,9 @@ const underFaults: Scene = async (world, client) => {
  */
 export function simulateService(
   seed: number,
-  { scene = underFaults, tampering = {}, hasRegions = false }: Play = {},
+  { scene = underFaults, tampering = {}, hasRegions = false, isQuiet = false }: Play = {},
 ): Promise<ServiceRun> {
-  const world = new ServiceWorld(seed, tampering, hasRegions);
+  const world = new ServiceWorld(seed, tampering, hasRegions, isQuiet);
   const { timeline, recorder } = world;
   return withVirtualGlobals(async () => {
     let isOver = false;

@@ -58,14 +58,18 @@ export class ServiceWorld {
   readers: Readers | undefined;
   readonly #tampering: Tampering;
 
-  constructor(seed: number, tampering: Tampering, hasRegions: boolean) {
+  /** @param isQuiet whether nothing may go wrong by itself, not even an overload. */
+  constructor(seed: number, tampering: Tampering, hasRegions: boolean, isQuiet = false) {
     const dice = new Dice(seed ^ 0x5e41ce);
     const { route } = tampering;
     runs += 1;
     this.seed = seed;
     this.dice = dice;
     this.#tampering = tampering;
-    this.settings = { ...DEFAULT_SETTINGS, ...(dice.chance(0.4) ? { pendingOperationsMax: 2 + dice.below(8) } : {}) };
+    this.settings = {
+      ...DEFAULT_SETTINGS,
+      ...(dice.chance(0.4) && !isQuiet ? { pendingOperationsMax: 2 + dice.below(8) } : {}),
+    };
     this.regions = hasRegions ? new Regions(this.timeline, new Dice(seed ^ 0x4e9105)) : undefined;
     this.nats = new SimulatedNats({
       regions: this.regions,
@@ -133,6 +137,7 @@ export class ServiceWorld {
   async heal(): Promise<void> {
     this.nats.lateShare = 0;
     this.nats.losses.clear();
+    for (const { disk } of this.members) disk.release();
     for (const { process } of this.clients) process.thaw();
     const isWell = () => {
       for (const member of this.members) member.start();

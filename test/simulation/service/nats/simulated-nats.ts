@@ -40,6 +40,10 @@ export class SimulatedNats {
   lateShare = 0;
   /** Each returns whether a message between two processes is lost, as on a broken route between their servers. */
   readonly losses = new Set<(from: string, to: string, subject: string) => boolean>();
+  /** Returns the delay of each copy of a message to one recipient; undefined for one copy in the usual time. */
+  delaysOf: ((message: Published) => readonly number[] | undefined) | undefined;
+  /** How often the decision of each register has been published. */
+  readonly announcements = new Map<string, number>();
   readonly #options: NatsOptions;
   /** The subscriptions of each open connection, by their ids. */
   readonly #clients = new Map<Socket, Map<string, Subscription>>();
@@ -132,6 +136,8 @@ export class SimulatedNats {
     const { dice, regions, route = (_, subscribers) => subscribers } = this.#options;
     const { subject, reply } = message;
     const from = sender.process.name;
+    const [, decided] = /^register\.decided\.(.+)/.exec(subject) ?? [];
+    if (decided !== undefined) this.announcements.set(decided, 1 + (this.announcements.get(decided) ?? 0));
     const subscribers = route(subject, this.#subscribersOf(subject, sender));
     const queues = new Set(subscribers.map(({ queue }) => queue));
     const recipients = [...queues].flatMap((queue) => {
@@ -147,6 +153,13 @@ export class SimulatedNats {
   }
 
   #send(from: string, message: Published, recipient: Subscriber): void {
+    const carry = () => this.#carry(from, message, recipient);
+    const delaysMs = this.delaysOf?.(message);
+    if (delaysMs === undefined) carry();
+    else for (const delayMs of delaysMs) this.#options.timeline.plan(delayMs, carry);
+  }
+
+  #carry(from: string, message: Published, recipient: Subscriber): void {
     const { regions } = this.#options;
     const { socket, id } = recipient;
     const to = socket.process.name;

@@ -1,0 +1,127 @@
+import { subjectsOf } from '../../../../src/contract/subjects.ts';
+import { sleep, until } from '../clients/sleep.ts';
+import { type ServiceRun, simulateService } from '../run.ts';
+import type { Scene } from '../scenes.ts';
+import type { ServiceWorld } from '../service-world.ts';
+import { WATCHED_WITHIN_MS } from './operation-judge.ts';
+import {
+  CUT_MS,
+  crash,
+  diskFaults,
+  hostOf,
+  kindOf,
+  linkFaults,
+  messageFaults,
+  reset,
+  type SingleFault,
+} from './single-faults.ts';
+import { startTraffic, type Traffic } from './traffic.ts';
+
+/*
+ * A quiet run has steady traffic and exactly one fault, because the other timeouts of a storm hide what one lost message
+ * does. Nobody lists the faults: a run without any records the kinds of messages and the disk calls, and the same seed is
+ * then run again for each of them.
+ */
+
+export const IS_ANNOUNCED = 'a won write is announced';
+const ENDS_WITHIN_MS = 3_000;
+/** The bound while an operator moves the writes, which pauses them even without a fault. */
+const MOVING_MS = 8_000;
+const OPERATIONS_PER_SECOND = 10;
+
+/** What an operator does meanwhile. Many kinds of messages are sent only then. */
+const OCCASIONS = {
+  'in steady traffic': () => sleep(2_000),
+  'while the home restarts': async (world) => {
+    const home = hostOf(world, 'n1');
+    home.drain();
+    await sleep(world.settings.homeAwayMs + 1_500);
+    home.start();
+    await sleep(2_000);
+  },
+  'while the home changes': async (_, { process, nats }) => {
+    const change = JSON.stringify({ epoch: 0, remove: [], add: [], home: 'n2' });
+    await process.call(() => nats.request(subjectsOf().changeOf('n1'), change).catch(() => undefined));
+    await sleep(2_000);
+  },
+} satisfies Record<string, Scene>;
+
+type Occasion = keyof typeof OCCASIONS;
+
+export interface QuietRun extends ServiceRun {
+  readonly name: string;
+}
+
+/** Runs one seed without a fault, and then with each single fault whose name matches. */
+export async function* quietRuns(seed: number, hasRegions: boolean, only = /./): AsyncGenerator<QuietRun> {
+  for (const occasion of Object.keys(OCCASIONS) as Occasion[]) {
+    const run = async (fault: SingleFault): Promise<QuietRun> => ({
+      ...(await simulateService(seed, { scene: sceneOf(occasion, fault), hasRegions, isQuiet: true })),
+      name: `${fault.name} ${occasion}`,
+    });
+    const faults = new Map<string, SingleFault>();
+    yield await run(survey(occasion, (some) => some.map((fault) => faults.set(fault.name, fault))));
+    for (const fault of faults.values()) if (only.test(`${fault.name} ${occasion}`)) yield await run(fault);
+  }
+}
+
+const NO_FAULT = 'nothing fails';
+
+/** Strikes nothing, and reports the faults that could strike and leave a healthy majority. */
+function survey(occasion: Occasion, report: (faults: readonly SingleFault[]) => unknown): SingleFault {
+  const arm: SingleFault['arm'] = ({ nats, members, regions }, onStruck) => {
+    nats.delaysOf = (message) => void report(messageFaults(kindOf(message)));
+    for (const { name, disk } of members.slice(0, occasion === 'while the home restarts' ? 1 : 3)) {
+      disk.hangs = (call) => {
+        report(diskFaults(name, call));
+        return false;
+      };
+      if (occasion === 'in steady traffic') report([crash(name), ...(regions === undefined ? [] : linkFaults(name))]);
+    }
+    report(nats.sockets.map(({ process }) => reset(process.name)));
+    onStruck();
+  };
+  return { name: NO_FAULT, arm };
+}
+
+function sceneOf(occasion: Occasion, fault: SingleFault): Scene {
+  return async (world, client) => {
+    const { regions, recorder } = world;
+    while (world.clients.length < (regions === undefined ? 2 : 3)) await world.addClient();
+    // The members first learn of each other's regions, and compare their journals.
+    await sleep(2_500);
+    const traffic = await startTraffic(world, OPERATIONS_PER_SECOND, fault.isHiddenFromMembers ? ['>'] : ['>', 'a.*']);
+    await sleep(500);
+    let struckMs: number | undefined;
+    fault.arm(world, () => {
+      struckMs ??= performance.now();
+    });
+    await OCCASIONS[occasion](world, client);
+    if (!(await until(() => struckMs !== undefined, 5_000))) recorder.flag('the fault strikes', fault.name);
+    world.nats.delaysOf = undefined;
+    if (fault.name === NO_FAULT) await world.heal();
+    const isSteady = occasion === 'in steady traffic';
+    const outage = { fromMs: struckMs ?? 0, toMs: (struckMs ?? 0) + CUT_MS };
+    const isIsolated = (name: string) =>
+      fault.isolates !== undefined && regions?.of(name) === regions?.of(fault.isolates);
+    const judged = traffic.clients.flatMap(({ operations }) => operations);
+    await traffic.judge({
+      endsWithinMs: fault.endsWithinMs ?? (isSteady ? ENDS_WITHIN_MS : MOVING_MS),
+      watchedWithinMs: WATCHED_WITHIN_MS,
+      outagesOf: (name, duty) => (duty === 'operation' && isIsolated(name) ? [outage] : []),
+    });
+    const unannounced = () => judged.filter(({ name, hasWon }) => hasWon && !world.nats.announcements.has(name));
+    await until(() => unannounced().length === 0, WATCHED_WITHIN_MS);
+    for (const { name } of unannounced()) recorder.flag(IS_ANNOUNCED, 'no member did', name);
+    if (fault.name === NO_FAULT && isSteady) await judgeCalm(world, traffic);
+  };
+}
+
+async function judgeCalm({ nats, recorder }: ServiceWorld, { clients }: Traffic): Promise<void> {
+  const property = 'without faults, each decision is announced once and there is no gap';
+  await sleep(WATCHED_WITHIN_MS);
+  for (const [name, times] of nats.announcements) if (times > 1) recorder.flag(property, `${times} times`, name);
+  for (const { name, watched } of clients) {
+    if (watched.some(({ gapsMs }) => gapsMs.length > 0)) recorder.flag(property, `${name} got a gap`);
+  }
+}
