@@ -9,7 +9,7 @@ export function putAscii(bytes: Uint8Array, at: number, text: string): number {
 
 /** Creates a function that reads the bytes from `start` up to, not including, `end`, as one character each. */
 export function asciiReader(bytes: Uint8Array): (start: number, end: number) => string {
-  // Buffer is the fastest way. Browsers have none for short texts.
+  // Buffer is the fastest way. Browsers lack it, so they use a loop.
   if (typeof Buffer === 'function') {
     const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     return (start, end) => buffer.toString('latin1', start, end);

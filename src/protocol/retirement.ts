@@ -193,7 +193,8 @@ function withRule(group: Group, rule: Retirement): Group {
       return { ...group, numbers: new Map(group.numbers).set(rule.stem, mark) };
     }
     case 'time': {
-      // No log mixes the two forms for a name. Elsewhere the wider one counts, so that no name opens again.
+      // No log mixes strict and non-strict marks for a name. When they are merged from several sources, the non-strict
+      // form wins: it covers more, so no name opens again.
       const { isStrict: _, ...mark } = further(group.time, rule);
       const isStrict = rule.isStrict && (group.time ?? rule).isStrict;
       return { ...group, time: isStrict ? { ...mark, isStrict } : mark };

@@ -1,10 +1,10 @@
 import type { OpenProgress } from '../contract/status.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { setBack } from './environment.ts';
 import { areClean } from './erase/clean-files.ts';
 import { type CommitRange, type Progress, readProgress } from './erase/progress.ts';
 import { RECORD, readRecord } from './erase/records.ts';
 import { rangesOfLog, type SavedZone } from './erase/zones.ts';
+import { setBack } from './failures.ts';
 import { exists, indexFileOf, logOf, rollbackOf } from './files.ts';
 import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/saved-index.ts';
 import { Journal, readJournalEnd } from './journal/journal.ts';

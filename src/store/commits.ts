@@ -15,7 +15,7 @@ import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
 import { writePeers } from './sqlite/peers.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';
-import type { Turns } from './turns.ts';
+import type { WriteQueue } from './write-queue.ts';
 
 /** The parts of an open store: its files are locked and checked, and its incarnation is saved. */
 export interface StoreParts {
@@ -58,7 +58,7 @@ export class Commits {
   readonly #database: Database;
   readonly #journal: Journal;
   readonly #keydir: Keydir;
-  readonly #turns: Turns;
+  readonly #writeQueue: WriteQueue;
   readonly #rules: AppliedRules;
   /**
    * The places of the proposals of loaded states. The next state of a register refers to its proposal there instead
@@ -70,12 +70,12 @@ export class Commits {
   /** The last commit whose notes of peers are in the table of peers. */
   #peersFlushed = 0;
 
-  constructor(parts: StoreParts, turns: Turns) {
+  constructor(parts: StoreParts, writeQueue: WriteQueue) {
     this.peers = new PeerBook(parts.peers);
     this.#database = parts.database;
     this.#journal = parts.journal;
     this.#keydir = parts.keydir;
-    this.#turns = turns;
+    this.#writeQueue = writeQueue;
     this.#rules = parts.rules;
     this.#finished = parts.last;
     this.#begun = parts.last;
@@ -101,7 +101,7 @@ export class Commits {
       blocks.push(this.#begin(changes.slice(from, from + COMMIT_REGISTERS_MAX)));
     }
     const extent = this.#begun;
-    return this.#turns.run(async () => {
+    return this.#writeQueue.run(async () => {
       if (blocks.length > 0) await this.#journal.append(blocks);
       this.#finished = extent;
     }, bytesOf(blocks));
@@ -109,12 +109,12 @@ export class Commits {
 
   savePeer(member: MemberId, record: PeerRecord): Promise<void> {
     this.peers.set(member, record);
-    return this.#turns.run(() => writePeers(this.#database, new Map([[member, record]]), this.#finished.commit));
+    return this.#writeQueue.run(() => writePeers(this.#database, new Map([[member, record]]), this.#finished.commit));
   }
 
   /** Writes the notes about peers to their table. */
   flushPeers(): Promise<void> {
-    return this.#turns.run(async () => {
+    return this.#writeQueue.run(async () => {
       const { commit } = this.#finished;
       const records = this.peers.takeForTable();
       if (records !== undefined) await writePeers(this.#database, records, commit);
@@ -127,7 +127,7 @@ export class Commits {
    * `replayedFrom`, which the next start does not read. Rejects if a commit failed.
    */
   async settled(replayedFrom: number): Promise<void> {
-    await (replayedFrom > this.#peersFlushed ? this.flushPeers() : this.#turns.run(async () => undefined));
+    await (replayedFrom > this.#peersFlushed ? this.flushPeers() : this.#writeQueue.run(async () => undefined));
   }
 
   /** Builds the next block. Its registers are found from now on, before it is written. */

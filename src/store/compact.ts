@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreFailedError, StoreLockedError } from '../contract/errors.ts';
 import { type Checked, checkStore } from './check.ts';
-import { compactFailure } from './environment.ts';
+import { compactFailure } from './failures.ts';
 import { copyOf, createPrivate, databasesOf, diskUsageOf, exists, logOf, removeCopies, syncToDisk } from './files.ts';
 import { unlessDamaged } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';

@@ -6,7 +6,7 @@ import { problemWithMemberId } from '../contract/names.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
-import { findCause, makeFailure } from './environment.ts';
+import { findCause, makeFailure } from './failures.ts';
 import { createPrivate, exists, filesOf, makeDirectory, storeFileOf, syncToDisk } from './files.ts';
 import { publish } from './publish.ts';
 import { Database } from './sqlite/database.ts';

@@ -7,10 +7,10 @@ import { peersIn } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';
 import { type Checked, checkStore } from './check.ts';
 import type { StoreParts } from './commits.ts';
-import { openFailure } from './environment.ts';
 import { AppliedRules } from './erase/applied-rules.ts';
 import { writeClean } from './erase/clean-files.ts';
 import { SHRINK_AT_START_BYTES, shrink } from './erase/free-pages.ts';
+import { openFailure } from './failures.ts';
 import {
   closingOnFailure,
   filesOf,

@@ -2,7 +2,7 @@ import { rmdirSync, rmSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
-import { findCause, makeFailure } from './environment.ts';
+import { findCause, makeFailure } from './failures.ts';
 import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';
 import { checkNewStore, type InitStoreOptions, initStore } from './init.ts';
 import { type JobLock, lockForJob } from './lock/job-lock.ts';

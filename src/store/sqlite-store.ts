@@ -17,10 +17,10 @@ import { succession } from '../protocol/round-zero.ts';
 import { backgroundClockOf } from '../timing/timers.ts';
 import { Pace } from './background/pace.ts';
 import { Commits, type StoreParts } from './commits.ts';
-import { indexFailure, loadFailure } from './environment.ts';
 import type { AppliedRules } from './erase/applied-rules.ts';
 import { Eraser } from './erase/eraser.ts';
 import { Ledger, requireRules } from './erase/progress.ts';
+import { indexFailure, loadFailure } from './failures.ts';
 import { namesFileOf } from './files.ts';
 import { Snapshots } from './index/snapshots.ts';
 import { undecidedIn } from './index/undecided.ts';
@@ -29,9 +29,9 @@ import { Indexer } from './names/indexer.ts';
 import { NameFile } from './names/name-file.ts';
 import { NameIndex } from './names/name-index.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
-import { markFloor, markStrict } from './sqlite/schema.ts';
+import { setFloorVersion, setStrictVersion } from './sqlite/schema.ts';
 import { StreamPositionFile } from './stream-position.ts';
-import { Turns } from './turns.ts';
+import { WriteQueue } from './write-queue.ts';
 
 const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
 
@@ -44,7 +44,7 @@ export class SqliteStore implements Store {
   readonly streamPosition: StreamPositionFile;
   readonly #followed: Map<MemberId, Followed>;
   readonly #parts: StoreParts;
-  readonly #turns: Turns;
+  readonly #writeQueue: WriteQueue;
   readonly #commits: Commits;
   readonly #snapshots: Snapshots;
   readonly #names: NameIndex;
@@ -56,7 +56,7 @@ export class SqliteStore implements Store {
   #identity: IdentityRow;
   #shown: Identity;
   #closed: Promise<void> | undefined;
-  #isMarkedStrict = false;
+  #hasStrictVersion = false;
 
   /** @param dataDir differs from the directory of the journal if that is a link. */
   constructor(parts: StoreParts, dataDir = dirname(parts.file)) {
@@ -67,13 +67,13 @@ export class SqliteStore implements Store {
     this.#shown = shown(parts.identity);
     this.#followed = new Map(parts.followed);
     this.#parts = parts;
-    this.#turns = new Turns(file, scrubber);
+    this.#writeQueue = new WriteQueue(file, scrubber);
     this.streamPosition = new StreamPositionFile(dataDir, parts.identity.storeId, rules);
-    this.#commits = new Commits(parts, this.#turns);
-    this.#ledger = new Ledger(parts, this.#turns);
+    this.#commits = new Commits(parts, this.#writeQueue);
+    this.#ledger = new Ledger(parts, this.#writeQueue);
     const registers = () => this.#commits.begun.registers - this.#ledger.erasedRegisters + rules.entries;
     this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, registers, (error) => {
-      this.#turns.fail(indexFailure(error, file));
+      this.#writeQueue.fail(indexFailure(error, file));
     });
     this.#snapshots.count(replayed.registers, replayed.commits);
     const names = new NameFile(namesFileOf(file), parts.identity.storeId, scrubber.isClean);
@@ -85,7 +85,7 @@ export class SqliteStore implements Store {
     this.#indexer.wake();
     this.#eraser = new Eraser({
       ...parts,
-      turns: this.#turns,
+      writeQueue: this.#writeQueue,
       commits: this.#commits,
       ledger: this.#ledger,
       snapshots: this.#snapshots,
@@ -138,7 +138,7 @@ export class SqliteStore implements Store {
 
   async enrol(): Promise<void> {
     this.#requireUsable();
-    await this.#turns.run(() => this.#writeIdentity({ enrolled: true }));
+    await this.#writeQueue.run(() => this.#writeIdentity({ enrolled: true }));
   }
 
   get isSealed(): boolean {
@@ -147,17 +147,17 @@ export class SqliteStore implements Store {
 
   async seal(): Promise<void> {
     this.#requireUsable();
-    await this.#turns.run(() => this.#writeIdentity({ sealed: true }));
+    await this.#writeQueue.run(() => this.#writeIdentity({ sealed: true }));
   }
 
   async enter({ number, replicas }: Epoch): Promise<void> {
     this.#requireUsable();
     const members = replicas.map(({ member }) => member);
-    await this.#turns.run(async () => {
+    await this.#writeQueue.run(async () => {
       const incarnation = nextIncarnation(this.#identity.incarnation);
       const { database } = this.#parts;
       await database.exec('BEGIN');
-      await markFloor(database, false);
+      await setFloorVersion(database, false);
       const identity = await this.#putIdentity({
         epoch: number,
         members,
@@ -191,8 +191,8 @@ export class SqliteStore implements Store {
     return await this.#read(async () => {
       // A crash could lose a state that is not on disk yet, after an answer that depends on it.
       const isWritten = wanted.every(({ locations }) => locations.every(({ commit }) => commit <= this.commits));
-      if (!isWritten) await this.#turns.idle();
-      if (this.#turns.failure !== undefined) throw this.#turns.failure;
+      if (!isWritten) await this.#writeQueue.idle();
+      if (this.#writeQueue.failure !== undefined) throw this.#writeQueue.failure;
       return await this.#commits.readStates(wanted);
     });
   }
@@ -211,10 +211,10 @@ export class SqliteStore implements Store {
 
   async listUndecided(): Promise<readonly string[]> {
     this.#requireUsable();
-    const commits = this.#parts.keydir.unmarkedCommits();
+    const commits = this.#parts.keydir.undecidedCommits();
     return await this.#read(async () => {
-      await this.#turns.idle();
-      if (this.#turns.failure !== undefined) throw this.#turns.failure;
+      await this.#writeQueue.idle();
+      if (this.#writeQueue.failure !== undefined) throw this.#writeQueue.failure;
       return await undecidedIn(commits, this.#parts, this);
     });
   }
@@ -230,17 +230,17 @@ export class SqliteStore implements Store {
     const writing = indexFile.writeFollowed(member, followed, this.commits, this.retired);
     this.#loads.add(writing);
     writing
-      .catch((error: unknown) => this.#turns.fail(indexFailure(error, file)))
+      .catch((error: unknown) => this.#writeQueue.fail(indexFailure(error, file)))
       .finally(() => this.#loads.delete(writing));
   }
 
   async save(all: readonly Change[]): Promise<void> {
     this.#requireUsable();
     const changes = this.retired.size === 0 ? all : all.filter(({ name }) => !this.retired.covers(name));
-    // A mark reaches the disk first. If that fails, so does the save.
+    // A new schema version reaches the disk first. If that fails, so does the save.
     if (!this.#ledger.isBegun && changes.some(({ name }) => isRetirementEntry(name))) this.#ledger.begin();
     if (changes.some(({ name }) => isFloorRegister(name))) {
-      this.#turns.run(() => markFloor(this.#parts.database, true)).catch(() => undefined);
+      this.#writeQueue.run(() => setFloorVersion(this.#parts.database, true)).catch(() => undefined);
     }
     const saving = this.#commits.save(changes);
     this.#snapshots.count(changes.length);
@@ -257,9 +257,9 @@ export class SqliteStore implements Store {
     await applySaved(this.retired, (names) => this.load(names));
     requireRules(this.#ledger.progress, this.retired.entries, this.#parts.file);
     if (!this.#isUsable) return;
-    if (this.retired.hadStrictMark && !this.#isMarkedStrict) {
-      this.#isMarkedStrict = true;
-      this.#turns.run(() => markStrict(this.#parts.database)).catch(() => undefined);
+    if (this.retired.hadStrictMark && !this.#hasStrictVersion) {
+      this.#hasStrictVersion = true;
+      this.#writeQueue.run(() => setStrictVersion(this.#parts.database)).catch(() => undefined);
     }
     if (this.retired.isSnapshotDue) this.#saveRules();
     this.#pace.wake(this.#eraser);
@@ -268,12 +268,12 @@ export class SqliteStore implements Store {
   /** Saves a snapshot of the rules. A failure is reported by the next call. */
   #saveRules(): void {
     const sql = this.retired.takeSnapshot();
-    this.#turns.run(() => this.#parts.database.exec(sql), sql.length).catch(() => undefined);
+    this.#writeQueue.run(() => this.#parts.database.exec(sql), sql.length).catch(() => undefined);
   }
 
   markDecided(names: readonly string[]): void {
     for (const name of names) {
-      // A crash may lose a mark, so no rule of retirement may rest on one.
+      // A crash may lose the flag "decided", so no rule of retirement may rest on it.
       if (!this.retired.covers(name) && !isRetirementEntry(name)) this.#parts.keydir.markDecided(name);
     }
     if (names.length > 0) this.#snapshots.noteUncounted();
@@ -299,13 +299,13 @@ export class SqliteStore implements Store {
   }
 
   get #isUsable(): boolean {
-    return this.#closed === undefined && this.#turns.failure === undefined;
+    return this.#closed === undefined && this.#writeQueue.failure === undefined;
   }
 
   #requireUsable(): void {
     if (this.#isUsable) return;
     const closed = `The store ${this.#parts.file} is closed. Nothing was read or written. Open it again to use it.`;
-    throw this.#closed === undefined ? this.#turns.failure : new StoreFailedError(closed);
+    throw this.#closed === undefined ? this.#writeQueue.failure : new StoreFailedError(closed);
   }
 
   /** Reads the journal, and makes `close` wait for that. A failure is final. */
@@ -315,7 +315,7 @@ export class SqliteStore implements Store {
     try {
       return await reading;
     } catch (error) {
-      throw this.#turns.fail(loadFailure(error, this.#parts.file));
+      throw this.#writeQueue.fail(loadFailure(error, this.#parts.file));
     } finally {
       this.#loads.delete(reading);
     }
@@ -324,14 +324,14 @@ export class SqliteStore implements Store {
   async #close(): Promise<void> {
     await this.#pace.stop();
     if (this.retired.isSnapshotDueAtClose) this.#saveRules();
-    await this.#turns.idle();
+    await this.#writeQueue.idle();
     await Promise.allSettled(this.#loads);
     await this.#names.close();
     await this.#snapshots.end();
     const { database, scrubber, lock, indexFile } = this.#parts;
     try {
-      if (this.#turns.failure === undefined) await this.#commits.flushPeers();
-      if (this.#turns.failure === undefined) {
+      if (this.#writeQueue.failure === undefined) await this.#commits.flushPeers();
+      if (this.#writeQueue.failure === undefined) {
         // This saves work at the next start. A failure loses nothing.
         const saving = this.#writeIdentity({}).then(() => this.#snapshots.saveRest());
         await saving.then(() => this.#eraser.leave()).catch(() => undefined);

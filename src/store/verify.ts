@@ -1,8 +1,8 @@
 import { type Ballot, compareBallots, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import { checkStore } from './check.ts';
-import { damaged, openFailure } from './environment.ts';
 import { ErasureAudit, isErasedAt } from './erase/audit.ts';
 import { readProgress } from './erase/progress.ts';
+import { damaged, openFailure } from './failures.ts';
 import { type DiskUsage, diskUsageOf, logOf } from './files.ts';
 import type { Block, Saved } from './journal/block.ts';
 import { Journal } from './journal/journal.ts';

@@ -111,7 +111,7 @@ test('each register that was not decided has its turn to be read again, however 
   expect(store.followed.get('n2')).toEqual({ storeId: 'disk', commit: 200 });
 });
 
-test('what a peer holds and nobody decided is no lag once its journal was gone through', async () => {
+test("a peer's undecided votes do not count as lag once its journal has been read", async () => {
   const { follower, decided } = following(200);
   decided.clear();
   await follower.follow(200);

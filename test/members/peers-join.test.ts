@@ -62,7 +62,7 @@ describe('a member is let in', () => {
     expect(last()).toMatchObject({ type: 'hello', hello: { enrolled: true } });
   });
 
-  test('in no case where its store did not take that it is enrolled', async () => {
+  test('never if saving its enrolment fails', async () => {
     const { peers, admitted, welcome, writes, failures } = world({ enrolled: false });
     peers.start();
     peers.letJoin(true);

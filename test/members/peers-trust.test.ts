@@ -38,7 +38,7 @@ describe('a peer is listened to', () => {
     expect(statusOf('n2')?.up).toBe(false);
   });
 
-  test('in no case where its record was not saved: the member then stops', async () => {
+  test('never if saving its record fails: the member then stops', async () => {
     const { peers, helloOf, hear, writes, failures } = world();
     const answers = await hear(helloOf('n2'));
     const broken = new Error('the disk is gone');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Store } from '../../src/ports.ts';
-import { Witnesses } from '../../src/store/erase/witnesses.ts';
+import { NextToExpire } from '../../src/store/erase/next-to-expire.ts';
 import { IndexFile } from '../../src/store/index/saved-index.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { verifyStore } from '../../src/store/verify.ts';
@@ -98,7 +98,7 @@ test('a mark that moves does not read the names that wait below hundreds of othe
     await listOf(store);
     await moveTo('2025-01-01');
     await moveTo('2025-01-03');
-    const admitted = vi.spyOn(Witnesses.prototype, 'admit');
+    const admitted = vi.spyOn(NextToExpire.prototype, 'admit');
     await moveTo('2025-01-04');
     expect(admitted.mock.calls.length).toBeLessThan(10);
     await moveTo('2025-02-02');

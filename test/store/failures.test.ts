@@ -1,7 +1,7 @@
 import { truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { indexFailure, loadFailure, openFailure, saveFailure } from '../../src/store/environment.ts';
+import { indexFailure, loadFailure, openFailure, saveFailure } from '../../src/store/failures.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { fileOf, freshDirectory, freshStore } from './world.ts';
 

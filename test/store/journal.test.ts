@@ -27,7 +27,7 @@ test('a journal is gone through up to the commit that is asked for, and no furth
   expect(commits).toEqual([3, 4, 5, 6]);
 });
 
-test('what appends so many commits at once is prepared once, and appends as many each time', async () => {
+test('prepares one INSERT per batch size, and reuses it', async () => {
   const dataDir = await freshStore();
   const connection = await sqliteDriver().open({ file: fileOf(dataDir) });
   await connection.close();

@@ -1,5 +1,5 @@
 import { StoreFailedError } from '../../contract/errors.ts';
-import { causeOf } from '../../store/environment.ts';
+import { causeOf } from '../../store/failures.ts';
 import { isErrno } from '../../store/sqlite/codes.ts';
 
 /** The errors of a full or failing disk. */

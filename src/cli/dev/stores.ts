@@ -2,7 +2,7 @@ import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promi
 import { join } from 'node:path';
 import { z } from 'zod';
 import { BadInputError, StoreExistsError } from '../../contract/errors.ts';
-import { findCause } from '../../store/environment.ts';
+import { findCause } from '../../store/failures.ts';
 import { ifThere, storeFileOf } from '../../store/files.ts';
 import { initStore } from '../../store/init.ts';
 import { DEFAULT_NODES } from '../options.ts';

@@ -1,7 +1,7 @@
 import { epochOfCarryover, isOfSystem, isRetirementEntry, type RegisterState } from '../../protocol/register.ts';
 import { Retirements } from '../../protocol/retirement.ts';
 import { applyAmong } from '../../protocol/retirement-log.ts';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 import type { Block } from '../journal/block.ts';
 import type { Journal } from '../journal/journal.ts';
 import { type Progress, requireRules } from './progress.ts';

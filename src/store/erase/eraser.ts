@@ -1,13 +1,13 @@
 import { dirname } from 'node:path';
 import { costing, type Job, type Work, type Writes } from '../background/job.ts';
 import type { Commits, StoreParts } from '../commits.ts';
-import { eraseFailure } from '../environment.ts';
+import { eraseFailure } from '../failures.ts';
 import { syncToDisk } from '../files.ts';
 import type { Snapshots } from '../index/snapshots.ts';
 import type { Indexer } from '../names/indexer.ts';
 import type { NameIndex } from '../names/name-index.ts';
 import type { StreamPositionFile } from '../stream-position.ts';
-import type { Turns } from '../turns.ts';
+import type { WriteQueue } from '../write-queue.ts';
 import { writeClean } from './clean-files.ts';
 import { overwriteFreePages, SHRINK_WHILE_OPEN_BYTES, shrink } from './free-pages.ts';
 import { type CommitRange, type Ledger, type Pass, spanOf } from './progress.ts';
@@ -20,7 +20,7 @@ const NAMES_STEP_COST = 1_024;
 
 interface EraserParts
   extends Pick<StoreParts, 'file' | 'database' | 'scrubber' | 'journal' | 'keydir' | 'indexFile' | 'rules' | 'zones'> {
-  readonly turns: Turns;
+  readonly writeQueue: WriteQueue;
   readonly commits: Commits;
   readonly ledger: Ledger;
   readonly snapshots: Snapshots;
@@ -56,10 +56,10 @@ export class Eraser implements Job {
 
   /** Whether a pass is due or under way. */
   get hasWork(): boolean {
-    const { rules, ledger, turns } = this.#parts;
+    const { rules, ledger, writeQueue } = this.#parts;
     const { erasedEntries, erasedEpoch = 0 } = ledger.progress;
     const isDue = rules.entries > erasedEntries || rules.epoch > erasedEpoch || !this.#isClean || this.#stale !== null;
-    return isDue && rules.entries > 0 && turns.failure === undefined;
+    return isDue && rules.entries > 0 && writeQueue.failure === undefined;
   }
 
   /** Whether further rules wait for the next pass. */
@@ -72,7 +72,7 @@ export class Eraser implements Job {
   }
 
   onFailure(error: unknown): void {
-    this.#parts.turns.fail(eraseFailure(error, this.#parts.file));
+    this.#parts.writeQueue.fail(eraseFailure(error, this.#parts.file));
   }
 
   /** Records that the files are still clean. Call it in the transaction that begins an incarnation. */
@@ -110,8 +110,8 @@ export class Eraser implements Job {
   }
 
   async *#beginPass(): Work<Pass> {
-    const { database, turns, commits, rules, ledger } = this.#parts;
-    if (ledger.progress.erasedEntries === 0) yield* costing(FILE_STEP_COST, overwriteFreePages(database, turns));
+    const { database, writeQueue, commits, rules, ledger } = this.#parts;
+    if (ledger.progress.erasedEntries === 0) yield* costing(FILE_STEP_COST, overwriteFreePages(database, writeQueue));
     return { entries: rules.entries, epoch: rules.epoch, after: 0, upTo: commits.begun.commit };
   }
 
@@ -131,16 +131,16 @@ export class Eraser implements Job {
 
   /** Removes what the other parts of the files have of erased registers. Returns false if it has to be tried again. */
   async *#removeCopies(): Work<boolean> {
-    const { file, scrubber, turns, names, indexer, store } = this.#parts;
+    const { file, scrubber, writeQueue, names, indexer, store } = this.#parts;
     if (!(yield* costing(NAMES_STEP_COST, names.purge()))) return false;
     indexer.wake();
-    await turns.run(() => shrink(this.#parts, SHRINK_WHILE_OPEN_BYTES));
-    const scrubbing = scrubber.run((work) => turns.run(work));
+    await writeQueue.run(() => shrink(this.#parts, SHRINK_WHILE_OPEN_BYTES));
+    const scrubbing = scrubber.run((work) => writeQueue.run(work));
     yield* costing(FILE_STEP_COST, scrubbing);
     // A power failure must not bring back a file that was deleted.
     await syncToDisk(dirname(file), 'directory');
     if (this.#isClean) return true;
-    await turns.run(() => {
+    await writeQueue.run(() => {
       this.#isClean = true;
       return this.noteIncarnation(store.identity.incarnation);
     });

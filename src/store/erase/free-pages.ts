@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { StoreParts } from '../commits.ts';
 import { diskUsageOf } from '../files.ts';
 import type { Database } from '../sqlite/database.ts';
-import type { Turns } from '../turns.ts';
+import type { WriteQueue } from '../write-queue.ts';
 import { LAST_RECORD } from './records.ts';
 
 /** The most bytes in use with which a file is rewritten: while its commits wait, and at a start. */
@@ -35,17 +35,20 @@ export async function shrink(
  */
 
 /** Overwrites the free pages of the file, by filling them with rows and deleting those. Pauses after each step. */
-export async function* overwriteFreePages(database: Database, turns: Turns): AsyncGenerator<void, void> {
+export async function* overwriteFreePages(database: Database, writeQueue: WriteQueue): AsyncGenerator<void, void> {
   const pageBytes = Number(await database.pragma('page_size'));
   const freePages = async () => Math.min(STEP_PAGES, Number(await database.pragma('freelist_count')));
   for (let pages = await freePages(); pages > 0; pages = await freePages()) {
     const filler = `hex(zeroblob(${((pages + 1) * pageBytes) / 2}))`;
     const id = `(SELECT max(${LAST_RECORD}, max(id)) + 1 FROM retirement)`;
-    await turns.run(() => database.exec(`INSERT INTO retirement VALUES (${id}, ${filler}, 0)`), pages * pageBytes);
+    await writeQueue.run(() => database.exec(`INSERT INTO retirement VALUES (${id}, ${filler}, 0)`), pages * pageBytes);
     yield;
   }
   for (const { id } of await database.all(`SELECT id FROM retirement WHERE id > ${LAST_RECORD}`)) {
-    await turns.run(() => database.exec(`DELETE FROM retirement WHERE id = ${Number(id)}`), STEP_PAGES * pageBytes);
+    await writeQueue.run(
+      () => database.exec(`DELETE FROM retirement WHERE id = ${Number(id)}`),
+      STEP_PAGES * pageBytes,
+    );
     yield;
   }
 }

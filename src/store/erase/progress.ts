@@ -1,8 +1,8 @@
 import type { Erasure } from '../../contract/status.ts';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 import { type Database, ERASING_PRAGMAS, prepare } from '../sqlite/database.ts';
-import { isRetiring, MARK_RETIRING } from '../sqlite/schema.ts';
-import type { Turns } from '../turns.ts';
+import { isRetiring, SET_RETIRING_VERSION } from '../sqlite/schema.ts';
+import type { WriteQueue } from '../write-queue.ts';
 import { RECORD, readRecord, sqlToWrite } from './records.ts';
 
 /** The commits after one, up to and including another. */
@@ -72,13 +72,13 @@ export function requireRules({ usedEntries }: Progress, entries: number, file: s
 /** Keeps the progress of an open store, as it is on disk. */
 export class Ledger {
   readonly #database: Database;
-  readonly #turns: Turns;
+  readonly #writeQueue: WriteQueue;
   #progress: Progress | undefined;
 
-  constructor(parts: { readonly database: Database; readonly progress: Progress | undefined }, turns: Turns) {
+  constructor(parts: { readonly database: Database; readonly progress: Progress | undefined }, writeQueue: WriteQueue) {
     this.#database = parts.database;
     this.#progress = parts.progress;
-    this.#turns = turns;
+    this.#writeQueue = writeQueue;
   }
 
   get progress(): Progress {
@@ -94,14 +94,16 @@ export class Ledger {
     return this.#progress !== undefined;
   }
 
-  /** Marks the store as one that retires. If that fails, so does every later write. */
+  /** Gives the store the schema for retiring. If that fails, so does every later write. */
   begin(): void {
     this.#progress = NOTHING_ERASED;
-    const mark = async () => {
+    const raiseSchema = async () => {
       await prepare(this.#database, ERASING_PRAGMAS);
-      await this.#database.exec(`BEGIN; ${MARK_RETIRING}; ${sqlToWrite(RECORD.progress, NOTHING_ERASED)}; COMMIT`);
+      await this.#database.exec(
+        `BEGIN; ${SET_RETIRING_VERSION}; ${sqlToWrite(RECORD.progress, NOTHING_ERASED)}; COMMIT`,
+      );
     };
-    this.#turns.run(mark).catch(() => undefined);
+    this.#writeQueue.run(raiseSchema).catch(() => undefined);
   }
 
   /**
@@ -112,7 +114,7 @@ export class Ledger {
   async save(change: Partial<Progress>, sql = '', bytes = sql.length): Promise<void> {
     const progress = { ...this.progress, ...change };
     const all = `BEGIN; ${sql}; ${sqlToWrite(RECORD.progress, progress)}; COMMIT`;
-    await this.#turns.run(() => this.#database.exec(all), bytes);
+    await this.#writeQueue.run(() => this.#database.exec(all), bytes);
     this.#progress = progress;
   }
 }

@@ -3,10 +3,10 @@ import type { StoreParts } from '../commits.ts';
 import { type Block, bytesOf } from '../journal/block.ts';
 import { limitAfter, sqlToReplace } from '../journal/journal.ts';
 import { endsInUnusedBytes } from './free-pages.ts';
+import { NextToExpire } from './next-to-expire.ts';
 import { Plan } from './plan.ts';
 import type { Ledger, Pass } from './progress.ts';
 import { RECORD, sqlToWrite } from './records.ts';
-import { Witnesses } from './witnesses.ts';
 import { Zones } from './zones.ts';
 
 /** The bytes of the journal that one step reads. It takes a few milliseconds, and at most one commit. */
@@ -66,15 +66,15 @@ export class Sweep {
       const end = Math.min(zones.nextEnd ?? pass.upTo, pass.upTo);
       const blocks = await journal.next(zones.position, end, limit);
       const upTo = Math.min(end, (blocks.at(-1) as Block).commit);
-      const witnesses = new Witnesses(rules);
-      const plan = await this.#plan(blocks, pass, (name) => witnesses.admit(name), mustRewrite);
+      const nextToExpire = new NextToExpire(rules);
+      const plan = await this.#plan(blocks, pass, (name) => nextToExpire.admit(name), mustRewrite);
       const rest = { ...pass, after: upTo };
       if (plan.old.length > 0 || ++unsaved > UNSAVED_STEPS_MAX) {
         await (plan.old.length > 0 ? this.#carryOut(plan, rest) : ledger.save({ pass: rest }));
         unsaved = 0;
       }
       const bytes = bytesOf(blocks);
-      zones.pass({ upTo, bytes: Math.max(0, bytes - plan.freedBytes), witnesses });
+      zones.pass({ upTo, bytes: Math.max(0, bytes - plan.freedBytes), nextToExpire });
       this.#readBytes += bytes;
       limit = limitAfter(blocks, limit, STEP_BYTES);
       yield plan.states + bytes / BYTES_PER_REGISTER;

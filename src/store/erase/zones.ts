@@ -1,6 +1,6 @@
 import type { AppliedRules } from './applied-rules.ts';
+import { NextToExpire } from './next-to-expire.ts';
 import type { CommitRange } from './progress.ts';
-import { Witnesses } from './witnesses.ts';
 
 /** Neighbours of up to this size together become one zone. A larger zone without names stays apart. */
 const SMALL_BYTES = 32_768;
@@ -11,10 +11,10 @@ interface Zone {
   /** The size of their blocks. */
   readonly bytes: number;
   /** Undefined if nothing is known about their names. */
-  readonly witnesses: Witnesses | undefined;
+  readonly nextToExpire: NextToExpire | undefined;
 }
 
-/** A zone that no mark can reach. Those with witnesses are not saved, because a witness is a name. */
+/** A zone that no mark can reach. Other zones are not saved, because their summaries contain names. */
 export interface SavedZone extends CommitRange {
   readonly bytes: number;
   /** The number of entries by which its names were judged. Null if it has only holes and entries of the log. */
@@ -40,8 +40,8 @@ export class Zones {
     this.#rules = rules;
     for (const { after, upTo, bytes, entries } of saved) {
       this.#passUnknown(after);
-      const witnesses = entries === null ? new Witnesses(rules) : Witnesses.outOfReach(rules, entries);
-      this.#passed.push({ upTo, bytes, witnesses });
+      const nextToExpire = entries === null ? new NextToExpire(rules) : NextToExpire.outOfReach(rules, entries);
+      this.#passed.push({ upTo, bytes, nextToExpire });
     }
   }
 
@@ -57,9 +57,14 @@ export class Zones {
 
   get saved(): SavedZone[] {
     const zones = this.#all;
-    return zones.flatMap(({ upTo, bytes, witnesses }, at) => {
-      if (!witnesses?.isOutOfReach) return [];
-      return { after: zones[at - 1]?.upTo ?? 0, upTo, bytes, entries: witnesses.isEmpty ? null : witnesses.entries };
+    return zones.flatMap(({ upTo, bytes, nextToExpire }, at) => {
+      if (!nextToExpire?.isOutOfReach) return [];
+      return {
+        after: zones[at - 1]?.upTo ?? 0,
+        upTo,
+        bytes,
+        entries: nextToExpire.isEmpty ? null : nextToExpire.entries,
+      };
     });
   }
 
@@ -74,7 +79,7 @@ export class Zones {
   /** Passes the next zone if it has no retired name. Returns whether it did. */
   skip(): boolean {
     const next = this.#ahead.at(-1);
-    if (next?.witnesses === undefined || next.witnesses.mayHaveRetired) return false;
+    if (next?.nextToExpire === undefined || next.nextToExpire.mayHaveRetired) return false;
     this.pass(next);
     return true;
   }
@@ -84,22 +89,23 @@ export class Zones {
     if (zone.upTo === this.nextEnd) this.#ahead.pop();
     const [previous, earlier] = [this.#passed.at(-1), this.#passed.at(-2)];
     this.#passed.push(zone);
-    if (previous === undefined || zone.witnesses === undefined) return;
-    if (previous.witnesses?.isEmpty === zone.witnesses.isEmpty) this.#joinLast(2);
-    else if (previous.witnesses?.isEmpty && previous.bytes <= SMALL_BYTES && earlier !== undefined) this.#joinLast(3);
+    if (previous === undefined || zone.nextToExpire === undefined) return;
+    if (previous.nextToExpire?.isEmpty === zone.nextToExpire.isEmpty) this.#joinLast(2);
+    else if (previous.nextToExpire?.isEmpty && previous.bytes <= SMALL_BYTES && earlier !== undefined)
+      this.#joinLast(3);
   }
 
   #joinLast(count: number): void {
     const zones = this.#passed.slice(-count);
-    const sets = zones.flatMap(({ witnesses }) => witnesses ?? []);
+    const sets = zones.flatMap(({ nextToExpire }) => nextToExpire ?? []);
     const bytes = zones.reduce((sum, zone) => sum + zone.bytes, 0);
     if (sets.length < count || (bytes > SMALL_BYTES && !sets.every(({ isOutOfReach }) => isOutOfReach))) return;
-    const witnesses = Witnesses.ofAll(this.#rules, sets);
-    if (!witnesses.mayHaveRetired) this.#passed.splice(-count, count, { upTo: this.position, bytes, witnesses });
+    const nextToExpire = NextToExpire.ofAll(this.#rules, sets);
+    if (!nextToExpire.mayHaveRetired) this.#passed.splice(-count, count, { upTo: this.position, bytes, nextToExpire });
   }
 
   #passUnknown(upTo: number): void {
-    if (upTo > this.position) this.#passed.push({ upTo, bytes: 0, witnesses: undefined });
+    if (upTo > this.position) this.#passed.push({ upTo, bytes: 0, nextToExpire: undefined });
   }
 
   get #all(): Zone[] {

@@ -128,9 +128,9 @@ export class Keydir {
   }
 
   /** Lists the commits of the entries that are not marked as decided, in order. */
-  unmarkedCommits(): readonly number[] {
+  undecidedCommits(): readonly number[] {
     const commits = new Set<number>();
-    for (const segment of this.#segments) segment.addUnmarkedTo(commits);
+    for (const segment of this.#segments) segment.addUndecidedTo(commits);
     return [...commits].sort((a, b) => a - b);
   }
 

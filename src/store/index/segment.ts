@@ -94,7 +94,7 @@ export class Segment {
   }
 
   /** Adds the commits of the entries that are not marked as decided. */
-  addUnmarkedTo(commits: Set<number>): void {
+  addUndecidedTo(commits: Set<number>): void {
     for (let slot = 0; slot < this.#slots; slot += 1) {
       if (!this.isDecidedAt(slot) && !this.#isFree(slot)) commits.add(this.commitAt(slot));
     }

@@ -7,8 +7,8 @@ const STEP_BLOCKS = 16;
 
 /**
  * Finds the registers with an accepted proposal that is not known to be chosen. Their entries in the keydir lack the
- * mark "decided", so no other block has to be read.
- * @param commits those of the entries without a mark. They must be on disk.
+ * flag "decided", so no other block has to be read.
+ * @param commits those of the entries without that flag. They must be on disk.
  */
 export async function undecidedIn(
   commits: readonly number[],

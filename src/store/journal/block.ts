@@ -6,7 +6,7 @@ import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
 import { type Change, isOfSystem, type Proposal } from '../../protocol/register.ts';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 
 /*
  * A block is the bytes of one commit: a CRC-32 of the rest, then one record with a head and the registers.

@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { type Ballot, parseBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../protocol/register.ts';
-import { setBack } from '../environment.ts';
+import { setBack } from '../failures.ts';
 import { exists, indexFileOf } from '../files.ts';
 import { unlessDamaged, type Watermark } from '../index/saved-index.ts';
 import { type Block, blockOf, type ParseBlock, type Written } from '../journal/block.ts';

@@ -1,6 +1,6 @@
 import { isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
 import type { AppliedRules } from '../erase/applied-rules.ts';
-import { Witnesses } from '../erase/witnesses.ts';
+import { NextToExpire } from '../erase/next-to-expire.ts';
 import type { Extent } from '../journal/block.ts';
 import type { Journal } from '../journal/journal.ts';
 import { merge } from './merge.ts';
@@ -35,7 +35,7 @@ export class Runs {
   #isFlushing = false;
   #isPurging = false;
   /** What the last purge found in each run that it kept. */
-  readonly #witnesses = new WeakMap<ListedRun | MemoryRun, Witnesses>();
+  readonly #nextToExpire = new WeakMap<ListedRun | MemoryRun, NextToExpire>();
   #adding: AsyncGenerator<void, void> | undefined;
   #merging: AsyncGenerator<void, unknown> | undefined;
 
@@ -115,18 +115,18 @@ export class Runs {
 
   #mayHaveRetired(run: ListedRun, rules: AppliedRules): boolean {
     if (run.outOfReachAt !== undefined) return run.outOfReachAt < rules.lastNewEntry;
-    return this.#witnesses.get(run)?.mayHaveRetired ?? true;
+    return this.#nextToExpire.get(run)?.mayHaveRetired ?? true;
   }
 
   /** A flush may take the runs away between two steps. They are then purged in the file. */
   async *#purgeMemory(rules: AppliedRules): AsyncGenerator<void, void> {
     for (let at = 0; at < this.#inMemory.length; at += 1) {
       const run = this.#inMemory[at] as MemoryRun;
-      if (this.#witnesses.get(run)?.mayHaveRetired === false) continue;
-      const witnesses = new Witnesses(rules);
-      const kept = new MemoryRun(run.entries.filter((entry) => witnesses.admit(nameOf(entry))));
+      if (this.#nextToExpire.get(run)?.mayHaveRetired === false) continue;
+      const nextToExpire = new NextToExpire(rules);
+      const kept = new MemoryRun(run.entries.filter((entry) => nextToExpire.admit(nameOf(entry))));
       this.#inMemory[at] = kept;
-      this.#witnesses.set(kept, witnesses);
+      this.#nextToExpire.set(kept, nextToExpire);
       if (at + 1 < this.#inMemory.length) yield;
     }
     this.#inMemory = this.#inMemory.filter(({ entries }) => entries.length > 0);
@@ -134,8 +134,8 @@ export class Runs {
 
   /** Replaces a run by one without its retired names, if it has any. */
   async *#purge(run: ListedRun, rules: AppliedRules): AsyncGenerator<void, void> {
-    const witnesses = new Witnesses(rules);
-    const isLive = (entry: string) => witnesses.admit(nameOf(entry));
+    const nextToExpire = new NextToExpire(rules);
+    const isLive = (entry: string) => nextToExpire.admit(nameOf(entry));
     let id: number | undefined = run.id;
     for await (const { entries } of merge([this.#file.run(run.id)])) {
       if (!entries.every(isLive)) {
@@ -144,9 +144,9 @@ export class Runs {
       }
       yield;
     }
-    const reach = witnesses.isOutOfReach && { outOfReachAt: witnesses.entries };
+    const reach = nextToExpire.isOutOfReach && { outOfReachAt: nextToExpire.entries };
     const kept = id === undefined ? undefined : { id, level: run.level, ...reach };
-    if (kept !== undefined) this.#witnesses.set(kept, witnesses);
+    if (kept !== undefined) this.#nextToExpire.set(kept, nextToExpire);
     yield* this.#replace([run], kept);
   }
 

@@ -1,6 +1,6 @@
 import type { Identity } from '../../ports.ts';
 import type { Replica } from '../../protocol/epochs.ts';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 import type { Database } from './database.ts';
 import { checksumOf } from './schema.ts';
 

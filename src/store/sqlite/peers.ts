@@ -1,6 +1,6 @@
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { PeerRecord } from '../../protocol/membership.ts';
-import { damaged } from '../environment.ts';
+import { damaged } from '../failures.ts';
 import type { Block } from '../journal/block.ts';
 import type { Database } from './database.ts';
 import { checksumOf } from './schema.ts';

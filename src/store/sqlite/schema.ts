@@ -21,7 +21,7 @@ export const SCHEMA_VERSION = 4;
 const FLOOR_VERSION = 5;
 /**
  * The version of a store that has saved anything about retirement, with or without a floor. It has one more table, and
- * may have holes. Releases before 0.2.0 would take erased registers for empty ones, so the mark is never taken back.
+ * may have holes. Releases before 0.2.0 would take erased registers for empty ones, so the version is never lowered.
  */
 const RETIRING_VERSION = 6;
 /**
@@ -92,15 +92,15 @@ const RETIREMENT = `CREATE TABLE retirement (
   checksum INTEGER NOT NULL
 ) STRICT`;
 
-/** The statements that mark a store as one that retires, for the transaction of the caller. */
-export const MARK_RETIRING = `${RETIREMENT}; PRAGMA user_version = ${RETIRING_VERSION}`;
+/** The statements that give a store the schema for retiring, for the transaction of the caller. */
+export const SET_RETIRING_VERSION = `${RETIREMENT}; PRAGMA user_version = ${RETIRING_VERSION}`;
 
 export async function isRetiring(database: Database): Promise<boolean> {
   return [RETIRING_VERSION, STRICT_VERSION].includes(Number(await database.pragma('user_version')));
 }
 
-/** Marks a store that retires as one with a strict mark. */
-export async function markStrict(database: Database): Promise<void> {
+/** Raises the schema version of a store that retires, for its first strict mark. */
+export async function setStrictVersion(database: Database): Promise<void> {
   if ((await database.pragma('user_version')) !== RETIRING_VERSION) return;
   await database.exec(`PRAGMA user_version = ${STRICT_VERSION}`);
 }
@@ -116,13 +116,13 @@ export async function renewSchema(database: Database): Promise<void> {
   await database.exec(`DROP TABLE identity; ${IDENTITY}; PRAGMA user_version = ${SCHEMA_VERSION}`);
 }
 
-/** Marks a store as one that has a floor, or as one that has none. */
-export async function markFloor(database: Database, hasFloor: boolean): Promise<void> {
+/** Sets the schema version that says whether the store has a floor. */
+export async function setFloorVersion(database: Database, hasFloor: boolean): Promise<void> {
   if (await isRetiring(database)) return;
   await database.exec(`PRAGMA user_version = ${hasFloor ? FLOOR_VERSION : SCHEMA_VERSION}`);
 }
 
-/** Returns the version of the tables of a store, apart from its marks. */
+/** Returns the version of the tables of a store, counting versions 5 to 7 as 4. */
 export async function schemaOf(database: Database): Promise<number> {
   const version = Number(await database.pragma('user_version'));
   return [FLOOR_VERSION, RETIRING_VERSION, STRICT_VERSION].includes(version) ? SCHEMA_VERSION : version;

@@ -1,12 +1,12 @@
 import type { SteleError } from '../contract/errors.ts';
-import { saveFailure } from './environment.ts';
+import { saveFailure } from './failures.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';
 
 /**
  * Runs the writes to a store in the order in which they were requested, until one fails. The first failure is final:
  * everything after it fails with the same error.
  */
-export class Turns {
+export class WriteQueue {
   readonly #file: string;
   readonly #scrubber: Pick<Scrubber, 'afterWrite'> | undefined;
   #failure: SteleError | undefined;

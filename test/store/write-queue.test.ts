@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { StoreCorruptError, StoreFailedError } from '../../src/contract/errors.ts';
 import type { StoreParts } from '../../src/store/commits.ts';
-import { Turns } from '../../src/store/turns.ts';
+import { WriteQueue } from '../../src/store/write-queue.ts';
 import { accepted, change, edit, freshStore, openWithParts, peek, withStore } from './world.ts';
 
 const N2 = { storeId: 'store-of-n2', incarnation: 1, session: 'session', enrolled: true, commits: 1 };
@@ -156,7 +156,7 @@ test('the lock goes last, once nothing of the store is open', async () => {
 });
 
 test('writes run one at a time, in order, and the next one at once if none is unfinished', async () => {
-  const turns = new Turns('file');
+  const writeQueue = new WriteQueue('file');
   const events: string[] = [];
   const write = (name: string) => async () => {
     events.push(`${name} begins`);
@@ -164,13 +164,13 @@ test('writes run one at a time, in order, and the next one at once if none is un
     events.push(`${name} ends`);
   };
   // `d` is asked for right when `a` has ended, while `b` and `c` still wait.
-  const later = turns.run(write('a')).then(() => turns.run(write('d')));
+  const later = writeQueue.run(write('a')).then(() => writeQueue.run(write('d')));
   expect(events).toEqual(['a begins']);
-  await Promise.all([turns.run(write('b')), turns.run(write('c')), later]);
+  await Promise.all([writeQueue.run(write('b')), writeQueue.run(write('c')), later]);
   expect(events).toEqual(['a', 'b', 'c', 'd'].flatMap((name) => [`${name} begins`, `${name} ends`]));
-  const last = turns.run(write('e'));
+  const last = writeQueue.run(write('e'));
   expect(events.at(-1)).toBe('e begins');
-  await turns.idle();
+  await writeQueue.idle();
   expect(events.at(-1)).toBe('e ends');
   await last;
 });
@@ -179,27 +179,27 @@ describe('the first failure', () => {
   const first = new StoreCorruptError('first');
 
   test('stays, whatever fails later', async () => {
-    const turns = new Turns('file');
-    expect(turns.fail(first)).toBe(first);
-    expect(turns.fail(new StoreFailedError('second'))).toBe(first);
-    expect(turns.failure).toBe(first);
+    const writeQueue = new WriteQueue('file');
+    expect(writeQueue.fail(first)).toBe(first);
+    expect(writeQueue.fail(new StoreFailedError('second'))).toBe(first);
+    expect(writeQueue.failure).toBe(first);
   });
 
   test('is what work ends with that was under way, and that fails as well', async () => {
-    const turns = new Turns('file');
-    const failing = turns.run(async () => {
-      turns.fail(first);
+    const writeQueue = new WriteQueue('file');
+    const failing = writeQueue.run(async () => {
+      writeQueue.fail(first);
       throw new Error('second');
     });
     expect(await failureOf(failing)).toBe(first);
-    expect(turns.failure).toBe(first);
+    expect(writeQueue.failure).toBe(first);
   });
 
   test('keeps later work from beginning', async () => {
-    const turns = new Turns('file');
-    turns.fail(first);
+    const writeQueue = new WriteQueue('file');
+    writeQueue.fail(first);
     let begun = false;
-    const later = turns.run(async () => {
+    const later = writeQueue.run(async () => {
       begun = true;
     });
     expect(await failureOf(later)).toBe(first);

@@ -2,10 +2,10 @@ import { numberIn } from '../../protocol/marks.ts';
 import { epochOfCarryover, isOfSystem, isRetirementEntry } from '../../protocol/register.ts';
 import type { AppliedRules } from './applied-rules.ts';
 
-/** The most marks to keep a witness for. */
+/** The most marks to keep a name for. */
 const MARKS_MAX = 64;
 
-interface Witness {
+interface ExpiringName {
   readonly name: string;
   readonly token: number;
   readonly isTime: boolean;
@@ -13,15 +13,15 @@ interface Witness {
 
 /**
  * Summarizes a set of names that are not retired, so that a moving mark need not read them again and again. For each
- * mark it keeps the name that the mark reaches first. As long as no rule is new and no witness is retired, no name of
- * the set is.
+ * mark it keeps the name that the mark reaches first. As long as no rule is new and none of these names is retired,
+ * no name of the set is.
  */
-export class Witnesses {
+export class NextToExpire {
   readonly #rules: AppliedRules;
   #entries: number;
   /** By the name of a mark, followed by a space and the stem if it is for numbers. */
-  readonly #first = new Map<string, Witness>();
-  /** The earliest time below the marks that have no witness. A number there counts as a time that every mark has passed. */
+  readonly #first = new Map<string, ExpiringName>();
+  /** The earliest time below the marks beyond `MARKS_MAX`. A number there counts as a time that every mark has passed. */
   #othersMs = Number.POSITIVE_INFINITY;
   /** Whether the set has a part of a carryover, which the next epoch makes erasable. */
   #hasCarryover = false;
@@ -33,22 +33,22 @@ export class Witnesses {
   }
 
   /** Summarizes names that were out of reach after a number of entries. */
-  static outOfReach(rules: AppliedRules, entries: number): Witnesses {
-    const witnesses = new Witnesses(rules);
-    witnesses.#entries = entries;
-    witnesses.#isEmpty = false;
-    return witnesses;
+  static outOfReach(rules: AppliedRules, entries: number): NextToExpire {
+    const nextToExpire = new NextToExpire(rules);
+    nextToExpire.#entries = entries;
+    nextToExpire.#isEmpty = false;
+    return nextToExpire;
   }
 
   /** Summarizes the names of several sets. */
-  static ofAll(rules: AppliedRules, sets: readonly Witnesses[]): Witnesses {
-    const all = new Witnesses(rules);
+  static ofAll(rules: AppliedRules, sets: readonly NextToExpire[]): NextToExpire {
+    const all = new NextToExpire(rules);
     for (const set of sets.filter(({ isEmpty }) => !isEmpty)) {
       all.#isEmpty = false;
       all.#entries = Math.min(all.#entries, set.#entries);
       all.#othersMs = Math.min(all.#othersMs, set.#othersMs);
       all.#hasCarryover ||= set.#hasCarryover;
-      for (const [mark, witness] of set.#first) all.#note(mark, witness);
+      for (const [mark, expiring] of set.#first) all.#note(mark, expiring);
     }
     return all;
   }
@@ -102,10 +102,10 @@ export class Witnesses {
     }
   }
 
-  #note(mark: string, witness: Witness): void {
+  #note(mark: string, expiring: ExpiringName): void {
     const known = this.#first.get(mark);
     if (known === undefined && this.#first.size >= MARKS_MAX) {
-      this.#othersMs = Math.min(this.#othersMs, witness.isTime ? witness.token : Number.NEGATIVE_INFINITY);
-    } else if (known === undefined || witness.token < known.token) this.#first.set(mark, witness);
+      this.#othersMs = Math.min(this.#othersMs, expiring.isTime ? expiring.token : Number.NEGATIVE_INFINITY);
+    } else if (known === undefined || expiring.token < known.token) this.#first.set(mark, expiring);
   }
 }
