@@ -124,9 +124,12 @@ export class Distance {
    * Returns the pause after which another batch may be sent, while earlier ones are in flight. Undefined if the members
    * are near, or delay batches more than the network does: then a later, larger batch costs less.
    * @param tookMs how long the last batch took.
+   * @param opener the member that the batches are passed to. It may be farther than the nearest majority.
    */
-  nextBatchAfterMs(tookMs: number): number | undefined {
-    if (!this.#isFar(this.#toMajorityMs) || tookMs > BUSY_MS + 2 * this.#toMajorityMs) return undefined;
-    return Math.max(PAUSE_MS_MIN, this.#toMajorityMs / BATCHES_IN_FLIGHT);
+  nextBatchAfterMs(tookMs: number, opener?: MemberId): number | undefined {
+    const toOpenerMs = opener === undefined ? undefined : this.#minRttMs.get(opener);
+    const rttMs = Math.max(this.#toMajorityMs, toOpenerMs ?? 0);
+    if (!this.#isFar(rttMs) || tookMs > BUSY_MS + 2 * rttMs) return undefined;
+    return Math.max(PAUSE_MS_MIN, rttMs / BATCHES_IN_FLIGHT);
   }
 }

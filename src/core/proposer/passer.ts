@@ -42,7 +42,7 @@ export class Passer implements Proposing {
   readonly #progress = { atMs: Number.NEGATIVE_INFINITY, pass: 0 };
 
   constructor(context: MemberContext, parts: PasserParts) {
-    const { settings, transport, fail } = context;
+    const { settings, transport, clock, distance, fail } = context;
     this.#context = context;
     this.#parts = parts;
     // Under overload, writes must wait here and not on the link, where they would delay the votes.
@@ -51,7 +51,7 @@ export class Passer implements Proposing {
       openingLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport, batchWindow),
       (task) => task.bytes,
       (tasks) => batchWindow.run(tasks.length, () => this.#runBatch(tasks).catch(fail)),
-      context,
+      { clock, distance: { nextBatchAfterMs: (tookMs) => distance.nextBatchAfterMs(tookMs, parts.openers.opener) } },
     );
   }
 
