@@ -2,17 +2,16 @@ import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntr
 import { isWithin } from '../../contract/names.ts';
 import { attempt } from '../../timing/timers.ts';
 import { untilAborted } from '../abort.ts';
-import { type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
+import { type Answer, type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
+import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
 import { Refetches } from './refetches.ts';
 import type { Requester } from './requester.ts';
 import type { TryTime } from './settle.ts';
 
-/** The number of messages in flight, so that client and members work at the same time. Later calls are gathered. */
-const UNDER_WAY_MAX = 2;
 /** The time after which more messages may be sent, so that one slow register does not block the others. */
 const PATIENCE_MS = 100;
-/** The number of messages in flight after that time. More would only slow the members down. */
-const IMPATIENT_MAX = 8;
+/** The number of messages beyond the window after that time. More would only slow the members down. */
+const IMPATIENT_MAX = 6;
 /**
  * The number of microtasks without a new call after which callers that were answered together have made their next
  * calls.
@@ -44,13 +43,22 @@ interface OutboxOptions {
   readonly scopeOf: (name: string) => string | undefined;
 }
 
+/** The parts that all scopes of an outbox share. */
+interface Shared {
+  readonly refetches: Refetches;
+  readonly window: MessageWindow;
+}
+
 /** Sends operations of one kind, together if there are several of one scope. */
 export class Outbox {
   readonly #options: OutboxOptions;
   readonly #gatherings = new Map<string, Gathering>();
   /** Scopes whose batches NATS does not permit. */
   readonly #denied = new Set<string>();
-  readonly #refetches = new Refetches((call) => sendAlone(this.#options, call));
+  readonly #shared: Shared = {
+    refetches: new Refetches((call) => sendAlone(this.#options, call)),
+    window: new MessageWindow(),
+  };
 
   constructor(options: OutboxOptions) {
     this.#options = options;
@@ -80,7 +88,7 @@ export class Outbox {
     const known = this.#gatherings.get(scope);
     if (known !== undefined) return known;
     const onIdle = () => this.#gatherings.delete(scope);
-    const gathering = new Gathering(this.#options, this.#refetches, scope, () => this.#deny(scope), onIdle);
+    const gathering = new Gathering(this.#options, this.#shared, scope, () => this.#deny(scope), onIdle);
     this.#gatherings.set(scope, gathering);
     return gathering;
   }
@@ -98,12 +106,15 @@ export class Outbox {
 class Gathering {
   readonly #options: OutboxOptions;
   readonly #refetches: Refetches;
+  readonly #window: MessageWindow;
   readonly #subject: string;
   readonly #onDenied: () => void;
   readonly #onIdle: () => void;
   readonly #waiting: Call[] = [];
   #underWay = 0;
+  #sentMs = 0;
   #isAboutToSend = false;
+  #pause: ReturnType<typeof setTimeout> | undefined;
   #patience: ReturnType<typeof setTimeout> | undefined;
 
   /**
@@ -111,9 +122,10 @@ class Gathering {
    * @param onDenied called if NATS does not permit the subject.
    * @param onIdle called when it has nothing left to do and can be discarded.
    */
-  constructor(options: OutboxOptions, refetches: Refetches, scope: string, onDenied: () => void, onIdle: () => void) {
+  constructor(options: OutboxOptions, shared: Shared, scope: string, onDenied: () => void, onIdle: () => void) {
     this.#options = options;
-    this.#refetches = refetches;
+    this.#refetches = shared.refetches;
+    this.#window = shared.window;
     this.#subject = options.subjectOf(scope);
     this.#onDenied = onDenied;
     this.#onIdle = onIdle;
@@ -128,11 +140,22 @@ class Gathering {
     if (this.#isAboutToSend) return;
     if (this.#waiting.length === 0) {
       if (this.#underWay === 0) this.#onIdle();
-    } else if (this.#underWay < UNDER_WAY_MAX) void this.#sendAfterTurn();
-    else if (this.#underWay < IMPATIENT_MAX) {
-      // If that fails, the calls leave after a message that is in flight.
-      this.#patience ??= setTimeout(attempt, PATIENCE_MS, this.#sendAnother, () => undefined);
+      return;
     }
+    const restMs = this.#restMs();
+    // If a timer fails, the calls leave after a message that is in flight.
+    if (restMs <= 0) void this.#sendAfterTurn();
+    else if (restMs < PATIENCE_MS) this.#pause ??= setTimeout(attempt, Math.ceil(restMs), this.#endPause, ignore);
+    else if (this.#underWay < this.#window.size + IMPATIENT_MAX) {
+      this.#patience ??= setTimeout(attempt, PATIENCE_MS, this.#sendAnother, ignore);
+    }
+  }
+
+  /** Returns the time until the window admits the next message; infinite while it is full. */
+  #restMs(): number {
+    if (this.#underWay < MESSAGES_MIN) return 0;
+    if (!this.#window.hasRoom(this.#underWay, this.#waiting.length)) return Number.POSITIVE_INFINITY;
+    return this.#sentMs + this.#window.pauseMs - performance.now();
   }
 
   async #sendAfterTurn(): Promise<void> {
@@ -144,7 +167,7 @@ class Gathering {
       await undefined;
     }
     this.#isAboutToSend = false;
-    while (this.#underWay < UNDER_WAY_MAX && this.#waiting.length > 0) this.#send();
+    while (this.#waiting.length > 0 && this.#restMs() <= 0) this.#send();
     this.#goOn();
   }
 
@@ -153,47 +176,61 @@ class Gathering {
     this.#goOn();
   };
 
+  readonly #endPause = (): void => {
+    this.#pause = undefined;
+    this.#goOn();
+  };
+
   #send(): void {
+    clearTimeout(this.#pause);
+    this.#pause = undefined;
     clearTimeout(this.#patience);
     this.#patience = undefined;
-    const calls = this.#take();
+    const { calls, bytes } = this.#take();
     // All calls were taken back or have timed out.
     if (calls.length === 0) return;
     this.#underWay += 1;
-    void this.#carry(calls).then(() => {
+    this.#sentMs = performance.now();
+    const end = this.#window.begin(calls.length, bytes);
+    void this.#carry(calls).then((ending) => {
+      end(ending);
       this.#underWay -= 1;
       this.#goOn();
     });
   }
 
   /** Removes the calls for one message from the front of the queue. */
-  #take(): readonly Call[] {
+  #take(): { readonly calls: readonly Call[]; readonly bytes: number } {
     const { requester, tryTimeoutMs } = this.#options;
     const { payloadBytesMax } = requester;
     const entriesMax = Math.min(ENTRIES_MAX, frameEntriesMax(payloadBytesMax));
     const soonestMs = performance.now() + tryTimeoutMs * SENDING_SHARE_MIN;
     const calls: Call[] = [];
-    let room = Math.min(BYTES_MAX, payloadBytesMax);
+    const bytesMax = Math.min(BYTES_MAX, payloadBytesMax);
+    let bytes = 0;
     let passed = 0;
     for (const call of this.#waiting) {
-      room -= entryBytes(call);
-      if (calls.length > 0 && (room < 0 || calls.length >= entriesMax)) break;
+      const more = entryBytes(call);
+      if (calls.length > 0 && (bytes + more > bytesMax || calls.length >= entriesMax)) break;
+      bytes += more;
       passed += 1;
       if (call.deadlineMs < soonestMs) call.settle(TOO_LATE);
       else if (call.send()) calls.push(call);
     }
     this.#waiting.splice(0, passed);
-    return calls;
+    return { calls, bytes };
   }
 
   /** Sends calls, and resolves once all are answered or given up. Never rejects. */
-  async #carry(calls: readonly Call[]): Promise<void> {
+  async #carry(calls: readonly Call[]): Promise<Ending> {
     const [only] = calls;
     if (only === undefined || calls.length > 1) return await this.#carryTogether(calls);
-    only.settle(await sendAlone(this.#options, only));
+    const result = await sendAlone(this.#options, only);
+    only.settle(result);
+    return result.type === 'answered' ? endingOf([result]) : 'failed';
   }
 
-  async #carryTogether(calls: readonly Call[]): Promise<void> {
+  async #carryTogether(calls: readonly Call[]): Promise<Ending> {
     const endsMs = calls.reduce(
       (soonestMs, { deadlineMs }) => Math.min(soonestMs, deadlineMs),
       Number.POSITIVE_INFINITY,
@@ -202,13 +239,14 @@ class Gathering {
     const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), { timeoutMs });
     if (!('type' in results)) {
       for (const [index, call] of calls.entries()) call.settle(this.#attemptOf(call, results[index]));
-      return;
+      return endingOf(results);
     }
     const status = results.type === 'not-started' ? results.status : undefined;
     if (status === 403) this.#onDenied();
     // A tracing agent may add headers to a message that was full.
     const mayGoAlone = status === 403 || status === 413;
     for (const call of calls) call.settle(mayGoAlone && !call.isAbandoned ? sendAlone(this.#options, call) : results);
+    return 'failed';
   }
 
   #attemptOf(call: Call, result: FrameResult | undefined): Attempt | Promise<Attempt> {
@@ -232,6 +270,11 @@ class Gathering {
   }
 }
 
+function endingOf(results: readonly Pick<Answer | FrameResult, 'outcome'>[]): Ending {
+  if (results.some(({ outcome }) => outcome === 'won' || outcome === 'empty')) return 'majority';
+  return results.some(({ outcome }) => outcome === 'lost' || outcome === 'decided') ? 'known' : 'failed';
+}
+
 function sendAlone(options: OutboxOptions, call: Call): Promise<Attempt> {
   return options.sendAlone(call, tryMsUntil(call.tryMs, call.deadlineMs));
 }
@@ -239,6 +282,8 @@ function sendAlone(options: OutboxOptions, call: Call): Promise<Attempt> {
 function tryMsUntil(tryMs: number, deadlineMs: number): number {
   return Math.max(1, Math.min(tryMs, deadlineMs - performance.now()));
 }
+
+const ignore = () => undefined;
 
 const TOO_LATE = notStarted(429, 'This client had more requests in progress than it could send in time.', false);
 
