@@ -1,6 +1,7 @@
 import { RecentNames } from '../contract/recent-names.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { NO_EPOCH } from '../protocol/epochs.ts';
 import type {
   AdmissionResult as Admitted,
   Credentials,
@@ -62,7 +63,8 @@ export class Admission {
   async #admit(hello: Hello): Promise<Objection> {
     const { rules, store } = this.#context;
     const { member, session, epoch } = hello.credentials;
-    if (this.#lifetime.hasEnded) return 'no-answer';
+    // Stores without a vote share `NO_EPOCH`, but not their lists of members. They neither admit nor refuse anybody.
+    if (this.#lifetime.hasEnded || store.identity.epoch === NO_EPOCH) return 'no-answer';
     const peer = this.#peers.get(member);
     if (!rules.isOfEpoch(store.identity.epoch, hello.credentials)) {
       return epoch > store.identity.epoch ? 'no-answer' : this.#judgeEarlier(peer, hello);

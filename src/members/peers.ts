@@ -230,6 +230,8 @@ export class Peers extends KnownPeers {
 
   #onRefusal(peer: Peer, refuser: Credentials, refusal: Refusal): void {
     const { store, emit, rules } = this.#context;
+    // Before 0.5.0, a store without a vote refused other such stores.
+    if (refuser.epoch === NO_EPOCH) return;
     this.noteSender(refuser);
     if (rules.believesRefusal(store.enrolled, peer.record, refuser, refusal)) {
       peer.refusal = refusal;

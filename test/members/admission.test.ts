@@ -59,3 +59,24 @@ test.each([
   new Peers({ ...context, isObserver }, () => undefined).letJoin(true);
   expect(steps).toEqual(expected);
 });
+
+describe('a store without a vote', () => {
+  test.each([
+    ['the same members', 'n2', ['n1', 'n2', 'n3']],
+    ['other members', 'n2', ['n1', 'n2']],
+    ['an id that is no member', 'o1', ['n1', 'n2', 'n3']],
+  ])('neither refuses nor admits another one with %s', async (_, member, members) => {
+    const { helloOf, hear, writes, events } = world({ epoch: NO_EPOCH });
+    expect(await hear({ ...helloOf(member, { epoch: NO_EPOCH }), members })).toEqual([]);
+    expect([writes, events]).toEqual([[], []]);
+  });
+
+  test('of an earlier release stops nobody with its refusal', async () => {
+    const { peers, refuse, refused } = world({ members: 2, epoch: NO_EPOCH, known: { n2: {} } });
+    peers.start();
+    await refuse('n2', 'not-a-member', { epoch: NO_EPOCH });
+    expect(refused()).toEqual([]);
+    await refuse('n2', 'other-cluster');
+    expect(refused()).toEqual([['n2', 'other-cluster']]);
+  });
+});
