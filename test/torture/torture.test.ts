@@ -9,7 +9,7 @@ import { embed } from './embedding-faults.ts';
 import { type Episode, type EpisodeOptions, runEpisode } from './episode.ts';
 import { changePassword } from './nats-faults.ts';
 import { carryLittle } from './network-faults.ts';
-import { FIRST_IN_CHARGE, type World } from './world.ts';
+import type { World } from './world.ts';
 
 const TIMEOUT_MS = 400_000;
 const WITHOUT_LOCK = fileURLToPath(new URL('./without-lock.ts', import.meta.url));
@@ -60,11 +60,7 @@ async function misuse(world: World): Promise<void> {
 
 describe('clusters of real processes', () => {
   test('keep every promise through faults of many kinds', { timeout: TIMEOUT_MS }, async () => {
-    const first = await torture({ seed: 4, servers: 3 });
-    // On an overloaded machine the home may stay aside: see the known limits. Only that violation earns a second try.
-    const found = new Set(first.episode.violations.map(({ property }) => property));
-    const { episode, log } =
-      found.size === 1 && found.has(FIRST_IN_CHARGE) ? await torture({ seed: 4, servers: 3 }) : first;
+    const { episode, log } = await torture({ seed: 4, servers: 3 });
     expect(episode.violations, log).toEqual([]);
     expect(episode.faults.entries().length).toBeGreaterThan(2);
     expect(timesOf(episode, 'write won')).toBeGreaterThan(50);

@@ -13,7 +13,7 @@ import type { Counts, Log } from './log.ts';
 import type { NatsServers } from './nats.ts';
 import { REGIONAL_WRITES, wrongTakersAmong } from './regions.ts';
 
-export const FIRST_IN_CHARGE = 'once faults stop, exactly one member takes the writes: the first that may run';
+const FIRST_IN_CHARGE = 'once faults stop, exactly one member takes the writes: the first that may run';
 
 /** One process's wires, one to each NATS server of its region. */
 export interface Wires {

@@ -1,4 +1,4 @@
-import { askPeers } from '../../core/ask-peers.ts';
+import { askPeer, askPeers } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
@@ -18,6 +18,9 @@ import type { InCharge } from './in-charge.ts';
  * how many registers it lacks, and how long a page of a journal takes on its link. It repeats that until both are
  * good, or until nobody reports a writer any more. A healthy home is done before it serves. If the measurement is too
  * strict, the stand-in keeps the writes for longer. If it is too lenient, writes are slow for a while.
+ *
+ * A page is also late if its sender is busy. But only on a slow link does it hold up the messages behind it. So the
+ * home probes the sender meanwhile, and counts only the silence before the page.
  */
 
 /** The most registers that the home may lack. It has to copy them before it writes in one round trip. */
@@ -27,6 +30,8 @@ const BYTES_PER_MS_MIN = 250;
 /** A smaller page, or one that adds less time to a round trip, does not show a slow link. */
 const MEASURED_BYTES_MIN = 2_048;
 const MEASURED_MS_MIN = 50;
+/** The pause between probes while a page is awaited. It is well below `MEASURED_MS_MIN`. */
+const TIMING_PROBE_DELAY_MS = 20;
 /** The share of the time for measurements, so that they take little of a slow link. */
 const MEASURING_PERCENT = 10;
 const PAUSE_MS_MAX = 5_000;
@@ -135,15 +140,41 @@ export class Homecoming {
       // The counts also differ by registers that were never decided, which the home does not copy.
       const hasCaughtUp = catchUp.behind.some(({ member, commits }) => member === replica.member && commits === 0);
       if (!hasCaughtUp && (end?.registers ?? 0) - store.registers > LACKING_MAX) return 'it has caught up';
-      const { registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true });
-      const bytes = registers.reduce((sum, register) => sum + pulledBytes(register), 0);
+      const { bytes, silentMs } = await this.#timePage(replica.member, source);
       const tookMs = clock.now() - answeredMs;
       // Subtract the lower of two estimates of the round trip, because either may have queued behind other pages.
-      const transferMs = Math.max(tookMs - (answeredMs - askedMs), distance.workMs(tookMs, replica.member, 1));
+      const addedMs = Math.max(tookMs - (answeredMs - askedMs), distance.workMs(tookMs, replica.member, 1));
+      const transferMs = Math.min(addedMs, silentMs);
       if (bytes < MEASURED_BYTES_MIN || transferMs < Math.max(MEASURED_MS_MIN, bytes / BYTES_PER_MS_MIN))
         return undefined;
     }
     return 'its link to them is faster';
+  }
+
+  /** Pulls a page. Returns its size, and for how long its sender had answered no probe when it arrived. */
+  async #timePage(member: MemberId, source: Source): Promise<{ bytes: number; silentMs: number }> {
+    const { transport, clock, credentials } = this.#context;
+    const timing = this.#waiting.child();
+    // Answers that queued behind the page can be handled before its promise resolves, so each counts one probe later.
+    let heardMs = clock.now();
+    let countedMs = heardMs;
+    const onAnswer = () => {
+      heardMs = clock.now();
+    };
+    const probe = () => {
+      countedMs = heardMs;
+      const question = { type: 'probe', sender: credentials() } as const;
+      timing.onEnd(askPeer(transport, this.#parts.peers, member, question, onAnswer, () => undefined));
+      timing.after(TIMING_PROBE_DELAY_MS, probe);
+    };
+    timing.after(TIMING_PROBE_DELAY_MS, probe);
+    try {
+      const { registers } = await source({ type: 'pull', after: JOURNAL_START, withProposals: true });
+      const bytes = registers.reduce((sum, register) => sum + pulledBytes(register), 0);
+      return { bytes, silentMs: clock.now() - countedMs };
+    } finally {
+      timing.end();
+    }
   }
 
   #takeWrites(): void {
