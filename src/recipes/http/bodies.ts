@@ -34,9 +34,10 @@ export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
 }
 
 /** Returns whether a value has parts whose content `JSON.stringify` leaves out. */
-function hasFiles(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null || isBytes(value)) return false;
-  return Symbol.toStringTag in value || Object.values(value).some(hasFiles);
+function hasFiles(value: unknown, seen = new Set<unknown>()): boolean {
+  if (typeof value !== 'object' || value === null || isBytes(value) || seen.has(value)) return false;
+  seen.add(value);
+  return Symbol.toStringTag in value || Object.values(value).some((member) => hasFiles(member, seen));
 }
 
 async function eachFingerprint(parts: Iterable<Uint8Array>): Promise<string[]> {

@@ -2,6 +2,7 @@ import { type Body, bodyIsGone } from './bodies.ts';
 import type { Exchange } from './guard.ts';
 import { BodyLost, BodyTooLarge } from './problems.ts';
 import type { HttpResponse } from './responses.ts';
+import { formIn, type Parsed } from './uploads.ts';
 
 /** The part of an `IncomingMessage` that the middleware uses. */
 export interface NodeRequest {
@@ -25,9 +26,6 @@ interface Layer<Args extends unknown[]> extends Pick<Exchange<Args>, 'presetHead
   /** The object in which body parsers leave their results. */
   readonly parsed: Parsed;
 }
-
-/** `file` and `files` are those of multer and express-fileupload. */
-type Parsed = { readonly body?: unknown; readonly file?: unknown; readonly files?: unknown };
 
 /** Presents a request of Node, of Express or of Fastify. */
 export function exchangeOf<Args extends unknown[]>(request: NodeRequest, layer: Layer<Args>): Exchange<Args> {
@@ -102,14 +100,8 @@ function untilReadable(request: NodeRequest): Promise<void> {
 }
 
 /** Returns a body that a parser has read. @throws BadInputError if that has left no complete result. */
-function parsedBodyOf(request: NodeRequest, { body, file, files }: Parsed, type = ''): Body {
+function parsedBodyOf(request: NodeRequest, parsed: Parsed, type = ''): Body {
   if (!request.readableDidRead) return { bytes: new Uint8Array(), type };
-  if (body === undefined) throw bodyIsGone();
-  if (!/^multipart\//i.test(type)) return { parsed: body };
-  const uploads = [file ?? [], Object.values(files ?? {})].flat(2).map((upload) => {
-    const { fieldname, originalname, name, mimetype, size, buffer, data = buffer } = Object(upload);
-    if (data === undefined || data.length !== size) throw bodyIsGone();
-    return [fieldname, originalname ?? name, mimetype, new Blob([data])];
-  });
-  return { parsed: [body, uploads] };
+  if (parsed.body === undefined) throw bodyIsGone();
+  return { parsed: /^multipart\//i.test(type) ? formIn(parsed) : parsed.body };
 }

@@ -1,4 +1,5 @@
 import { BadInputError } from '../../index.ts';
+import { assertBounded } from './payload-size.ts';
 
 /** Node hashes small inputs much faster on the spot than through Web Crypto, which uses another thread. */
 const nodeCrypto = globalThis.process?.getBuiltinModule?.('node:crypto');
@@ -28,13 +29,14 @@ export function isSameRequest(one: Fingerprints, other: Fingerprints): boolean {
 /**
  * Returns a hash of bytes, or of JSON that may contain forms and files, whatever the order of the properties.
  * Fingerprints are stored, so the same value must have the same one in every release.
- * @throws BadInputError for a value that JSON would confuse with others, such as a Map.
+ * @throws BadInputError for a value that JSON would confuse with others, such as a Map, or that is circular.
  */
 export async function fingerprintOf(value: unknown): Promise<string> {
   if (isBytes(value)) return `bytes:${await hashOf(value)}`;
   const files: Blob[] = [];
   let json: string;
   try {
+    assertBounded(value);
     json = JSON.stringify(value, (_, member) => canonical(member, files)) ?? '';
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
@@ -64,8 +66,9 @@ const PLAIN = ['Array', 'String', 'Boolean', 'Null', 'Undefined'];
 
 /** Returns what stands for a value in JSON. Adds the content that JSON cannot hold to `files`. */
 function canonical(value: unknown, files: Blob[]): unknown {
+  if (typeof value === 'string' || Number.isFinite(value)) return value;
   const tag = tagOf(value);
-  if (PLAIN.includes(tag) || Number.isFinite(value)) return value;
+  if (PLAIN.includes(tag)) return value;
   switch (tag) {
     case 'Object':
       return Object.fromEntries(Object.entries(value as object).sort(([one], [other]) => (one < other ? -1 : 1)));

@@ -1,0 +1,37 @@
+import { bodyIsGone } from './bodies.ts';
+
+/** The object in which body parsers leave their results. `file` and `files` are those of multer and express-fileupload. */
+export interface Parsed {
+  readonly body?: unknown;
+  readonly file?: unknown;
+  readonly files?: unknown;
+}
+
+/**
+ * Returns the fields and the files of a multipart body that a parser has read.
+ * @throws BadInputError if the content of a file is not in memory.
+ */
+export function formIn({ body, file, files }: Parsed): [fields: unknown, uploads: unknown[]] {
+  const uploads = [file ?? [], Object.values(files ?? {})].flat(2).map((upload) => {
+    const { fieldname, originalname, name, mimetype, size, buffer, data = buffer } = Object(upload);
+    if (data === undefined || data.length !== size) throw bodyIsGone();
+    return [fieldname, originalname ?? name, mimetype, new Blob([data])];
+  });
+  const fields = ArrayBuffer.isView(body) || typeof body !== 'object' ? [] : Object.entries(body ?? {});
+  if (!fields.some(([, value]) => [value].flat().some(isPart))) return [body, uploads];
+  return [fields.map(([name, value]) => [name, [value].flat().map(contentOf)]), uploads];
+}
+
+/** Recognizes a part of @fastify/multipart, which refers to its stream and to all other parts. */
+function isPart(value: unknown): boolean {
+  const { fields, fieldname } = Object(value);
+  return [fields?.[fieldname]].flat().includes(value) && value !== undefined;
+}
+
+function contentOf(part: unknown): unknown {
+  if (!isPart(part)) return part;
+  const { type, value, filename, mimetype, _buf: content } = Object(part);
+  if (type === 'field') return value;
+  if (!content) throw bodyIsGone();
+  return [filename, mimetype, new Blob([content])];
+}
