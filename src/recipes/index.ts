@@ -2,7 +2,7 @@ export { type Claim, claim } from './claim.ts';
 export { commit, type Fate, fateOf } from './commit.ts';
 export { type IdempotentEndpointOptions, idempotentEndpoint } from './http/endpoint.ts';
 export { expressIdempotency } from './http/express.ts';
-export { fastifyIdempotency } from './http/fastify.ts';
+export { fastifyIdempotency } from './http/fastify/plugin.ts';
 export { honoIdempotency } from './http/hono.ts';
 export { type IdempotentListenerOptions, idempotentListener } from './http/listener.ts';
 export type { HttpIdempotencyOptions } from './http/options.ts';

@@ -6,7 +6,8 @@ import { badOption, type IdempotentRun } from '../idempotent/options.ts';
 import { type Body, fingerprintsOf } from './bodies.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
 import { BodyLost, forFramework, NO_KEY, problemOf, responseTo } from './problems.ts';
-import { bytesOf, type HeaderPairs, type HttpResponse, overlaid, replayOf } from './responses.ts';
+import { type HeaderPairs, type HttpResponse, overlaid } from './responses.ts';
+import { bytesOf, replayOf } from './stored.ts';
 
 /** One request, as the layer of a framework presents it. */
 export interface Exchange<Args extends unknown[]> {
@@ -81,22 +82,17 @@ export class Guard<Args extends unknown[]> {
     const handler = async (run: IdempotentRun) => {
       own = await exchange.run(run);
       if (isReleasing(own)) throw new Release();
-      return bytesOf({ ...own, headers: this.#keptOf(own.headers, exchange.presetHeaders) });
+      return bytesOf(own, exchange.presetHeaders, this.#options.isReplayed);
     };
     const releases = (error: unknown) =>
       error instanceof Release || error instanceof BodyLost || (!own && isReleasing(responseFor(error)));
     try {
       const { result, isReplay } = await call(this.#registers, settings, { ...request, handler, releases });
-      return own === undefined || isReplay ? withPreset(exchange, replayOf(result)) : own;
+      return own === undefined || isReplay ? replayOf(result, exchange.presetHeaders) : own;
     } catch (error) {
       if (error instanceof Release && own !== undefined) return own;
       throw error;
     }
-  }
-
-  #keptOf(headers: HeaderPairs, preset: HeaderPairs): HeaderPairs {
-    const isPreset = (name: string, value: string) => preset.some((one) => one[0] === name && one[1] === value);
-    return headers.filter(([name, value]) => this.#options.isReplayed(name) && !isPreset(name, value));
   }
 
   async #fingerprintsOf(exchange: Exchange<Args>): Promise<Fingerprints> {

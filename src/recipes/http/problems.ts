@@ -2,7 +2,7 @@ import { RefusedError, SteleError } from '../../index.ts';
 import { InProgressError, KeyReusedError, ResultNotKeptError } from '../idempotent/errors.ts';
 import type { IdempotencySettings } from '../idempotent/options.ts';
 import { retirementIn } from '../retired.ts';
-import type { HttpResponse } from './responses.ts';
+import type { Answer } from './responses.ts';
 
 /** An error as in RFC 9457. Its sentence is for the client, so it tells nothing about the registers. */
 export interface HttpProblem {
@@ -81,10 +81,16 @@ export function problemOf(error: unknown, settings?: IdempotencySettings): HttpP
   return isUnavailable ? UNAVAILABLE : undefined;
 }
 
-export function responseTo(problem: HttpProblem): HttpResponse {
+export function responseTo(problem: HttpProblem): Answer {
   const headers: [string, string][] = [['content-type', 'application/problem+json']];
   if (problem === IN_PROGRESS || problem === UNAVAILABLE) headers.push(['retry-after', '1']);
-  return { status: problem.status, statusText: '', headers, body: new TextEncoder().encode(JSON.stringify(problem)) };
+  return {
+    status: problem.status,
+    statusText: '',
+    headers,
+    body: new TextEncoder().encode(JSON.stringify(problem)),
+    form: 'text',
+  };
 }
 
 /** Returns an error to hand to a framework. Those answer with an error's `status`, but a refusal is not the client's fault. */

@@ -1,5 +1,3 @@
-import { joinLine, splitLine } from '../idempotent/steps.ts';
-
 /** Headers as pairs, because `Set-Cookie` can repeat. The names are in lower case. */
 export type HeaderPairs = [name: string, value: string][];
 
@@ -9,6 +7,14 @@ export interface HttpResponse {
   readonly statusText: string;
   readonly headers: HeaderPairs;
   readonly body: Uint8Array;
+}
+
+/** A response, with what Fastify's hooks need to know of it. */
+export interface Answer extends HttpResponse {
+  /** How the body was sent. `raw` is through the response of Node, past the hooks. */
+  readonly form?: 'none' | 'text' | 'bytes' | 'stream' | 'raw' | undefined;
+  /** In a replay, the cookies that come from the register. */
+  readonly storedCookies?: readonly string[];
 }
 
 /** RFC 9110 §7.6.1: these concern one connection. */
@@ -51,22 +57,15 @@ export async function readResponse(response: Response): Promise<HttpResponse> {
   return portable({ status, statusText, headers, body: new Uint8Array(await response.arrayBuffer()) }, Boolean(url));
 }
 
-export function toResponse({ body, ...head }: HttpResponse): Response {
+export function toResponse({ status, statusText, headers, body }: HttpResponse): Response {
   // Statuses such as 204 allow no body, not even an empty one.
-  return new Response(body.length === 0 ? null : (body as Uint8Array<ArrayBuffer>), head);
+  return new Response(body.length === 0 ? null : (body as Uint8Array<ArrayBuffer>), { status, statusText, headers });
 }
 
-/** Returns the stored form, which is the same in every release. */
-export function bytesOf({ status, statusText, headers, body }: HttpResponse): Uint8Array {
-  return joinLine({ status, statusText, headers }, body);
-}
+export const cookiesIn = (headers: HeaderPairs) =>
+  headers.flatMap(([name, value]) => (name === 'set-cookie' ? value : []));
 
-/** Reads a stored response, and marks it as a replay. Releases before 0.3.0 stored all headers. */
-export function replayOf(bytes: Uint8Array): HttpResponse {
-  const { line, rest: body } = splitLine<Omit<HttpResponse, 'body'>>(bytes);
-  const response = portable({ ...line, body });
-  return { ...response, headers: overlaid(response.headers, [['idempotent-replayed', 'true']]) };
-}
+export const cookieNameOf = (cookie: string) => cookie.split('=', 1)[0]?.trim();
 
 /** Returns the headers of both lists. Those of the second replace those of the first, except for cookies. */
 export function overlaid(below: HeaderPairs, above: HeaderPairs): HeaderPairs {

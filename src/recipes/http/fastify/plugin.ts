@@ -1,12 +1,14 @@
-import type { Registers } from '../../index.ts';
-import { isBytes, tagOf } from '../idempotent/fingerprint.ts';
-import type { IdempotentRun } from '../idempotent/options.ts';
-import { Guard } from './guard.ts';
-import { closingIfUnread, exchangeOf, type NodeRequest } from './node-request.ts';
-import { Capture, type NodeResponse, pairsOf, send, valuesOf } from './node-response.ts';
-import type { HttpIdempotencyOptions } from './options.ts';
-import { type HttpResponse, joinBytes, overlaid, readResponse, withoutHopByHop } from './responses.ts';
-import { setRun } from './runs.ts';
+import type { Registers } from '../../../index.ts';
+import type { IdempotentRun } from '../../idempotent/options.ts';
+import { Guard } from '../guard.ts';
+import { closingIfUnread, exchangeOf, type NodeRequest } from '../node-request.ts';
+import { Capture, pairsOf, send } from '../node-response.ts';
+import type { HttpIdempotencyOptions } from '../options.ts';
+import type { Answer, HttpResponse } from '../responses.ts';
+import { setRun } from '../runs.ts';
+import { flushCookies, pendingCookiesOf, routeOf } from './internals.ts';
+import { finishReplay } from './replays.ts';
+import { type Done, payloadOf, type Reply, responseIn, setHead } from './reply.ts';
 
 /** The part of a `FastifyRequest` that the plugin uses. */
 export interface FastifyRequestLike {
@@ -17,18 +19,6 @@ export interface FastifyRequestLike {
   readonly is404: boolean;
   readonly routeOptions: { readonly config: object };
 }
-
-interface Reply {
-  readonly raw: NodeResponse;
-  readonly statusCode: number;
-  code(status: number): Reply;
-  getHeaders: NodeResponse['getHeaders'];
-  header(name: string, value: unknown): Reply;
-  removeHeader(name: string): Reply;
-  send(payload: unknown): Reply;
-}
-
-type Done = (error?: unknown, payload?: unknown) => void;
 
 /** Marks the routes that have the plugin's hook after their own. */
 const HOOKED = Symbol('stele');
@@ -46,7 +36,14 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
 ): (app: { addHook(name: never, hook: never): unknown }) => Promise<void> {
   const guard = new Guard(registers, options);
   const passages = new WeakMap<Request, Passage<Request>>();
+  const firstOnSend = (request: Request, _: Reply, payload: unknown, done: Done) => {
+    const passage = passages.get(request);
+    if (passage === undefined) done();
+    else passage.onSend(payload, done);
+  };
   const preHandler = (request: Request, reply: Reply, done: Done) => {
+    const { onSend } = routeOf(request);
+    if (!onSend.includes(firstOnSend)) onSend.unshift(firstOnSend);
     const passage = new Passage(request, reply);
     passages.set(request, passage);
     passage.begin(guard, done);
@@ -64,9 +61,7 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
       done();
     },
     onSend(request: Request, _: Reply, payload: unknown, done: Done) {
-      const passage = passages.get(request);
-      if (passage === undefined) done();
-      else passage.onSend(payload, done);
+      done(null, passages.get(request)?.afterEarlierHooks() ?? payload);
     },
   };
   const plugin = async (app: { addHook(name: never, hook: never): unknown }) => {
@@ -87,8 +82,10 @@ class Passage<Request extends FastifyRequestLike> {
   #failure: { readonly error: unknown } | undefined;
   /** Continues the response that waits in `onSend`. Undefined if the handler wrote to the response of Node. */
   #proceed: Done | undefined;
-  /** A response without a run. Earlier `onSend` hooks have already changed it, and must not change it again. */
-  #ready: HttpResponse | undefined;
+  /** A response without a run. */
+  #ready: Answer | undefined;
+  #sent: Answer | undefined;
+  #earlierCookies: unknown[] = [];
 
   constructor(request: Request, reply: Reply) {
     this.#request = request;
@@ -123,9 +120,16 @@ class Passage<Request extends FastifyRequestLike> {
     else if (this.#state !== 'holding') done();
   }
 
+  afterEarlierHooks(): unknown {
+    const sent = this.#sent;
+    this.#sent = undefined;
+    return sent?.storedCookies && finishReplay(this.#reply, sent, this.#request.headers.cookie?.toString());
+  }
+
   #run(run: IdempotentRun, next: Done): Promise<HttpResponse> {
     return new Promise((resolve, reject) => {
       this.#state = 'running';
+      this.#earlierCookies = pendingCookiesOf(this.#reply);
       this.#handler = { resolve, reject };
       this.#capture = new Capture(this.#reply.raw, resolve);
       setRun(this.#request, run);
@@ -136,6 +140,7 @@ class Passage<Request extends FastifyRequestLike> {
   #hold(payload: unknown, done: Done): void {
     this.#state = 'holding';
     this.#proceed = done;
+    flushCookies(this.#reply, this.#earlierCookies);
     this.#capture?.restore();
     if (this.#failure === undefined) this.#handler?.resolve(responseIn(this.#reply, payload));
     else this.#handler?.reject(this.#failure.error);
@@ -150,7 +155,7 @@ class Passage<Request extends FastifyRequestLike> {
     else if (hasRun) send(this.#reply.raw, answer);
     else {
       this.#ready = closingIfUnread(this.#request.raw, answer);
-      this.#reply.send(this.#apply(this.#ready));
+      this.#reply.send();
     }
   }
 
@@ -173,24 +178,9 @@ class Passage<Request extends FastifyRequestLike> {
   }
 
   /** Gives the reply the head of a response, and returns its payload. */
-  #apply({ status, headers, body }: HttpResponse): Uint8Array | null {
-    const reply = this.#reply.code(status);
-    for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
-    for (const [name, value] of valuesOf(headers)) reply.header(name, value);
-    return body.length === 0 ? null : Buffer.from(body.buffer, body.byteOffset, body.length);
+  #apply(answer: Answer): unknown {
+    this.#sent = answer;
+    setHead(this.#reply, answer.status, answer.headers);
+    return payloadOf(answer);
   }
-}
-
-/** Reads what Fastify is about to send: nothing, text, bytes, a stream of either kind, or a `Response`. */
-async function responseIn(reply: Reply, payload: unknown): Promise<HttpResponse> {
-  const head = { status: reply.statusCode, statusText: '', headers: withoutHopByHop(pairsOf(reply.getHeaders())) };
-  if (tagOf(payload) === 'Response') {
-    const response = await readResponse(payload as Response);
-    return { ...response, headers: overlaid(head.headers, response.headers) };
-  }
-  if (typeof payload === 'string') return { ...head, body: Buffer.from(payload) };
-  if (isBytes(payload)) return { ...head, body: payload };
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of (payload ?? []) as AsyncIterable<string>) chunks.push(Buffer.from(chunk));
-  return { ...head, body: joinBytes(chunks) };
 }

@@ -1,0 +1,54 @@
+import { BadInputError } from '../../../index.ts';
+import type { NodeResponse } from '../node-response.ts';
+import type { Reply } from './reply.ts';
+
+/*
+ * This file has all that the plugin knows beyond the public interfaces of Fastify and @fastify/cookie. Those offer no
+ * way to run before an `onSend` hook that was added earlier, or to read a cookie before such a hook has written it.
+ */
+
+/** Fastify's record of a route. It reads the handler and the hooks from here for each request. */
+export interface RouteContext {
+  handler(request: object, reply: Reply): unknown;
+  onError: unknown[] | null;
+  readonly onSend: unknown[];
+  readonly Reply: new (raw: NodeResponse, request: object, log: unknown) => Reply;
+}
+
+/** Returns a function that reads the property whose symbol has this description. */
+function readerOf<Value>(description: string): (object: object) => Value | undefined {
+  let symbol: symbol | undefined;
+  return (object) => {
+    if (symbol === undefined || !(symbol in object)) {
+      symbol = Object.getOwnPropertySymbols(object).find((one) => one.description === description);
+    }
+    return symbol && Reflect.get(object, symbol);
+  };
+}
+
+const contextIn = readerOf<RouteContext>('fastify.context');
+const cookiesIn = readerOf<Map<string, { name: string; value: string; opts: unknown }>>('fastify.reply.setCookies');
+
+/** @throws BadInputError under a version of Fastify that keeps its routes in another way. */
+export function routeOf(request: object): RouteContext {
+  const route = contextIn(request);
+  if (Array.isArray(route?.onSend)) return route;
+  throw new BadInputError('The handler did not run: the idempotency plugin does not know this version of Fastify.');
+}
+
+/** Returns the cookies of `reply.setCookie` that are not in the headers yet. */
+export function pendingCookiesOf(reply: Reply): unknown[] {
+  return 'setCookie' in reply ? [...(cookiesIn(reply)?.values() ?? [])] : [];
+}
+
+/** Moves the pending cookies into the headers, except for those of earlier middleware. */
+export function flushCookies(reply: Reply, earlier: readonly unknown[]): void {
+  const pending = 'setCookie' in reply ? cookiesIn(reply) : undefined;
+  for (const [key, cookie] of pending ?? []) {
+    if (earlier.includes(cookie)) continue;
+    const added = reply.server.serializeCookie?.(cookie.name, cookie.value, cookie.opts);
+    const all = [reply.getHeaders()['set-cookie'] ?? [], added].flat();
+    reply.removeHeader('set-cookie').header('set-cookie', all);
+    pending?.delete(key);
+  }
+}

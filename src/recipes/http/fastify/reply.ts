@@ -1,0 +1,58 @@
+import { isBytes, tagOf } from '../../idempotent/fingerprint.ts';
+import { type NodeResponse, pairsOf, valuesOf } from '../node-response.ts';
+import { type Answer, type HeaderPairs, joinBytes, overlaid, readResponse } from '../responses.ts';
+
+/** The part of a `FastifyReply` that the plugin uses. */
+export interface Reply {
+  readonly raw: NodeResponse;
+  readonly statusCode: number;
+  readonly sent: boolean;
+  readonly log: unknown;
+  readonly server: { serializeCookie?(name: string, value: string, options: unknown): string };
+  code(status: number): Reply;
+  getHeaders: NodeResponse['getHeaders'];
+  header(name: string, value: unknown): Reply;
+  removeHeader(name: string): Reply;
+  hijack(): Reply;
+  send(payload?: unknown): Reply;
+}
+
+export type Done = (error?: unknown, payload?: unknown) => void;
+
+/** Reads what Fastify is about to send: nothing, text, bytes, a stream of either kind, or a `Response`. */
+export async function responseIn(reply: Reply, payload: unknown): Promise<Answer> {
+  const [status, statusText, headers] = [reply.statusCode, '', pairsOf(reply.getHeaders())];
+  if (typeof payload === 'string') return { status, statusText, headers, body: Buffer.from(payload), form: 'text' };
+  const head = { status, statusText, headers };
+  if (payload === undefined || payload === null) return { ...head, body: new Uint8Array(), form: 'none' };
+  if (isBytes(payload)) return { ...head, body: payload, form: 'bytes' };
+  if (tagOf(payload) === 'Response') {
+    const form = (payload as Response).body === null ? 'none' : 'stream';
+    const response = await readResponse(payload as Response);
+    return { ...response, headers: overlaid(headers, response.headers), form };
+  }
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of payload as AsyncIterable<string>) chunks.push(Buffer.from(chunk));
+  return { ...head, body: joinBytes(chunks), form: 'stream' };
+}
+
+/** Returns a body in the form in which its handler sent it, because `onSend` hooks treat the forms differently. */
+export function payloadOf({ body, form }: Answer): unknown {
+  const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+  if (form === 'text') return bytes.toString();
+  if (form === 'stream') return process.getBuiltinModule('node:stream').Readable.from([bytes], { objectMode: false });
+  return form === 'bytes' || body.length > 0 ? bytes : null;
+}
+
+/** Gives a reply this status, and exactly these headers. */
+export function setHead(reply: Reply, status: number, headers: HeaderPairs): void {
+  if (reply.statusCode !== status) reply.code(status);
+  const [present, wanted] = [reply.getHeaders(), valuesOf(headers)];
+  for (const name of Object.keys(present)) if (!wanted.has(name)) reply.removeHeader(name);
+  for (const [name, value] of wanted) {
+    if (name in present && String(present[name]) === String(value)) continue;
+    // Fastify adds a cookie to those that it has.
+    if (name === 'set-cookie') reply.removeHeader(name);
+    reply.header(name, value);
+  }
+}

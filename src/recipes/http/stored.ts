@@ -1,0 +1,63 @@
+import { joinLine, splitLine } from '../idempotent/steps.ts';
+import {
+  type Answer,
+  cookieNameOf,
+  cookiesIn,
+  type HeaderPairs,
+  overlaid,
+  portable,
+  withoutHopByHop,
+} from './responses.ts';
+
+/*
+ * A register holds what the handler did to the response: its status, its body, and its changes to the headers that
+ * earlier middleware had set. A replay makes the same changes to the headers of its own request.
+ */
+
+/** The line before the body. Releases before 0.5.0 neither write nor read the optional fields. */
+interface Head extends Pick<Answer, 'status' | 'statusText' | 'headers' | 'form'> {
+  /** The headers whose stored values follow those of earlier middleware, such as `Vary`. */
+  readonly appended?: readonly string[] | undefined;
+  /** The headers of earlier middleware that the handler has removed. */
+  readonly removed?: readonly string[] | undefined;
+}
+
+/** Returns the stored form of a response, without the `preset` headers of earlier middleware. */
+export function bytesOf(response: Answer, preset: HeaderPairs, isReplayed: (name: string) => boolean): Uint8Array {
+  const { status, statusText, form, body } = response;
+  const headers = withoutHopByHop(response.headers).filter(([name]) => isReplayed(name));
+  const continued: string[] = [];
+  for (const [name, value] of preset) {
+    const found = headers.find((one) => one[0] === name && (one[1] === value || one[1].startsWith(`${value},`)));
+    if (found === undefined) continue;
+    const rest = found[1].slice(value.length + 1).trim();
+    if (rest === '') headers.splice(headers.indexOf(found), 1);
+    else headers[headers.indexOf(found)] = [name, rest];
+    continued.push(name);
+  }
+  const appended = listOf(continued.filter((name) => has(headers, name)));
+  const removed = listOf(withoutHopByHop(preset).flatMap(([name]) => (has(response.headers, name) ? [] : name)));
+  return joinLine({ status, statusText, headers, form, appended, removed } satisfies Head, body);
+}
+
+/** Reads a stored response, and marks it as a replay. Releases before 0.3.0 stored the headers of the connection too. */
+export function replayOf(bytes: Uint8Array, preset: HeaderPairs): Answer {
+  const { line, rest: body } = splitLine<Head>(bytes);
+  const { status, statusText, form, appended = [], removed = [] } = line;
+  const fresh = preset.filter(([name]) => !removed.includes(name));
+  const freshCookies = cookiesIn(fresh).map(cookieNameOf);
+  const stored = portable({ ...line, body }).headers.filter(
+    ([name, value]) => name !== 'set-cookie' || !freshCookies.includes(cookieNameOf(value)),
+  );
+  const continued = fresh.filter(([name]) => appended.includes(name));
+  const headers = overlaid(overlaid(fresh, [...continued, ...stored]), [['idempotent-replayed', 'true']]);
+  return { status, statusText, headers, body, form, storedCookies: cookiesIn(stored) };
+}
+
+const has = (headers: HeaderPairs, wanted: string) => headers.some(([name]) => name === wanted);
+
+/** Leaves out `Set-Cookie`, whose fresh values always stay, and leaves an empty list out of the register. */
+function listOf(names: readonly string[]): string[] | undefined {
+  const list = names.filter((name) => name !== 'set-cookie');
+  return list.length === 0 ? undefined : list;
+}
