@@ -55,7 +55,7 @@ export class FaultyRequester extends Requester {
     if (attempt.type === 'answered') return UNKNOWN;
     // It has not taken effect yet, so the fault waits for the next attempt on this register.
     const name = SUBJECTS.nameIn(request[0]);
-    if (attempt.type !== 'aborted' && attempt.failure.passing)
+    if (attempt.type !== 'aborted' && attempt.failure.isTransient)
       this.#planned.unshift({ fault, matches: matcherOf(name) });
     return attempt;
   }

@@ -15,12 +15,15 @@ const won: Attempt = {
   bytes: new Uint8Array(),
   tooLarge: undefined,
 };
-const refused = (status: number, passing = false): Attempt => ({
+const refused = (status: number, isTransient = false): Attempt => ({
   type: 'not-started',
   status,
-  failure: { reason: `It is ${status}.`, passing },
+  failure: { reason: `It is ${status}.`, isTransient },
 });
-const inDoubt = (passing: boolean): Attempt => ({ type: 'in-doubt', failure: { reason: 'No answer.', passing } });
+const inDoubt = (isTransient: boolean): Attempt => ({
+  type: 'in-doubt',
+  failure: { reason: 'No answer.', isTransient },
+});
 
 /** Settles over attempts that come to what is given, one after the other; the last is repeated. */
 async function settled(
@@ -60,8 +63,8 @@ describe('what no try is known to have started', () => {
 });
 
 describe('what a try may have started', () => {
-  test.each([true, false])('is in doubt, however a later try is refused (for the moment: %s)', async (passing) => {
-    const { end } = await settled([inDoubt(true), refused(503, passing)], { timeoutMs: 400 });
+  test.each([true, false])('is in doubt, however a later try is refused (transient: %s)', async (isTransient) => {
+    const { end } = await settled([inDoubt(true), refused(503, isTransient)], { timeoutMs: 400 });
     expect(end).toBeInstanceOf(UnknownOutcomeError);
   });
 

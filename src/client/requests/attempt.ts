@@ -29,27 +29,27 @@ export interface Failure {
   /** A sentence. */
   readonly reason: string;
   /** Whether another attempt may succeed. */
-  readonly passing: boolean;
+  readonly isTransient: boolean;
   readonly cause?: unknown;
 }
 
 /** By default an attempt ends before a member gives up on a majority and says so, so this sentence names that cause. */
 export const NO_ANSWER = 'There was no answer in time, as when no majority of the members is up.';
 
-export function inDoubt(reason: string, passing: boolean, cause?: unknown): Attempt {
-  return { type: 'in-doubt', failure: { reason, passing, cause } };
+export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Attempt {
+  return { type: 'in-doubt', failure: { reason, isTransient, cause } };
 }
 
-export function notStarted(status: number, reason: string, passing: boolean, cause?: unknown): Attempt {
-  return { type: 'not-started', status, failure: { reason, passing, cause } };
+export function notStarted(status: number, reason: string, isTransient: boolean, cause?: unknown): Attempt {
+  return { type: 'not-started', status, failure: { reason, isTransient, cause } };
 }
 
-/** The statuses that depend on the moment. All others depend on the request. */
-const PASSING_STATUSES: ReadonlySet<number> = new Set([429, 503]);
+/** The statuses that are worth a retry. All others mean that the request itself is at fault. */
+const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([429, 503]);
 
 /** Returns the attempt for a refusal by the service. */
 export function refusedWith(status: number, reason: string): Attempt {
-  return notStarted(status, reason, PASSING_STATUSES.has(status));
+  return notStarted(status, reason, TRANSIENT_STATUSES.has(status));
 }
 
 /** An attempt of one operation, which may share a message with others. */

@@ -68,8 +68,8 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
     if (attempt.type === 'in-doubt' && (doubt === undefined || attempt.failure.reason !== NO_ANSWER))
       doubt = attempt.failure;
     const pauseMs = jitteredPauseMs(tries);
-    const isPassing = attempt.type !== 'aborted' && attempt.failure.passing;
-    if (!isPassing || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs)
+    const isTransient = attempt.type !== 'aborted' && attempt.failure.isTransient;
+    if (!isTransient || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs)
       throw errorIfRetired(attempt, doubt, options) ?? errorOf(attempt, doubt, options);
     await pause(pauseMs, signal);
   }
@@ -88,7 +88,7 @@ const CHANGEABLE_STATUSES: ReadonlySet<number> = new Set([403, 413]);
 function inLightOfEarlierCalls(attempt: Attempt, { wasStartedBefore }: SettleOptions): Attempt {
   if (attempt.type !== 'not-started' || !CHANGEABLE_STATUSES.has(attempt.status) || !wasStartedBefore?.())
     return attempt;
-  return { ...attempt, failure: { ...attempt.failure, passing: true } };
+  return { ...attempt, failure: { ...attempt.failure, isTransient: true } };
 }
 
 function errorIfRetired(attempt: Attempt, doubt: Failure | undefined, { retired }: SettleOptions): unknown {
@@ -108,10 +108,11 @@ function errorOf(
     const mayHaveStarted = hasEffects && (doubt !== undefined || attempt.isSent);
     return mayHaveStarted ? inDoubt('The caller stopped waiting.', signal?.reason) : signal?.reason;
   }
-  const { reason, passing, cause } = attempt.type === 'in-doubt' ? (doubt ?? attempt.failure) : attempt.failure;
+  const { reason, isTransient, cause } = attempt.type === 'in-doubt' ? (doubt ?? attempt.failure) : attempt.failure;
   // A permanent refusal settles a read. It says nothing about an earlier attempt of a write.
-  if (attempt.type === 'in-doubt' || (doubt !== undefined && (hasEffects || passing))) return inDoubt(reason, cause);
-  const isRetryable = passing || attempt.status === 429;
+  if (attempt.type === 'in-doubt' || (doubt !== undefined && (hasEffects || isTransient)))
+    return inDoubt(reason, cause);
+  const isRetryable = isTransient || attempt.status === 429;
   // Callers repeat a write for as long as its outcome is unknown, so a closed connection or a bad request must reach them.
   if (isRetryable && isStartedElsewhere?.()) return inDoubt(reason, cause);
   return new RefusedError(attempt.status, `${notStarted}: ${reason}`, cause, isRetryable);
