@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe } from './api/declaration.ts';
+import { providedOf } from './api/provided.ts';
 import { errorItem, typeItem } from './api/summary.ts';
 
 const ENTRIES = [
@@ -23,7 +24,31 @@ const HEAD = `# API
 
 Written from the docstrings by \`npm run api\`. All fields are read-only, and every function throws a
 \`BadInputError\` for an invalid argument. The links under "Other types" lead to the declarations,
-which explain each field.
+which explain each field. The [rules for loops](#loops) are at the end.
+`;
+
+const LOOPS = `## Loops
+
+\`writeMany\`, \`readMany\`, \`list\`, \`watch\`, \`decisions\` and \`SharedLog.read\` return async iterables
+that all follow these rules.
+
+| when | what happens |
+| --- | --- |
+| you call the method | Invalid arguments throw. \`watch\` and \`from: 'now'\` count from here. |
+| the loop begins | All other work begins. One call serves one loop. |
+| you await \`writeMany(…)\` instead | It runs the loop, and returns an array of all outcomes. |
+| \`break\`, or the body throws | Nothing more is sent, retried or acknowledged, and the source is closed. |
+| the \`signal\` is aborted | The same, and the loop throws the reason instead of its next item. |
+| the source throws | The loop yields the outcomes of what was begun, then throws that error. |
+| the connection closes | The loop yields what it has, then throws a \`RefusedError\`. |
+| afterwards | No subscription or consumer remains on the server, except a \`durable\`. If the connection closed, its consumer expires within a minute. |
+
+An array is copied at the call, but each value is encoded when its write begins. Writes that were in
+flight at the end may take effect: give each an \`opId\` to settle them.
+
+At most 2,000 operations run ahead of a loop, fewer if the link is slow, with about 32 MiB of
+values. \`decisions\` fetches up to 256 at a time, and can [drain](STREAM.md#read-it): its loop
+ends, and the jobs under way are still acknowledged.
 `;
 
 /** Types that are exported only so that programs of earlier releases compile. */
@@ -39,6 +64,7 @@ const OPAQUE = ['Connection', 'GivenConnection', 'Settings', 'StandardSchema'];
 const SHOWN_WHOLE = /^(Codec|\w+(Options|Settings))$/;
 
 function isShownWhole(name: string, node: ts.Declaration): boolean {
+  if (providedOf(node).length > 0) return true;
   return ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node) || MAIN.includes(name) || SHOWN_WHOLE.test(name);
 }
 
@@ -71,7 +97,7 @@ export function apiPage(): string {
     const list = (title: string, items: string[]) => (items.length === 0 ? [] : [`### ${title}`, items.join('\n')]);
     return [`## ${name}`, what, ...described, ...list('Errors', errors), ...list('Other types', types)].join('\n\n');
   });
-  return `${HEAD}\n${sections.join('\n\n')}\n`;
+  return `${HEAD}\n${sections.join('\n\n')}\n\n${LOOPS}`;
 }
 
 /** Functions come first, then what they return, then other types, then errors. */

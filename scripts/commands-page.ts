@@ -8,9 +8,23 @@ const HEAD = `# Commands
 Written from the commands' help by \`npm run commands\`.
 
 \`stele <command> --help\` explains each flag, and has examples. Every flag has an environment variable,
-such as \`STELE_OP_ID\` for \`--op-id\`. Other pages have the flags for
-[credentials and TLS](SECURITY.md#credentials-and-tls), and the
-[exit codes](OPERATIONS.md#exit-codes).
+such as \`STELE_OP_ID\` for \`--op-id\`. The page on security explains the flags for
+[credentials and TLS](SECURITY.md#credentials-and-tls).
+`;
+
+const EXIT_CODES = `## Exit codes
+
+| code | meaning |
+| --- | --- |
+| 0 | done: won, read, a quorum is there, stopped on request |
+| 1 | a negative answer, such as lost or empty, or a failure; each command's \`--help\` says which |
+| 2 | bad usage or input: nothing was started |
+| 3 | no reliable answer: unknown, unavailable, no quorum, or NATS cannot be used |
+| 4 | the store may not be used |
+| 5 | SQLite's driver, or the package that locks files, is missing |
+| 6 | the name is [retired](RETIRE.md): \`write\`, \`read\`, \`watch\` |
+| 7 | members hold different decisions: [\`members verify\`](OPERATIONS.md#compare-the-members) |
+| 129, 130, 143 | a second SIGHUP, SIGINT or SIGTERM: \`node\` and \`dev\` exit at once. After the first signal they finish their work |
 `;
 
 /** The page of all commands, made from their help. */
@@ -32,7 +46,8 @@ ${rows.join('\n')}
 Every command that connects also takes these:
 
     ${shared.join(' ')}
-`;
+
+${EXIT_CODES}`;
 }
 
 function leavesOf(command: Command): Command[] {

@@ -2,7 +2,7 @@ import { BadInputError } from '../contract/errors.ts';
 import { onAbort } from './abort.ts';
 import type { Subscription } from './subscriptions.ts';
 
-/* The parts that give all loops the same behavior. The section "Loops" of `docs/GUIDE.md` states it. */
+/* The parts that give all loops the same behavior. The section "Loops" of `docs/API.md` states it. */
 
 /** The life of a loop that sends requests. Its signal stops the requests once the loop ends, for whatever reason. */
 export class Loop {

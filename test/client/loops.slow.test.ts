@@ -9,7 +9,7 @@ import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
 import { LOOP_KINDS, type Stock } from './loop-kinds.ts';
 
-/* The section "Loops" of docs/GUIDE.md, over everything that iterates. */
+/* The section "Loops" of docs/API.md, over everything that iterates. */
 
 let jetStream: Awaited<ReturnType<typeof jetStreamConfig>>;
 let world: ServiceWorld;
