@@ -6,19 +6,9 @@ import { startEtcd } from './systems/etcd.ts';
 import { startFloor } from './systems/floor.ts';
 import { startJetStream } from './systems/jetstream.ts';
 import { startStele } from './systems/stele.ts';
-import { startZooKeeper } from './systems/zookeeper.ts';
 
 export const NO_ETCD_LIBRARY = 'the client in Go lacks the library of etcd (Debian: golang-etcd-server-dev).';
-export const SYSTEMS = [
-  'stele',
-  'before',
-  'floor',
-  'machines',
-  'jetstream-durable',
-  'jetstream',
-  'etcd',
-  'zookeeper',
-] as const;
+export const SYSTEMS = ['stele', 'before', 'floor', 'machines', 'jetstream-durable', 'jetstream', 'etcd'] as const;
 export type SystemId = (typeof SYSTEMS)[number];
 
 export interface Where {
@@ -27,8 +17,6 @@ export interface Where {
   readonly before?: string;
   readonly natsServer: string;
   readonly etcd: string;
-  readonly java?: string;
-  readonly zookeeper?: string;
   readonly speaksEtcd: boolean;
   /** Whether gateways join the NATS servers of stele. A stream of JetStream cannot span them. */
   readonly hasGateways?: boolean;
@@ -101,10 +89,5 @@ const START: Record<SystemId, Start> = {
     if (version === undefined) return `No etcd: there is none at ${etcd} (Debian: etcd-server).`;
     if (!speaksEtcd) return `No etcd: ${NO_ETCD_LIBRARY}`;
     return startEtcd(site, etcd, version);
-  },
-  zookeeper: async (site, { java = 'java', zookeeper: jar = '' }) => {
-    if (!existsSync(jar.split(':')[0] ?? '')) return `No ZooKeeper: there is no ${jar}.`;
-    if ((await versionOf(java)) === undefined) return `No ZooKeeper: there is no Java at ${java}.`;
-    return startZooKeeper(site, { java, jar });
   },
 };

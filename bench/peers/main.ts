@@ -1,4 +1,4 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { buildClient } from '../harness/client-build.ts';
 import { SYSTEMS } from '../harness/gather.ts';
 import { commonOptions, systemOptions } from '../harness/options.ts';
@@ -13,7 +13,7 @@ no turn idles; the report says what that costs. Where one answer is wrong or mis
 
 A figure alone says more of the machine than of the system: read the ratios. Close what else is running.
 
-Which peers: Debian has them as packages (nats-server, etcd-server, zookeeper; golang-go and golang-etcd-server-dev to
+Which peers: Debian has them as packages (nats-server, etcd-server; golang-go and golang-etcd-server-dev to
 build the client). bench/peers/README.md says how to get newer versions without installing them.
 
 Examples:
@@ -25,15 +25,7 @@ Examples:
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
 const program = new Command('bench:peers')
-  .description(
-    'Measures stele side by side with JetStream KV, etcd and ZooKeeper, and saves tables, plots and raw figures.',
-  )
-  .addOption(
-    new Option('--zookeeper <jar>', "ZooKeeper's jar, or a class path")
-      .env('STELE_BENCH_ZOOKEEPER')
-      .default('/usr/share/java/zookeeper.jar'),
-  )
-  .addOption(new Option('--java <path>', 'which Java to run it with').default('java'))
+  .description('Measures stele side by side with JetStream KV and etcd, and saves tables, plots and raw figures.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
 for (const option of [...systemOptions(SYSTEMS, PARTS), ...commonOptions('peers')]) program.addOption(option);

@@ -19,7 +19,7 @@ export interface Contender {
   readonly servers: readonly Server[];
   /** The options of the load client for this system. */
   readonly load: Pick<Load, 'system' | 'servers'> & Partial<Load>;
-  /** Whether its servers compile their code while they run, as Node and Java do. */
+  /** Whether its servers compile their code while they run, as Node does. */
   readonly startsCold?: true;
   /** The keys for reads. */
   readonly reads?: Keys;
