@@ -21,12 +21,12 @@ Each group has three members, and each side has three NATS servers of its own. A
 are busy with one group already, three can do no more. See docs/SCALE.md.
 
 Examples:
-  npm run build && npm run bench:groups
-  npm run bench:groups -- --quick
+  npm run build && npm run bench -- groups
+  npm run bench -- groups --quick
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
-const program = new Command('bench:groups')
+const program = new Command('npm run bench -- groups')
   .description('Measures creates on one group and on three, in alternating turns.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));

@@ -1,66 +1,44 @@
-import { Command, InvalidArgumentError } from 'commander';
-import { connect, headers, type Msg, type NatsConnection } from 'nats';
-import { startCluster } from '../test/support/cluster.ts';
-import { type Measured, measure } from './load.ts';
+import { fileURLToPath } from 'node:url';
+import { Command } from 'commander';
 
-const VALUE = Buffer.alloc(64, 'x');
-const REQUEST_TIMEOUT_MS = 10_000;
-const WARMUP_MS = 1_000;
+const BENCHMARKS: Record<string, readonly [file: string, description: string]> = {
+  peers: ['peers/main.ts', 'plain requests on one machine, beside JetStream KV and etcd'],
+  service: ['service/main.ts', 'calls of a Node service through the library of each system'],
+  network: ['network/main.ts', 'the same over a network with a set round trip, or in three regions'],
+  growth: ['growth/main.ts', 'large stores, failover, changes of members, observers and retiring'],
+  overload: ['overload/main.ts', 'more requests than the members can serve'],
+  list: ['list/main.ts', 'lists beside etcd, and the cost of the index of names'],
+  groups: ['groups.ts', 'writes to one group and to three'],
+  stream: ['stream.ts', 'writes with and without a stream of decisions'],
+  page: ['page.ts', 'writes with and without an open cluster viewer'],
+  moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],
+  store: ['store.ts', 'one store alone: saves, loads, memory and disk'],
+  plain: ['plain.ts', 'plain requests to stele alone; needs only nats-server'],
+};
 
-interface Options {
-  readonly inFlight: readonly number[];
-  readonly seconds: number;
-  readonly members: number;
+const MORE = `
+Run "npm run build" first. Each benchmark has its own help:
+  npm run bench -- service --help
+
+The former scripts bench:service, bench:peers, bench:growth and so on are now "npm run bench -- service",
+"npm run bench -- peers" and "npm run bench -- growth", with the same flags. The former "npm run bench" is "plain".`;
+
+const program = new Command('npm run bench --')
+  .usage('<benchmark> [flags]')
+  .helpCommand(false)
+  .enablePositionalOptions()
+  .showHelpAfterError()
+  .addHelpText('after', MORE)
+  .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
+
+for (const [name, [file, description]] of Object.entries(BENCHMARKS)) {
+  const command = program.command(name).description(description).helpOption(false);
+  command.allowUnknownOption().allowExcessArguments();
+  command.action(async () => {
+    const url = new URL(file, import.meta.url);
+    // A benchmark parses the command line itself, and some start it again in another process.
+    process.argv.splice(1, 2, fileURLToPath(url));
+    await import(url.href);
+  });
 }
-
-const program = new Command('bench')
-  .description(
-    'Starts a nats-server and members as processes of their own, keeps so many requests in flight from one client, and prints what came of it. Distinct registers, 64-byte values, raw NATS requests.',
-  )
-  .option('--in-flight <list>', 'how many requests in flight, one row each', numbers, [1, 16, 64, 256, 1_024])
-  .option('--seconds <n>', 'how long each row is measured, after a second of warm-up', (text) => numbers(text)[0], 5)
-  .option('--members <n>', 'how many members', (text) => numbers(text)[0], 3);
-
-const { inFlight, seconds, members } = program.parse().opts<Options>();
-const cluster = await startCluster({ members: Array.from({ length: members }, (_, index) => `n${index + 1}`) });
-try {
-  await cluster.ready();
-  const connection = await connect({ servers: cluster.url });
-  console.log(`${members} members, one nats-server, one client, Node ${process.versions.node}; ${seconds} s a row\n`);
-  console.log('              in flight      per s    p50 ms    p99 ms');
-  for (const [row, count] of inFlight.entries()) {
-    const stretch = { inFlight: count, warmupMs: WARMUP_MS, durationMs: seconds * 1_000 };
-    const written = new Set<number>();
-    const write = (n: number) =>
-      request(connection, `register.write.w${row}.${n}`, 'won').then(() => void written.add(n));
-    print('writes', count, await measure(stretch, write));
-    const read = (n: number) => request(connection, `register.read.w${row}.${n % written.size}`, 'decided');
-    print('reads', count, await measure(stretch, read));
-    const empty = (n: number) => request(connection, `register.read.e${row}.${n}`, 'empty');
-    print('empty reads', count, await measure(stretch, empty));
-  }
-  await connection.close();
-} finally {
-  await cluster.stop();
-}
-
-async function request(connection: NatsConnection, subject: string, expected: string): Promise<void> {
-  const isWrite = expected === 'won';
-  const options = { timeout: REQUEST_TIMEOUT_MS, ...(isWrite ? { headers: headers() } : {}) };
-  const reply: Msg = await connection.request(subject, isWrite ? VALUE : undefined, options);
-  const outcome = reply.headers?.get('Register-Outcome');
-  if (outcome !== expected) throw new Error(`${subject}: ${outcome} in place of ${expected}`);
-}
-
-function print(what: string, count: number, { perSecond, p50Ms, p99Ms }: Measured): void {
-  const figure = (value: number, digits: number) => value.toFixed(digits).padStart(9);
-  console.log(
-    `${what.padEnd(12)} ${String(count).padStart(10)} ${figure(perSecond, 0)} ${figure(p50Ms, 2)} ${figure(p99Ms, 2)}`,
-  );
-}
-
-function numbers(text: string): number[] {
-  const list = text.split(',').map(Number);
-  if (list.every((n) => Number.isInteger(n) && n > 0)) return list;
-  throw new InvalidArgumentError('It must be one whole number above 0, or several with commas between them.');
-}
+await program.parseAsync();

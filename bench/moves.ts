@@ -1,15 +1,15 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Command } from 'commander';
 import { createRegisters } from '../src/index.ts';
 import { type Cluster, exitOf, startCluster } from '../test/support/cluster.ts';
+import { wholeNumbers } from './harness/options.ts';
 
-/*
- * Measures the bytes that a move of marks adds to the files of a store, in an idle cluster of three. Build first.
- * Usage: npm run bench:moves -- [moves]
- */
-
-const MOVES = Number(process.argv[2] ?? 300);
+const [MOVES] = new Command('npm run bench -- moves')
+  .description('Measures the bytes that a move of marks adds to the files of a store, in an idle cluster of three.')
+  .argument('[moves]', 'how many moves to make', (text) => wholeNumbers(1)(text)[0], 300)
+  .parse().processedArgs as [number];
 const MARKS = [1, 1_000];
 
 async function entriesOf(cluster: Cluster): Promise<number> {

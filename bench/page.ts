@@ -13,7 +13,7 @@ import { type Measured, measure } from './load.ts';
 const VALUE = Buffer.alloc(64, 'x');
 const WARMUP_MS = 1_000;
 
-const { rounds, seconds, inFlight } = new Command('bench:page')
+const { rounds, seconds, inFlight } = new Command('npm run bench -- page')
   .description(
     'Measures writes while nobody looks at the page, and while somebody does, in alternating turns on one cluster. "stele page" is a process of its own, and its events are read and thrown away: a browser costs more, on whatever machine it runs. The ratio is the median of those within each round.',
   )

@@ -23,7 +23,7 @@ interface Options {
   readonly reopen?: string;
 }
 
-const { registers, data, reopen } = new Command('bench/store')
+const { registers, data, reopen } = new Command('npm run bench -- store')
   .description('Fills a store, opens it again, and prints what saves, loads, memory and disk came to.')
   .option('--registers <n>', 'how many registers to write', whole, 1_000_000)
   .option('--data <directory>', 'where to make the store; a directory of its own in the temporary one unless given')

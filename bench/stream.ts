@@ -24,7 +24,7 @@ interface Contender {
   readonly stop: () => Promise<void>;
 }
 
-const { rounds, seconds } = new Command('bench:stream')
+const { rounds, seconds } = new Command('npm run bench -- stream')
   .description(
     'Measures writes without a stream of decisions, with one, and with one whose JetStream was stopped: three clusters in alternating turns. Figures are the median of the rounds, ratios the median of those within each round.',
   )

@@ -95,9 +95,9 @@ What is compared takes turns, a few seconds each, round after round. Ten million
 long to write as it takes: --registers 0,1000000 is enough to see which way it goes.
 
 Examples:
-  npm run build && npm run bench:growth
-  npm run bench:growth -- --quick
-  npm run bench:growth -- --only failover,writers --nats-server newer/nats-server
+  npm run build && npm run bench -- growth
+  npm run bench -- growth --quick
+  npm run bench -- growth --only failover,writers --nats-server newer/nats-server
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
@@ -172,7 +172,7 @@ async function eachBuild<T>(setting: Setting, part: (setting: Setting, build: st
   return results;
 }
 
-const program = new Command('bench:growth')
+const program = new Command('npm run bench -- growth')
   .description('Measures stele as it grows, and when a member is down; saves tables, plots and raw figures.')
   .addOption(new Option('--only <parts>', `some of ${PARTS.join(', ')}`).argParser(words(PARTS)).default(PARTS, 'all'))
   .addOption(

@@ -16,7 +16,7 @@ const PUTS = 128;
 const TRANSACTIONS = 16;
 
 const thousands = (text: string) => Math.ceil(wholeNumber(MATCHES, 1e9)(text) / MATCHES) * MATCHES;
-const flags = new Command('bench:list')
+const flags = new Command('npm run bench -- list')
   .description('Measures lists beside etcd, and what the index of names costs. Run "npm run build" first.')
   .addOption(
     new Option('--registers <n,n>', 'the sizes of the clusters; etcd gets the first')

@@ -64,7 +64,7 @@ export async function forbidden(): Promise<string | undefined> {
     (error: Error) => error,
   );
   if (!(tried instanceof Error)) return undefined;
-  return `This user may not make a network namespace with a device: ${tried.message.trim()}\nRun it as root: sudo env "PATH=$PATH" npm run bench:network`;
+  return `This user may not make a network namespace with a device: ${tried.message.trim()}\nRun it as root: sudo env "PATH=$PATH" npm run bench -- network`;
 }
 
 /** The options that make a namespace. Users other than root are root within it, where the system lets them. */

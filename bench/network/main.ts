@@ -9,8 +9,8 @@ import { IN_FLIGHT } from './regions/load.ts';
 
 const MORE = `
 It lays a network of four hosts. Three of them have a NATS server and a member of stele each, a server of a JetStream KV that
-syncs every write, and a member of etcd. On the fourth are the clients: the one of bench:peers, and then the service of
-bench:service with as many calls at once as the most of --in-flight. The systems take turns, a few seconds each, round after
+syncs every write, and a member of etcd. On the fourth are the clients: the one of "peers", and then the service of
+"service" with as many calls at once as the most of --in-flight. The systems take turns, a few seconds each, round after
 round. Where one answer is wrong or missing there is no figure, and exit code 1.
 
 With --regions, each of the three hosts is a region with a client of its own. Gateways join the NATS servers of stele, and
@@ -22,16 +22,16 @@ Parts: ${PARTS.join(', ')}; with --regions: ${REGION_PARTS.join(', ')}.
 The hosts are network namespaces that end with the run. The network of this machine is not touched.
 
 Examples:
-  npm run build && npm run bench:network
-  npm run bench:network -- --quick --only stele,etcd --round-trip 2.5
-  npm run bench:network -- --regions --parts lone,pauses
-  npm run bench:network -- --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
+  npm run build && npm run bench -- network
+  npm run bench -- network --quick --only stele,etcd --round-trip 2.5
+  npm run bench -- network --regions --parts lone,pauses
+  npm run bench -- network --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 bench/peers/README.md says how it is measured, and how to get the servers.
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
-const program = new Command('bench:network')
+const program = new Command('npm run bench -- network')
   .description('Measures stele side by side with JetStream KV and etcd over a network with a set round trip.')
   .addOption(
     new Option(

@@ -19,12 +19,12 @@ answers. A quiet client writes beside it, before, meanwhile and afterwards. In t
 docs/OPERATIONS.md explains the figures. The slow disk takes strace.
 
 Examples:
-  npm run build && npm run bench:overload
-  npm run bench:overload -- --only burst,disk --seconds 10
+  npm run build && npm run bench -- overload
+  npm run bench -- overload --only burst,disk --seconds 10
 
 Exit codes: 0 every write was answered and none was lost, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
-const program = new Command('bench:overload')
+const program = new Command('npm run bench -- overload')
   .description('Gives a cluster more than it can carry, and shows what becomes of the writes.')
   .addOption(new Option('--only <names>', `some of ${NAMES}`).argParser(words(NAMES)).default(NAMES, 'all'))
   .option('--seconds <n>', 'how long a load lasts that is not sent at once', (text) => wholeNumbers(1)(text)[0], 5)

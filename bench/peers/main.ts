@@ -17,14 +17,14 @@ Which peers: Debian has them as packages (nats-server, etcd-server; golang-go an
 build the client). bench/peers/README.md says how to get newer versions without installing them.
 
 Examples:
-  npm run build && npm run bench:peers
-  npm run bench:peers -- --quick --only stele,etcd
-  npm run bench:peers -- --only stele,jetstream-durable --parts cold,creates
-  npm run bench:peers -- --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
+  npm run build && npm run bench -- peers
+  npm run bench -- peers --quick --only stele,etcd
+  npm run bench -- peers --only stele,jetstream-durable --parts cold,creates
+  npm run bench -- peers --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
-const program = new Command('bench:peers')
+const program = new Command('npm run bench -- peers')
   .description('Measures stele side by side with JetStream KV and etcd, and saves tables, plots and raw figures.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));

@@ -12,16 +12,16 @@ with JetStream KV by hand, and then a million keys that expire. Where one answer
 exit code 1.
 
 Examples:
-  npm run build && npm run bench:service
-  npm run bench:service -- --quick --only stele,etcd
-  npm run bench:service -- --only stele,jetstream-durable --parts creates --in-flight 64,1024
-  npm run bench:service -- --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
+  npm run build && npm run bench -- service
+  npm run bench -- service --quick --only stele,etcd
+  npm run bench -- service --only stele,jetstream-durable --parts creates --in-flight 64,1024
+  npm run bench -- service --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 bench/peers/README.md says how it is measured, and how to get the servers.
 
 Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 
-const program = new Command('bench:service')
+const program = new Command('npm run bench -- service')
   .description('Measures what a Node service gets of stele, JetStream KV and etcd through their libraries.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));

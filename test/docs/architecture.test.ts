@@ -16,7 +16,7 @@ test('each mechanism that tunes itself names a benchmark or a test that exists',
   const rows = table.split('\n').filter((line) => line.startsWith('| `'));
   const lacksProof = (row: string) => {
     const [, file, title = ''] = /`(\S+\.test\.ts)`: "(.+)" \|$/.exec(row) ?? [];
-    if (file === undefined) return !row.includes('| `bench:');
+    if (file === undefined) return !row.includes('| `npm run bench -- ');
     return !readFileSync(join(ROOT, 'test', file), 'utf8').includes(title);
   };
   expect(rows.length).toBeGreaterThan(0);
