@@ -235,11 +235,14 @@ groups:
           runbook_url: docs/RUNBOOK.md#erasure-does-not-finish
 
       # Only the member that takes the writes has this series, and only with a stream of decisions.
+      # One large rule may take an hour. A stream that keeps up finishes each move of a mark before the next one.
       - alert: SteleStreamErasureBehind
-        expr: stele_stream_erased_entries < stele_retirement_entries offset 1h
+        expr: >-
+          stele_stream_erased_entries < stele_retirement_entries offset 1h
+          or stele_stream_erased_entries < stele_retirement_entries offset 1m - 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: The stream of decisions of {{ $labels.cluster }} keeps retired decisions
-          description: Its readers may still get values that were retired more than an hour ago.
+          description: Deleting has stopped, or is slower than retiring. The stream grows, and its readers get retired values.
           runbook_url: docs/RUNBOOK.md#the-stream-keeps-retired-decisions

@@ -346,10 +346,7 @@ export interface ErasableStream {
   /** Lists the streams of the account that copy it. Undefined if JetStream does not say. */
   copies(): Promise<readonly StreamCopy[] | undefined>;
   /** Returns the first message at or after a sequence whose name matches a pattern. */
-  nextFrom(
-    sequence: number,
-    pattern: string,
-  ): Promise<{ readonly name: string; readonly sequence: number } | undefined>;
+  nextFrom(sequence: number, pattern: string): Promise<StreamMessage | undefined>;
   /** Removes one message. Returns whether it was there. */
   delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean>;
   /**
@@ -357,6 +354,13 @@ export interface ErasableStream {
    * @param before removes only those before this sequence. At least 2: nats-server 2.9 takes 1 for no limit.
    */
   purge(pattern: string, before?: number): Promise<number>;
+}
+
+/** A decision in the stream, with the size of its value. */
+export interface StreamMessage {
+  readonly name: string;
+  readonly sequence: number;
+  readonly bytes: number;
 }
 
 export type StreamFault =

@@ -10,7 +10,7 @@ import { median } from '../harness/median.ts';
 import { until } from '../harness/site.ts';
 import type { Member, Stele } from '../harness/systems/stele.ts';
 import { type Setting, startCluster } from './clusters.ts';
-import { ERASED_TIMEOUT_MS, isErased } from './retiring.ts';
+import { ERASED_TIMEOUT_MS, isErased, uuid7 } from './retiring.ts';
 
 /* What retiring costs in old clusters, and beside registers that stay. Their stores are filled while the members are down. */
 
@@ -145,11 +145,6 @@ async function underKeep<Result>(
   } finally {
     clearInterval(timer);
   }
-}
-
-function uuid7(): string {
-  const time = Date.now().toString(16).padStart(12, '0');
-  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
 
 async function listAll({ connection }: Stele): Promise<void> {

@@ -10,6 +10,7 @@ import { measureAge, measureStaying } from './age.ts';
 import { aside, type Setting } from './clusters.ts';
 import { measureLaggard, measureReturn } from './epochs.ts';
 import { measureFailover } from './failover.ts';
+import { KEEPING, measureKeeping, QUICK_KEEPING } from './keeping.ts';
 import { measureObservers } from './observers.ts';
 import { measureRegisters } from './registers.ts';
 import { measureReplacement } from './replacement.ts';
@@ -40,6 +41,7 @@ const PARTS = [
   'rules',
   'age',
   'staying',
+  'keeping',
 ] as const;
 const SIZES = [0, 1_000_000, 10_000_000];
 const QUICK_SIZES = [0, 20_000];
@@ -90,6 +92,7 @@ The parts (--only):
   rules      writes with 100,000 rules of retirement
   age        lists, stele retired and starts after 86,400 moves of a mark, beside the same after 100
   staying    the bytes that a member reads under --keep 10s, beside 39 MiB that stay and beside 390 MiB; Linux only
+  keeping    the decisions that a stream of three replicas deletes under --keep 10s, and the most that it can; four minutes
 
 What is compared takes turns, a few seconds each, round after round. Ten million registers take some gigabytes of disk, and as
 long to write as it takes: --registers 0,1000000 is enough to see which way it goes.
@@ -161,6 +164,9 @@ const measure: Record<(typeof PARTS)[number], Measure> = {
   staying: async (setting, report) => {
     const sizes = years.stayingMib.map((mib) => mib * 2 ** 20);
     report.staying = await aside(setting, (own) => measureStaying(own, sizes, years.readSeconds));
+  },
+  keeping: async (setting, report) => {
+    report.keeping = await measureKeeping(setting, options.quick ? QUICK_KEEPING : KEEPING);
   },
 };
 

@@ -91,3 +91,9 @@ export async function measureRules(setting: Setting, rules: number): Promise<Man
   await takeTurns({ ...plan, inFlight: [IN_FLIGHT], rounds: 1 });
   return { rules, addedSeconds, cells: await takeTurns({ ...plan, inFlight: [IN_FLIGHT] }) };
 }
+
+/** Makes a UUIDv7 of the present time. */
+export function uuid7(): string {
+  const time = Date.now().toString(16).padStart(12, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
+}

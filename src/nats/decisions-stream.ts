@@ -192,8 +192,13 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   }
 
   async nextFrom(sequence: number, pattern: string): ReturnType<ErasableStream['nextFrom']> {
-    const found = await this.#messages.find({ seq: sequence, next_by_subj: this.#subjects.decidedOf(pattern) });
-    return found && { name: this.#subjects.nameIn(found.subject), sequence: found.sequence };
+    const { decidedOf, nameIn } = this.#subjects;
+    const find = (filter: string) => this.#messages.find({ seq: sequence, next_by_subj: filter });
+    // For any wildcard but a bare `>`, nats-server 2.9 goes through all subjects of a block.
+    let found = await find(pattern === '>' ? pattern : decidedOf(pattern));
+    // An operator may have given the stream further subjects.
+    if (found?.subject.startsWith(decidedOf('')) === false) found = await find(decidedOf(pattern));
+    return found && { name: nameIn(found.subject), sequence: found.sequence, bytes: found.bytes };
   }
 
   async delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {

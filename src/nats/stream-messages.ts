@@ -22,6 +22,7 @@ const PROBE_AGAIN_MS = 600_000;
 export interface Found {
   readonly subject: string;
   readonly sequence: number;
+  readonly bytes: number;
   /** The time at which it was stored, as digits. */
   readonly stamp: string;
 }
@@ -50,11 +51,11 @@ export class StreamMessages {
   async find(wanted: Wanted): Promise<Found | undefined> {
     let isDisputed = true;
     for (let tries = 0; tries < this.#triesMax; tries += 1) {
-      const { headers } = await this.#askDirectly(wanted);
+      const { headers, data } = await this.#askDirectly(wanted);
       if (headers?.get('Nats-Stream') === this.#api.name) {
         if (tries > 0) this.#triesMax = CONTESTED_TRIES;
         const [subject, sequence] = [headers.get('Nats-Subject'), Number(headers.get('Nats-Sequence'))];
-        return { subject, sequence, stamp: stampOf(headers.get('Nats-Time-Stamp')) };
+        return { subject, sequence, bytes: data.length, stamp: stampOf(headers.get('Nats-Time-Stamp')) };
       }
       if (this.#hasLeader) return await this.#askLeader(wanted);
       if (headers?.code === NO_MESSAGE) isDisputed = false;
@@ -74,7 +75,7 @@ export class StreamMessages {
   }
 
   async #askLeader(wanted: Wanted): Promise<Found | undefined> {
-    type Answer = { readonly message?: { subject: string; seq: number; time: string } };
+    type Answer = { readonly message?: { subject: string; seq: number; time: string; data?: string } };
     const answer = await this.#api.call<Answer>(`STREAM.MSG.GET.${this.#api.name}`, wanted).catch((error: unknown) => {
       // A leader that has answered before is probably just away.
       if (this.#hasLeader) this.#probeDueMs = Number.NEGATIVE_INFINITY;
@@ -83,7 +84,10 @@ export class StreamMessages {
     });
     this.#hasLeader = true;
     const { message, error } = answer;
-    if (message !== undefined) return { subject: message.subject, sequence: message.seq, stamp: stampOf(message.time) };
+    if (message !== undefined) {
+      const { subject, seq: sequence, data = '', time } = message;
+      return { subject, sequence, bytes: Buffer.byteLength(data, 'base64'), stamp: stampOf(time) };
+    }
     if (error?.err_code === JETSTREAM_CODES.messageNotFound) return undefined;
     throw new Error(`JetStream did not return a message: ${error?.description}`);
   }

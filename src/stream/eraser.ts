@@ -5,9 +5,10 @@ import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import { pauseAfter } from '../timing/share.ts';
+import { Deleter } from './deleter.ts';
 import { PURGER } from './purger.ts';
-import { DELETER, READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
-import { isReached, StreamIndex } from './stream-index.ts';
+import { READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
+import { StreamIndex } from './stream-index.ts';
 import { walk } from './walk.ts';
 
 /*
@@ -25,8 +26,6 @@ const FAILED_PAUSE_MS = 30_000;
 /** The time after which one kind of work gives the others a turn. */
 const TURN_MS = 2_000;
 
-const REMOVERS = { delete: DELETER, purge: PURGER } as const;
-
 export interface StreamEraserOptions {
   readonly store: Pick<Store, 'retired' | 'load'>;
   readonly stream: ErasableStream;
@@ -41,6 +40,7 @@ export interface StreamEraserOptions {
 export class StreamEraser {
   readonly #options: StreamEraserOptions;
   readonly #lifetime: Lifetime;
+  #deleter: Deleter;
   #index: StreamIndex | undefined;
   /** Identifies the stream that this member erases. Undefined if it erases none. */
   #created: string | undefined;
@@ -52,6 +52,7 @@ export class StreamEraser {
   constructor(options: StreamEraserOptions) {
     this.#options = options;
     this.#lifetime = options.lifetime;
+    this.#deleter = new Deleter(options.clock);
     // A turn ends when its index is no longer valid.
     this.#lifetime.onEnd(() => this.forget());
   }
@@ -71,6 +72,8 @@ export class StreamEraser {
         await this.#lifetime.sleep(isBusy ? BUSY_PAUSE_MS : IDLE_PAUSE_MS);
       } catch (error) {
         this.#problem = asError(error).message;
+        // Too many requests at once may have caused the failure, so the batches start small again.
+        this.#deleter = new Deleter(this.#options.clock);
         await this.#lifetime.sleep(FAILED_PAUSE_MS);
       }
     }
@@ -80,6 +83,8 @@ export class StreamEraser {
   onStored(name: string, sequence: number): void {
     if (sequence <= this.#lastAcknowledged) this.forget();
     this.#lastAcknowledged = sequence;
+    // A decision can arrive after its rule was done, and the index does not know which rule that was.
+    if (this.#index?.rules.covers(name)) this.#index.sortedEntries = 0;
     this.#index?.add(name, sequence);
   }
 
@@ -109,13 +114,12 @@ export class StreamEraser {
     if (index.sortedEntries === index.rules.entries) await this.#takeRules(index);
     if (!index.hasNews) return false;
     const isRead = await this.#readUnread(this.#beginTurn(index));
-    for (const scope of isRead ? index.scopes : []) await remover.removePassed(this.#beginTurn(index), scope);
-    const hasRetired = (scope: string) => index.runsOf(scope).some((run) => isReached(scope, run, index.rules));
-    if (isRead && !index.scopes.some(hasRetired)) index.sortedEntries = index.rules.entries;
-    await this.#removePatterns(this.#beginTurn(index), remover);
-    if (!isRead || index.patterns.size > 0 || index.scopes.some(hasRetired)) return true;
+    if (isRead) await remover.removePassed(this.#beginTurn(index));
+    if (isRead && index.reachedRuns().length === 0) index.sortedEntries = index.rules.entries;
+    await remover.removeMatching(this.#beginTurn(index));
+    if (!isRead || index.patterns.size > 0 || index.reachedRuns().length > 0) return true;
     index.hasNews = index.unread.length > 0 || index.sortedEntries < index.rules.entries;
-    return false;
+    return index.rules.entries < this.#options.store.retired.entries;
   }
 
   /** Brings the index up to the end of the stream. Returns how to erase; undefined if this member need not, or cannot. */
@@ -132,7 +136,7 @@ export class StreamEraser {
     if (storage.removal === 'none' || this.#lifetime.hasEnded) return undefined;
     this.#index ??= new StreamIndex(store.retired);
     this.#index.reach(lastSequence);
-    return REMOVERS[storage.removal];
+    return storage.removal === 'delete' ? this.#deleter : PURGER;
   }
 
   async #takeRules(index: StreamIndex): Promise<void> {
@@ -148,32 +152,13 @@ export class StreamEraser {
 
   /** Reads messages that the index lacks. Returns whether it has reached the end of the stream. */
   async #readUnread({ stream, index, isOver }: Turn): Promise<boolean> {
-    for (let range = index.unread[0]; range !== undefined; range = index.unread[0]) {
-      for await (const messages of walk((from) => stream.nextFrom(from, '>'), range.from, range.to)) {
-        for (const { name, sequence } of messages) {
-          if (sequence <= range.to) index.add(name, sequence);
-          range.from = sequence + 1;
-        }
-        if (isOver()) return false;
-        await this.#lifetime.sleep(READ_PAUSE_MS);
-      }
-      // The rest is removed, unless a new leader is behind. The range stays unread until a later message tells which.
-      if (range.from <= range.to) return true;
-      index.unread.shift();
+    for await (const messages of walk((from) => stream.nextFrom(from, '>'), index.unread)) {
+      for (const { name, sequence } of messages) index.add(name, sequence);
+      if (isOver()) return false;
+      await this.#lifetime.sleep(READ_PAUSE_MS);
     }
+    // Any rest is removed, unless a new leader is behind. It stays unread until a later message tells which.
     return true;
-  }
-
-  /** Works on the patterns in rotation, so that a large one does not hold up a small one. */
-  async #removePatterns(turn: Turn, remover: Remover): Promise<void> {
-    const { patterns } = turn.index;
-    for (const [pattern, waiting] of [...patterns]) {
-      if (turn.isOver()) return;
-      const { arrivals } = waiting;
-      const isEmpty = await remover.removeMatching(turn, pattern);
-      patterns.delete(pattern);
-      if (!isEmpty || waiting.arrivals > arrivals) patterns.set(pattern, waiting);
-    }
   }
 
   #beginTurn(index: StreamIndex): Turn {
@@ -189,11 +174,13 @@ export class StreamEraser {
         if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
         return index.isValid;
       },
-      remove: async (request) => {
+      remove: async (request, roundTripMs = 0) => {
         const startedMs = clock.now();
         const removed = await request();
         this.#holes += removed;
-        await this.#lifetime.sleep(pauseAfter(clock.now() - startedMs, REMOVING_PERCENT));
+        const busyMs = Math.max(0, clock.now() - startedMs - roundTripMs);
+        await this.#lifetime.sleep(pauseAfter(busyMs, REMOVING_PERCENT));
+        return busyMs;
       },
       pause: (forMs) => this.#lifetime.sleep(forMs),
     };

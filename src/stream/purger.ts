@@ -15,51 +15,66 @@ import { walk } from './walk.ts';
 const PATTERNS_MAX = 4_096;
 
 export const PURGER: Remover = {
-  async removePassed(turn, scope) {
-    const { index } = turn;
-    await purgePassedRuns(turn, scope);
-    for (const [at, run] of index.runsOf(scope).entries()) {
-      if (!isReached(scope, run, index.rules)) continue;
-      if (index.patterns.size >= PATTERNS_MAX) return;
-      await sortOut(turn, scope, run, at === 0 && isRead(index, run));
+  async removePassed(turn) {
+    for (const scope of new Set(turn.index.reachedRuns().map((run) => run.scope))) {
+      await purgeScope(turn, scope);
       if (turn.isOver()) return;
     }
   },
 
-  async removeMatching(turn, pattern) {
-    await turn.remove(() => turn.stream.purge(pattern));
-    return true;
+  async removeMatching({ stream, index, isOver, remove }) {
+    while (index.patterns.size > 0 && !isOver()) {
+      for (const { pattern, ranges } of index.nextSearches(1)) {
+        await remove(() => stream.purge(pattern));
+        index.noteSearched(pattern, ranges.length, []);
+      }
+    }
   },
 };
+
+async function purgeScope(turn: Turn, scope: string): Promise<void> {
+  const { index } = turn;
+  await purgePassedRuns(turn, scope);
+  for (const [at, run] of index.runsOf(scope).entries()) {
+    if (!isReached(run, index.rules)) continue;
+    if (index.patterns.size >= PATTERNS_MAX) return;
+    await sortOut(turn, run, at === 0 && isRead(index, run));
+    if (turn.isOver()) return;
+  }
+}
 
 /** Purges the first runs of a scope, as far as its marks have passed them entirely. */
 async function purgePassedRuns(turn: Turn, scope: string): Promise<void> {
   const { index } = turn;
   const runs = index.runsOf(scope);
-  const end = runs.findIndex((run) => !isRead(index, run) || !isPassed(scope, run, index.rules));
-  const passed = runs.slice(0, end === -1 ? undefined : end).map((run) => ({ run, count: run.count }));
+  const end = runs.findIndex((run) => !isRead(index, run) || !isPassed(run, index.rules));
+  const passed = runs.slice(0, end === -1 ? undefined : end).map((run) => ({ run, arrivals: run.arrivals }));
   const last = passed.at(-1)?.run.last;
   if (last === undefined) return;
   await purgeUpTo(turn, scope, last);
-  for (const { run, count } of passed) if (run.count === count) index.trim(scope, run, index.rules);
+  for (const { run, arrivals } of passed) if (run.arrivals === arrivals) index.trim(run);
 }
 
 /**
  * Reads a run that has retired messages, but cannot be purged as a whole.
  * @param isFirst whether the scope has no live message before the run.
  */
-async function sortOut(turn: Turn, scope: string, run: Run, isFirst: boolean): Promise<void> {
+async function sortOut(turn: Turn, run: Run, isFirst: boolean): Promise<void> {
   const { stream, index } = turn;
-  const { first, last, count } = run;
+  const { scope, first, last, arrivals } = run;
   if (!(await turn.isCurrent())) return;
   const messages: StoredDecision[] = [];
-  for await (const some of walk((from) => stream.nextFrom(from, `${scope}.>`), first, last))
-    messages.push(...some.filter(({ sequence }) => sequence <= last));
-  const live = isFirst ? messages.findIndex(({ name }) => !index.rules.covers(name)) : 0;
+  const unread = [{ from: first, to: last }];
+  for await (const some of walk((from) => stream.nextFrom(from, `${scope}.>`), unread)) messages.push(...some);
+  messages.sort((a, b) => a.sequence - b.sequence);
+  // A range without an answer may hide a live message.
+  const endsPurge = ({ name, sequence }: StoredDecision) =>
+    !index.rules.covers(name) || unread.some(({ from }) => from < sequence);
+  const live = isFirst ? messages.findIndex(endsPurge) : 0;
   const leading = messages.splice(0, live === -1 ? messages.length : live).at(-1);
   if (leading !== undefined) await purgeUpTo(turn, scope, leading.sequence);
   for (const { name } of messages) if (index.rules.covers(name)) index.addPatternOf(name);
-  if (run.count === count) index.trim(scope, run, index.rules);
+  if (run.arrivals === arrivals) index.trim(run);
   await turn.pause(READ_PAUSE_MS);
 }
 

@@ -138,6 +138,18 @@ describe('on written series', () => {
     check(series, 'ALERTS', [30, 89]);
   });
 
+  test.each([
+    ['fires if the stream deletes a tenth less than it stores', '10+12x60', '10+10.8x60', 1],
+    ['is silent while it follows a short keep', '10+12x60', '8+12x60', undefined],
+    ['is silent while one large move takes most of an hour', '10 11x60', '10x50 11x10', undefined],
+  ])('SteleStreamErasureBehind %s', (_, entries, erased, alerts) => {
+    const series = {
+      [`stele_retirement_entries{${OF_N1}}`]: entries,
+      [`stele_stream_erased_entries{${OF_N1}}`]: erased,
+    };
+    check(series, 'count(ALERTS{alertstate="firing"})', [30, 45], alerts);
+  });
+
   test('none fires in a cluster that is well', () => {
     const everyTenth = [1, 10, 20, 30, 40, 50, 59];
     check(HEALTHY, 'ALERTS{alertstate="firing"}', everyTenth);

@@ -20,6 +20,14 @@ class World extends FakeErasableStream {
   readonly unlinked: string[] = [];
   readonly marks = new Retirements();
   readonly counts = { reads: 0, purges: 0, gaps: 0 };
+  readonly deletingMs = { overwrite: 0, unlink: 0 };
+  roundTripMs = 0;
+  heldUpMs = 0;
+  longestWaitMs = 0;
+  mostReadsAtOnce = 0;
+  #reading = 0;
+  #busyUntilMs = 0;
+  readonly #arrivals = new Map<number, Promise<void>>();
   readonly lifetime = new Lifetime(this.clock, () => undefined);
   readonly eraser = new StreamEraser({
     store: this.store,
@@ -38,16 +46,40 @@ class World extends FakeErasableStream {
     void this.eraser.run();
   }
 
-  override nextFrom(from: number, pattern: string) {
+  /** Waits for a round trip, and until JetStream has done some work, for one request after the other. */
+  async #travel(workMs = 0): Promise<void> {
+    const nowMs = this.clock.now();
+    this.heldUpMs += workMs;
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + workMs;
+    const waitMs = this.roundTripMs + this.#busyUntilMs - nowMs;
+    this.longestWaitMs = Math.max(this.longestWaitMs, waitMs);
+    if (waitMs === 0) return;
+    const arrival = this.#arrivals.get(nowMs + waitMs) ?? this.lifetime.sleep(waitMs);
+    this.#arrivals.set(nowMs + waitMs, arrival);
+    await arrival;
+  }
+
+  override async inspect() {
+    await this.#travel();
+    return super.inspect();
+  }
+
+  override async nextFrom(from: number, pattern: string) {
     this.counts.reads += 1;
+    this.#reading += 1;
+    this.mostReadsAtOnce = Math.max(this.mostReadsAtOnce, this.#reading);
+    await this.#travel();
+    this.#reading -= 1;
     return super.nextFrom(from, pattern);
   }
 
-  override delete(sequence: number, how: 'overwrite' | 'unlink') {
+  override async delete(sequence: number, how: 'overwrite' | 'unlink') {
     if (this.removal !== 'delete') this.wronged.push('a delete is denied');
     const message = this.messages.find((one) => one.sequence === sequence);
     if (how === 'unlink' && message !== undefined) this.unlinked.push(message.name);
-    return super.delete(sequence, how);
+    const wasThere = await super.delete(sequence, how);
+    await this.#travel(this.deletingMs[how]);
+    return wasThere;
   }
 
   override purge(pattern: string, before?: number) {
@@ -102,6 +134,7 @@ const STEPS: Readonly<Record<string, (world: World, n: number, k: number) => unk
   'move a time': (world, n) => world.retire({ kind: 'time', name: 'pay', before: Date.parse(day(n)) }),
   'retire a name': (world, n, k) => world.retire({ kind: 'name', name: namesOf(n)[k - 1] ?? 'pay' }),
   wait: ({ clock }, n, k) => clock.pass(n * k * 20),
+  'move away': (world, n) => Object.assign(world, { roundTripMs: 10 * n }),
   'start again': ({ eraser }) => eraser.forget(),
   'answer from a leader that is behind': async (world, n, k) => {
     world.publish(`log.${n}`, k < 5);
@@ -124,6 +157,7 @@ test.each(['delete', 'purge'] as const)('every retired decision goes, and no oth
     expect(world.wronged).toEqual([]);
     expect(world.retiredNames).toEqual([]);
     expect(world.unlinked.filter((name) => !world.marks.covers(name))).toEqual([]);
+    world.roundTripMs = 0;
     expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: world.store.retired.entries });
   });
   await fc.assert(property, { seed: 1, numRuns: 300 });
@@ -141,11 +175,7 @@ test.each(['delete', 'purge'] as const)('a strict mark leaves a padded number al
 
 test('a large subtree that takes long to overwrite holds up neither a mark nor a small subtree', async () => {
   const world = new World('delete');
-  const quick = world.delete.bind(world);
-  world.delete = async (sequence, how) => {
-    if (how === 'overwrite') await new Promise<void>((wake) => world.clock.setTimeout(wake, 50));
-    return await quick(sequence, how);
-  };
+  world.deletingMs.overwrite = 50;
   for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
   for (const name of ['small.a', 'log.1', 'log.2']) world.publish(name);
   await world.retire({ kind: 'name', name: 'large' });
@@ -163,18 +193,12 @@ test('a large subtree that takes long to overwrite holds up neither a mark nor a
 
 test('slow removals hold up the stream for half of the time at most', async () => {
   const world = new World('delete');
-  const quick = world.delete.bind(world);
-  let heldUpMs = 0;
-  world.delete = async (sequence, how) => {
-    await new Promise<void>((wake) => world.clock.setTimeout(wake, 50));
-    heldUpMs += 50;
-    return await quick(sequence, how);
-  };
+  world.deletingMs.overwrite = 50;
   for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
   await world.retire({ kind: 'name', name: 'large' });
   await world.clock.pass(10_000);
-  expect(heldUpMs).toBeGreaterThan(4_000);
-  expect(heldUpMs).toBeLessThanOrEqual(5_000);
+  expect(world.heldUpMs).toBeGreaterThan(4_000);
+  expect(world.heldUpMs).toBeLessThanOrEqual(5_000);
 });
 
 test.each([
@@ -194,4 +218,88 @@ test.each([
   world.messages.pop();
   await world.clock.pass(2_000);
   expect(world.counts.gaps).toBe(1);
+});
+
+/** Publishes 2,000 decisions below some names with a mark, each followed by `others` sequences without a message. */
+async function interleaved(names: number, others = 0): Promise<{ world: World; passAll: () => Promise<void> }> {
+  const world = new World('delete');
+  const move = async (before: number) => {
+    for (let at = 0; at < names; at += 1) await world.retire({ kind: 'number', name: `log${at}`, stem: '', before });
+  };
+  await move(1);
+  await world.clock.pass(2_000);
+  for (let n = 1; n <= 2_000; n += 1) {
+    world.lastSequence += others;
+    world.publish(`log${n % names}.${n}`);
+  }
+  return { world, passAll: () => move(2_001) };
+}
+
+test.each([1, 5, 200])('the decisions of %i marks go within 60 round trips, with one read each', async (names) => {
+  const { world, passAll } = await interleaved(names);
+  world.roundTripMs = 60;
+  await passAll();
+  await world.clock.pass(60 * 60);
+  expect([world.messages.length, world.counts.reads]).toEqual([0, 2_000]);
+});
+
+test('after a start, a stream that is mostly gaps is read and erased within 120 round trips', async () => {
+  const { world, passAll } = await interleaved(5, 50);
+  world.roundTripMs = 60;
+  world.eraser.forget();
+  await passAll();
+  await world.clock.pass(120 * 60);
+  expect(world.messages).toHaveLength(0);
+});
+
+test('a mark does not read the decisions of other names, and is done while new ones keep coming', async () => {
+  const world = new World('delete');
+  await world.retire({ kind: 'number', name: 'log', stem: '', before: 1 });
+  await world.clock.pass(2_000);
+  world.roundTripMs = 60;
+  for (let n = 1; n <= 500; n += 1) world.publish(n % 10 === 0 ? `log.${n}` : `stays.${n}`);
+  await world.retire({ kind: 'number', name: 'log', stem: '', before: 501 });
+  for (let n = 501; n <= 600; n += 1) {
+    world.publish(`log.${n}`);
+    await world.clock.pass(30);
+  }
+  expect([world.eraser.erasedEntries, world.messages.length]).toEqual([2, 550]);
+  expect(world.counts.reads).toBeLessThan(100);
+});
+
+test.each([1, 100])('the decisions below %i whole names go within 120 round trips', async (names) => {
+  const world = new World('delete');
+  await world.retire({ kind: 'name', name: 'first' });
+  await world.clock.pass(2_000);
+  for (let n = 1; n <= 400; n += 1) for (const name of [`jobs.${n % names}.${n}`, `stays.${n}`]) world.publish(name);
+  world.roundTripMs = 60;
+  for (let at = 0; at < names; at += 1) await world.retire({ kind: 'name', name: `jobs.${at}` });
+  await world.clock.pass(120 * 60);
+  expect([world.messages.length, world.wronged, world.unlinked]).toEqual([400, [], []]);
+});
+
+test('large values are read a few at a time', async () => {
+  const { world, passAll } = await interleaved(1);
+  for (const message of world.messages) message.bytes = 1_000_000;
+  await passAll();
+  await world.clock.pass(5_000);
+  expect([world.messages.length, world.mostReadsAtOnce]).toEqual([0, 8]);
+});
+
+test('a slow disk gets small batches, so that no request waits long', async () => {
+  const { world, passAll } = await interleaved(1);
+  world.deletingMs.unlink = 20;
+  await passAll();
+  await world.clock.pass(10_000);
+  expect(world.unlinked.length).toBeGreaterThan(200);
+  expect(world.longestWaitMs).toBeLessThan(300);
+});
+
+test('a rule is no longer done once a late decision of its name arrives', async () => {
+  const world = new World('delete');
+  await world.retire({ kind: 'name', name: 'users.17' });
+  await world.clock.pass(2_000);
+  const before = world.eraser.erasedEntries;
+  world.publish('users.17.email');
+  expect([before, world.eraser.erasedEntries]).toEqual([1, 0]);
 });

@@ -3,7 +3,8 @@ import type { ErasableStream } from '../../src/ports.ts';
 
 /** A stream in memory that can be erased, and whose answers can come from a leader that is behind. */
 export class FakeErasableStream implements ErasableStream {
-  messages: { name: string; sequence: number }[] = [];
+  messages: { name: string; sequence: number; bytes: number }[] = [];
+  valueBytes = 1;
   created = 0;
   lastSequence = 0;
   removal: 'delete' | 'purge' = 'delete';
@@ -36,7 +37,7 @@ export class FakeErasableStream implements ErasableStream {
 
   append(name: string): void {
     this.lastSequence += 1;
-    this.messages.push({ name, sequence: this.lastSequence });
+    this.messages.push({ name, sequence: this.lastSequence, bytes: this.valueBytes });
   }
 
   /** Removes messages, and returns their number. */

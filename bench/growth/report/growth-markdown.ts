@@ -8,7 +8,14 @@ import { replacementSection, resizingSection } from './change-report.ts';
 import { laggardSection, returnSection } from './epoch-report.ts';
 import { growthGoals } from './growth-goals.ts';
 import type { GrowthReport } from './growth-report.ts';
-import { ageSection, erasingSection, rulesSection, stayingSection, windowSection } from './retire-report.ts';
+import {
+  ageSection,
+  erasingSection,
+  keepingSection,
+  rulesSection,
+  stayingSection,
+  windowSection,
+} from './retire-report.ts';
 import { verifyingSection } from './verify-report.ts';
 
 const MIB_BYTES = 1_048_576;
@@ -40,6 +47,7 @@ export function growthMarkdown(report: GrowthReport): string {
     ...(rules ? rulesSection(rules) : []),
     ...ageSection(report.age),
     ...stayingSection(report.staying),
+    ...keepingSection(report.keeping),
     ...failureLines(cells),
     ...growthGoals(report),
   ].join('\n');

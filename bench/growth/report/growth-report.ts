@@ -2,6 +2,7 @@ import type { Extent } from '../../harness/options.ts';
 import type { AgeCosts, StayingCost } from '../age.ts';
 import type { Laggard, Return } from '../epochs.ts';
 import type { Failover } from '../failover.ts';
+import type { Keeping } from '../keeping.ts';
 import type { RegistersPart } from '../registers.ts';
 import type { Replacement } from '../replacement.ts';
 import type { Resizing } from '../resizing.ts';
@@ -34,4 +35,5 @@ export interface GrowthReport {
   rules?: ManyRules;
   age?: readonly AgeCosts[];
   staying?: readonly StayingCost[];
+  keeping?: readonly Keeping[];
 }

@@ -3,6 +3,7 @@ import { middleOf, ratioOf } from '../../harness/report/figures.ts';
 import { verdict } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { AgeCosts, StayingCost } from '../age.ts';
+import type { Keeping } from '../keeping.ts';
 import type { ErasingRound, ManyRules } from '../retiring.ts';
 import type { MovingWindow, WindowSizes } from '../window.ts';
 
@@ -97,6 +98,38 @@ export function stayingSection(costs: readonly StayingCost[] | undefined): strin
     `The most that one member read in ${costs[0]?.seconds} s, at 10 writes a second under \`--keep 10s\`:`,
     '',
     table(['MiB that stay', 'MiB read', 'goal', ''], rows),
+    '',
+  ];
+}
+
+/** A stream counts as level from this ratio on. The rate of the writes varies a little between two steps of a mark. */
+const LEVEL = 0.97;
+
+export function keepingSection(clusters: readonly Keeping[] | undefined): string[] {
+  if (clusters === undefined) return [];
+  const rows = clusters.flatMap(({ roundTripMs, rates }) =>
+    rates.map(({ names, offered, stored, deleted }) => [
+      ...[roundTripMs, names, offered].map(String),
+      ...[stored, deleted].map(figure),
+      times(deleted / stored),
+      verdict(deleted / stored, deleted / stored >= LEVEL),
+    ]),
+  );
+  const ceilings = clusters.map(({ roundTripMs, ceiling }) => [
+    `${roundTripMs}`,
+    figure(ceiling.stored),
+    figure(ceiling.deleted),
+  ]);
+  return [
+    '## The stream under `--keep`',
+    '',
+    'Decisions a second, with three replicas:',
+    '',
+    table(['ms from JetStream', 'names', 'offered', 'stored', 'deleted', 'deleted ÷ stored', ''], rows),
+    '',
+    'The ceiling, while a backlog lasts and writes go on:',
+    '',
+    table(['ms from JetStream', 'stored', 'deleted'], ceilings),
     '',
   ];
 }

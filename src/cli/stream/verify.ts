@@ -100,9 +100,7 @@ async function* messagesBetweenGaps(context: StreamContext, last: number): Async
     const message = await messageFor(context, request);
     return message && { message, sequence: message.seq };
   };
-  for await (const found of walk(nextFrom, 1, last)) {
-    yield found.flatMap(({ message, sequence }) => (sequence <= last ? message : []));
-  }
+  for await (const found of walk(nextFrom, [{ from: 1, to: last }])) yield found.map(({ message }) => message);
 }
 
 /** Returns a message. Undefined if JetStream has none. */
