@@ -170,7 +170,7 @@ export interface DecisionsOptions {
   /**
    * The most decisions that all loops of a `durable` together hold without an acknowledgement: 1 to 100,000. At this
    * limit they wait. It changes a known `durable` too, and stays for later loops. Without it the limit is 1,000, and a
-   * loop that waits there and acknowledges nothing for 20 seconds throws.
+   * loop that waits there and acknowledges nothing for 20 seconds warns once.
    */
   readonly unacknowledgedMax?: number | undefined;
   /** Ends the loop, which throws its reason. */

@@ -104,7 +104,7 @@ export type WatchItem<Value = unknown, Gap = WatchGap> = WatchedDecision<Value> 
 /**
  * A decision in the stream of decisions. `ack()` tells JetStream that it was processed, which a loop with the option
  * `ack: 'manual'` must do for each. `nak()` has a `durable` deliver it again, while the loop goes on. Only the first of
- * the two counts. `deliveries()` is 1 the first time, and also counts deliveries to loops that ended before they got to it.
+ * the two counts. `deliveries()` is 1 the first time, and also counts deliveries to loops that never got to it.
  */
 export interface KeptDecision<Value = unknown>
   extends Decided<Value>,

@@ -122,8 +122,8 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
    * Yields all decisions in the stream that `stele stream create` makes, and waits for new ones. Asking for the next
    * one acknowledges the last one, unless `ack` is `manual`. A decision can come twice: deduplicate by name.
    * @throws BadInputError for invalid options, or if the `durable` reads another pattern.
-   * @throws RefusedError if there is no stream (404), NATS forbids to read it (403), JetStream does not answer, the
-   * connection is closed, or the loop is stuck at the default of `unacknowledgedMax` (429).
+   * @throws RefusedError if there is no stream (404), NATS forbids to read it (403), JetStream does not answer, or the
+   * connection is closed.
    * @example
    * for await (const { name, value } of registers.decisions({ durable: 'billing' })) {
    *   await database.query('INSERT INTO bills VALUES ($1, $2) ON CONFLICT (name) DO NOTHING', [name, value]);

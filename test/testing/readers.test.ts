@@ -1,6 +1,7 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { BadInputError, type Decisions, type DecisionsOptions, type KeptDecision } from '../../src/index.ts';
 import { createMemoryRegisters, startTestCluster, type TestRegisters } from '../../src/testing/index.ts';
+import { catchWarnings } from '../support/warnings.ts';
 
 const OPTIONS = { timeoutMs: 60_000 };
 const HOUR_MS = 3_600_000;
@@ -175,20 +176,59 @@ describe.each([
     expect([counts, last.got[0]?.value]).toEqual([[2, 2, 3], 7]);
   });
 
-  test('that is stuck at the default limit names the option, and one with the option waits', async () => {
+  test('waits at the limit, and warns once unless it has chosen that limit', async () => {
+    const warnings = catchWarnings();
     const read = await decided('many', 1_010);
-    const stuck = collect(read());
-    const waiting = collect(read({ ack: 'manual', durable: 'waiting', unacknowledgedMax: 1_000 }));
-    const failure = stuck.ended.catch((error: unknown) => error);
-    await Promise.all([stuck.until(1_000), waiting.until(1_000)]);
-    await registers.passTime(20_000);
-    expect(await failure).toMatchObject({ status: 429, message: expect.stringContaining('unacknowledgedMax') });
-    const raised = collect(read({ ack: 'manual', unacknowledgedMax: 1_010 }));
-    await raised.until(1_010);
-    for (const { ack } of [...raised.got, ...waiting.got]) ack();
-    await waiting.until(1_010);
-    waiting.decisions.stop();
-    await Promise.all([waiting.ended, raised.decisions.drain()]);
+    const loops = [collect(read()), collect(read({ ack: 'manual', durable: 'chosen', unacknowledgedMax: 1_000 }))];
+    await Promise.all(loops.map(({ until }) => until(1_000)));
+    await registers.passTime(40_000);
+    await Promise.race([loops[0]?.ended, expect.poll(() => warnings('consumer many')).toHaveLength(1)]);
+    for (const { got, until, decisions, ended } of loops) {
+      for (const { ack } of [...got]) ack();
+      await until(1_010);
+      decisions.stop();
+      await ended;
+    }
+    expect(warnings('unacknowledgedMax')).toHaveLength(1);
+  });
+
+  /** Runs a loop that finishes some jobs at once, and is stuck in the next until `finish` is called. */
+  function stuckAfter(count: number, decisions: Decisions) {
+    const begun: KeptDecision[] = [];
+    let finish: () => void = () => undefined;
+    const stuck = new Promise<void>((resolve) => (finish = resolve));
+    const ended = (async () => {
+      for await (const job of decisions) if (begun.push(job) > count) await stuck;
+    })();
+    onTestFinished(() => {
+      decisions.stop();
+      finish();
+      return ended;
+    });
+    return { begun, finish };
+  }
+
+  test('leaves long jobs to the other loops', async () => {
+    const read = await decided('long', 12);
+    const workers = Array.from({ length: 4 }, () => stuckAfter(0, read({})));
+    await expect.poll(() => workers.map(({ begun }) => begun.length)).toEqual([1, 1, 1, 1]);
+    expect(workers.map(({ begun }) => begun[0]?.deliveries())).toEqual([1, 1, 1, 1]);
+    for (const { finish } of workers.slice(1)) finish();
+    await expect.poll(() => new Set(workers.flatMap(({ begun }) => begun.map(({ value }) => value))).size).toBe(12);
+  });
+
+  test('that is stuck after quick jobs hands the rest to an idle loop, and keeps them in order if it is alone', async () => {
+    const read = await decided('mixed', 12);
+    const [alone, sharing] = [stuckAfter(2, read({ durable: 'alone' })), stuckAfter(2, read({}))];
+    await expect.poll(() => [alone.begun.length, sharing.begun.length]).toEqual([3, 3]);
+    const idle = stuckAfter(12, read({}));
+    await expect.poll(() => idle.begun.length).toBe(9);
+    expect(new Set([...sharing.begun, ...idle.begun].map(({ value }) => value)).size).toBe(12);
+    alone.finish();
+    await expect.poll(() => alone.begun.length).toBe(12);
+    const sequences = alone.begun.map(({ sequence }) => sequence);
+    expect(sequences).toEqual(sequences.toSorted((a, b) => a - b));
+    expect(alone.begun.map(({ deliveries }) => deliveries())).toEqual(Array(12).fill(1));
   });
 
   test('gets no decision that has expired', async () => {

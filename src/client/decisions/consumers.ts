@@ -1,6 +1,7 @@
-import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import { BadInputError } from '../../contract/errors.ts';
 import { respond } from '../../nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
+import { warn } from '../warning.ts';
 import { acknowledgeDeleted } from './deleted-pending.ts';
 import {
   type ConsumerConfig,
@@ -38,6 +39,8 @@ export interface Consumer {
   readonly witness: Witness;
   /** The number of unacknowledged messages at which JetStream delivers no new ones. */
   readonly unacknowledgedMax: number;
+  /** Whether other loops may share its messages. */
+  readonly isShared: boolean;
   /** Replaces the position that it was given. Call it before `open`. */
   startAfter(position: Position): void;
   /** Creates the consumer if JetStream does not have it. An existing one continues at its position. */
@@ -45,8 +48,10 @@ export interface Consumer {
   /** Returns whether a message is the next one. If not, some were lost, and the consumer must be opened again. */
   takes(message: Message): boolean;
   acknowledge(messages: Iterable<Message>, as: Acknowledgement): void;
-  /** Returns an error if messages wait behind a limit that nobody has chosen. Never rejects. */
-  errorIfFull(): Promise<RefusedError | undefined>;
+  /** Warns, once, if messages wait behind a limit that nobody has chosen. Never rejects. */
+  warnIfFull(): Promise<void>;
+  /** Returns whether a pull of any loop waits for a message. Never rejects. */
+  hasWaitingPull(): Promise<boolean>;
   /** Makes JetStream forget the pulls that nobody listens to. Never rejects. */
   dropCancelledPulls(): Promise<void>;
   /** Deletes whatever JetStream keeps for this reader alone. Never rejects, and may be called again. */
@@ -63,6 +68,7 @@ export type Position = number | undefined;
 export class DurableConsumer implements Consumer {
   /** Limits what is read again if the consumer is deleted. */
   readonly freshMs = 30_000;
+  readonly isShared = true;
   readonly witness: Witness;
   readonly #stream: JetStream;
   readonly #name: string;
@@ -70,6 +76,7 @@ export class DurableConsumer implements Consumer {
   /** The position at which to create the consumer. Everything before it was processed. */
   #position: Position;
   #isOpen = false;
+  #hasWarned = false;
   #createdMs = 0;
   /** How far the consumer had delivered when it was last opened. */
   #delivered: number | undefined;
@@ -120,15 +127,20 @@ export class DurableConsumer implements Consumer {
     for (const message of messages) respond(message, new TextEncoder().encode(as));
   }
 
-  async errorIfFull(): Promise<RefusedError | undefined> {
-    if (this.#chosenMax !== undefined) return undefined;
+  async warnIfFull(): Promise<void> {
+    if (this.#chosenMax !== undefined || this.#hasWarned) return;
     const info = await this.#stream.find(this.#name).catch(() => undefined);
-    if (info?.config.max_ack_pending !== UNACKNOWLEDGED_MAX) return undefined;
-    if (info.num_pending === 0 || info.num_ack_pending < UNACKNOWLEDGED_MAX) return undefined;
-    return new RefusedError(
-      429,
-      `The durable consumer ${this.#name} has ${info.num_ack_pending} unacknowledged decisions, so JetStream holds back the other ${info.num_pending}, and this loop has stopped acknowledging. Nothing was lost. Call ack() sooner, or set the option unacknowledgedMax: with it a loop waits at the limit for any time.`,
+    if (info?.config.max_ack_pending !== UNACKNOWLEDGED_MAX) return;
+    if (info.num_pending === 0 || info.num_ack_pending < UNACKNOWLEDGED_MAX) return;
+    this.#hasWarned = true;
+    warn(
+      `The durable consumer ${this.#name} has ${info.num_ack_pending} unacknowledged decisions, so JetStream holds back the other ${info.num_pending} until some are acknowledged. Call ack() sooner, or set the option unacknowledgedMax.`,
     );
+  }
+
+  async hasWaitingPull(): Promise<boolean> {
+    const info = await this.#stream.find(this.#name).catch(() => undefined);
+    return info !== undefined && info.num_waiting > 0;
   }
 
   /** If nats-server 2.9.10 finds only such a pull for a message that is given back, it keeps that for `ack_wait`. */
@@ -196,6 +208,7 @@ export class DurableConsumer implements Consumer {
 export class OrderedConsumer implements Consumer {
   /** Only the next message shows that one was lost on the way, and a quiet stream may have no next one. */
   readonly freshMs = 60_000;
+  readonly isShared = false;
   readonly unacknowledgedMax = Number.POSITIVE_INFINITY;
   readonly witness: Witness;
   readonly #stream: JetStream;
@@ -250,8 +263,12 @@ export class OrderedConsumer implements Consumer {
     // JetStream expects no acknowledgement, and delivers nothing twice.
   }
 
-  async errorIfFull(): Promise<undefined> {
+  async warnIfFull(): Promise<void> {
     // It has no limit.
+  }
+
+  async hasWaitingPull(): Promise<boolean> {
+    return false;
   }
 
   async dropCancelledPulls(): Promise<void> {

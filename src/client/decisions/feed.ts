@@ -7,8 +7,10 @@ import type { JetStream } from './jetstream.ts';
 
 /** The interval between signs of life for fetched messages. */
 const HOLD_MS = ACK_WAIT_MS / 3;
-/** The time for which a loop may wait for a message without settling any, before it is asked why. */
+/** The time for which a loop may wait for a message without settling any, before it may get a warning. */
 const STUCK_MS = 20_000;
+/** The time for which fetched messages wait for their loop, before an idle loop may have them. */
+const SHARE_MS = 1_000;
 
 /** Follows a stream for one loop. It takes messages, then it may drain, and then it ends. */
 export class Feed {
@@ -28,6 +30,7 @@ export class Feed {
   #wakeDrain: () => void = () => undefined;
   #unfollow: () => void = () => undefined;
   #holding: ReturnType<typeof setInterval> | undefined;
+  #sharing: ReturnType<typeof setInterval> | undefined;
   #sayCaughtUp: () => void = () => undefined;
 
   constructor(stream: JetStream, consumer: Consumer) {
@@ -113,6 +116,7 @@ export class Feed {
     this.#end ??= end;
     this.#fetcher.stop();
     clearInterval(this.#holding);
+    clearInterval(this.#sharing);
     void this.#consumer.close();
     this.#wakeLoop();
     this.#wakeDrain();
@@ -139,6 +143,7 @@ export class Feed {
     const hold = () => this.#hand.hold();
     // If that fails, JetStream delivers the messages again.
     this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
+    if (this.#consumer.isShared) this.#sharing = setInterval(() => this.#share().catch(() => undefined), SHARE_MS);
   }
 
   #pass(message: Message): void {
@@ -158,7 +163,7 @@ export class Feed {
   async #fetch(): Promise<void> {
     this.#isFetching = true;
     try {
-      if (this.#hand.isBusy && this.#hand.stillMs >= STUCK_MS) await this.#assertRoom();
+      if (this.#hand.isBusy && this.#hand.stillMs >= STUCK_MS) await this.#consumer.warnIfFull();
       await this.#fetcher.fetch();
       if (this.#end !== undefined) this.#hand.giveBackWaiting();
     } catch (error) {
@@ -169,10 +174,14 @@ export class Feed {
     }
   }
 
-  /** Throws if the loop waits for a message that only its own acknowledgements can release. */
-  async #assertRoom(): Promise<void> {
-    const error = await this.#consumer.errorIfFull();
-    if (error !== undefined && this.#isTaking && this.#hand.stillMs >= STUCK_MS) throw error;
+  /**
+   * Gives back the messages that wait behind a slow one, if another loop is idle. A loop without such a neighbor keeps
+   * them, so their order and their counts of deliveries stay as they are.
+   */
+  async #share(): Promise<void> {
+    // An open pull of this loop would count as an idle loop, and would get the messages again.
+    const isSlow = () => this.#isTaking && !this.#isFetching && this.#hand.waitedMs >= SHARE_MS;
+    if (isSlow() && (await this.#consumer.hasWaitingPull()) && isSlow()) this.#hand.giveBackWaiting();
   }
 
   async #drain(): Promise<void> {

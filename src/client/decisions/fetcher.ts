@@ -3,15 +3,8 @@ import type { Message } from '../connection.ts';
 import { type Consumer, placeOf } from './consumers.ts';
 import type { Hand } from './hand.ts';
 import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';
+import { PullSize } from './pull-size.ts';
 
-/**
- * The number of messages to fetch at once. A slow loop fetches fewer, and leaves the rest to others who share its
- * work.
- */
-const MESSAGES_MIN = 16;
-const MESSAGES_MAX = 256;
-/** The time that a loop should need for the messages that it fetched. */
-const FETCHED_MS = 1_000;
 const PAUSE_MS = 500;
 
 interface FetcherParts {
@@ -27,11 +20,10 @@ interface FetcherParts {
 /** Pulls the messages of a consumer into a hand, and survives the loss of the connection or the consumer. */
 export class Fetcher {
   readonly #parts: FetcherParts;
+  readonly #size: PullSize;
   #name = '';
   /** The time at which to open the consumer again. */
   #dueMs = 0;
-  #messagesMax = MESSAGES_MIN;
-  #fetchedMs = 0;
   /** The number of messages that have arrived. */
   #taken = 0;
   /** Whether the consumer had no further messages when it was last heard of. */
@@ -42,6 +34,7 @@ export class Fetcher {
 
   constructor(parts: FetcherParts) {
     this.#parts = parts;
+    this.#size = new PullSize(parts.consumer.isShared);
   }
 
   /** Resolves once no pull is open. */
@@ -115,7 +108,7 @@ export class Fetcher {
 
   async #pull(): Promise<PullEnd> {
     const { stream, consumer } = this.#parts;
-    const end = await stream.pull(this.#name, this.#fitMessagesMax(), this.#take, this.#cancelling.signal);
+    const end = await stream.pull(this.#name, this.#size.next(), this.#take, this.#cancelling.signal);
     if (this.#cancelling.signal.aborted) await consumer.dropCancelledPulls();
     return end;
   }
@@ -130,18 +123,10 @@ export class Fetcher {
     this.#parts.onEmpty();
   }
 
-  /** Adjusts the number of messages to the time that the loop needed for the last ones. */
-  #fitMessagesMax(): number {
-    const nowMs = performance.now();
-    const wished = this.#messagesMax * (nowMs - this.#fetchedMs < FETCHED_MS ? 2 : 0.5);
-    this.#fetchedMs = nowMs;
-    this.#messagesMax = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
-    return this.#messagesMax;
-  }
-
   readonly #take = (message: Message): boolean => {
     const { consumer, hand, onMessage } = this.#parts;
     this.#taken += 1;
+    this.#size.noteMessage();
     if (!consumer.takes(message)) return false;
     this.#isEmpty = placeOf(message).pending === 0;
     hand.add(message);

@@ -9,6 +9,7 @@ export class Hand {
   /** The messages that it has got, by their sequences. If one comes again, either delivery settles both. */
   readonly #given = new Map<number, Message>();
   #movedMs = 0;
+  #addedMs = 0;
 
   constructor(consumer: Pick<Consumer, 'acknowledge'>) {
     this.#consumer = consumer;
@@ -28,9 +29,15 @@ export class Hand {
     return performance.now() - this.#movedMs;
   }
 
+  /** The time for which the newest message has waited for the loop; 0 if none waits. */
+  get waitedMs(): number {
+    return this.#waiting.length === 0 ? 0 : performance.now() - this.#addedMs;
+  }
+
   add(message: Message): void {
     this.#waiting.push(message);
-    this.#movedMs = performance.now();
+    this.#addedMs = performance.now();
+    this.#movedMs = this.#addedMs;
   }
 
   /** Returns the next message for the loop, if there is one. */

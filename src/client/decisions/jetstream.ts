@@ -44,6 +44,8 @@ export interface ConsumerInfo {
   readonly num_pending: number;
   /** The number of messages that it has delivered, and that are not acknowledged. */
   readonly num_ack_pending: number;
+  /** The number of pulls that wait for a message. */
+  readonly num_waiting: number;
 }
 
 /** Identifies a message among all that a stream ever had. */

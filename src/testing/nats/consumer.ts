@@ -75,7 +75,7 @@ export class MemoryConsumer {
     );
   }
 
-  get info(): ConsumerInfo & { readonly num_waiting: number } {
+  get info(): ConsumerInfo {
     const [firstOpen = this.#lastSequence + 1] = this.#unacknowledged.keys();
     return {
       name: this.#parts.name,

@@ -1,0 +1,40 @@
+/*
+ * Large pulls save round trips. The size doubles while a pull and the work on it take under a second, and halves
+ * otherwise. A loop that shares its consumer also takes no more than it would finish in half a second, at the pace of its
+ * last pull, and one message if that pull was empty. If the next messages take longer, `Feed` gives them to an idle loop.
+ */
+
+const MESSAGES_MIN = 16;
+const MESSAGES_MAX = 256;
+const ROUND_MS = 1_000;
+const SHARED_WORK_MS = 500;
+
+/** Chooses the number of messages that a loop asks for. */
+export class PullSize {
+  readonly #isShared: boolean;
+  #size = MESSAGES_MIN;
+  #pulledMs = 0;
+  /** The number of messages that the last pull has brought, and the time of the first. */
+  #arrived = 0;
+  #firstMs = 0;
+
+  constructor(isShared: boolean) {
+    this.#isShared = isShared;
+  }
+
+  noteMessage(): void {
+    if (this.#arrived === 0) this.#firstMs = performance.now();
+    this.#arrived += 1;
+  }
+
+  /** Returns the size of a pull that begins now. */
+  next(): number {
+    const nowMs = performance.now();
+    const wished = this.#size * (nowMs - this.#pulledMs < ROUND_MS ? 2 : 0.5);
+    const manageable = Math.floor((this.#arrived * SHARED_WORK_MS) / Math.max(1, nowMs - this.#firstMs));
+    this.#size = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
+    this.#pulledMs = nowMs;
+    this.#arrived = 0;
+    return this.#isShared ? Math.max(1, Math.min(this.#size, manageable)) : this.#size;
+  }
+}
