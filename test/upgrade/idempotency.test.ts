@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import * as library from '../../src/index.ts';
 import * as recipes from '../../src/recipes/index.ts';
 import { startTestCluster, type TestCluster } from '../../src/testing/index.ts';
+import { catchWarnings } from '../support/warnings.ts';
 import { builtRelease } from './releases.ts';
 
 /** The first release with `idempotentEndpoint`. */
@@ -139,12 +140,16 @@ describe('idempotency keys beside release 0.2.1', () => {
   ] as const;
 
   describe.each(['old', 'now'] as const)('of a scope that the %s release uses', (which) => {
-    test.each(CHANGES)('with keep %s are refused with keep %s, and the scope goes on', async (before, after) => {
-      const { handler, copy } = service();
-      await copy(which, { keep: before })();
-      await expect(copy('now', { keep: after })()).rejects.toThrow(/is in use with.*the option earlier/);
-      expect(await summaryOf(copy('now', { keep: before })())).toBe('paid');
-      expect(handler).toHaveBeenCalledTimes(1);
+    test.each(CHANGES)('with keep %s go on beside a route with keep %s, which warns', async (before, after) => {
+      const warnings = catchWarnings();
+      const { scope, handler, copy } = service();
+      await copy(which, { keep: before })('a');
+      for (const release of ['now', 'old', 'now'] as const) {
+        expect(await summaryOf(copy(release, { keep: after })('b'))).toBe('paid');
+        expect(await summaryOf(copy(release, { keep: before })('a'))).toBe('paid');
+      }
+      expect(handler).toHaveBeenCalledTimes(2);
+      expect(warnings(scope)[0]).toMatch(/is in use with.*the option earlier/);
     });
 
     test.each(CHANGES)('with keep %s run once beside a new scope with keep %s', async (before, after) => {
@@ -168,6 +173,34 @@ describe('idempotency keys beside release 0.2.1', () => {
       await Promise.all(Array.from({ length: 20 }, (_, n) => (n % 3 === 0 ? left : between)(`race ${n % 5}`)));
       expect(handler).toHaveBeenCalledTimes(5);
     });
+  });
+
+  test.each(CHANGES)('do not run again after a change from keep %s to keep %s', async (before, after) => {
+    const { handler, copy } = service();
+    const keys = ['a', uuidAt(Date.now())];
+    for (const keep of [before, after, before]) {
+      for (const key of keys) expect(await summaryOf(copy('now', { keep })(key))).toBe('paid');
+    }
+    expect(handler).toHaveBeenCalledTimes(2);
+  });
+
+  test.each(CHANGES.slice(1))('run once while copies with keep %s and keep %s run', async (before, after) => {
+    const { handler, copy } = service();
+    const [left, changed] = [copy('now', { keep: before }), copy('now', { keep: after })];
+    await left('first');
+    await changed('second');
+    expect(await summaryOf(left('second'))).toBe('paid');
+    await Promise.all(Array.from({ length: 20 }, (_, n) => (n % 3 === 0 ? left : changed)(`race ${n % 5}`)));
+    expect(handler).toHaveBeenCalledTimes(7);
+  });
+
+  test('a scope whose keys with keep have all expired runs new ones, and replays those without keep', async () => {
+    const { scope, handler, copy } = service();
+    await copy('old')('permanent');
+    await cluster.registers.retire(scope, { keep: '1h' });
+    for (const key of ['new', 'new']) expect(await summaryOf(copy('now', { keep: '1h' })(key))).toBe('paid');
+    expect(await summaryOf(copy('now')('permanent'))).toBe('paid');
+    expect(handler).toHaveBeenCalledTimes(2);
   });
 
   test('a scope to which the old release has added keep goes on with it', async () => {

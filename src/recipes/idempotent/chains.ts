@@ -1,7 +1,7 @@
 import type { Registers } from '../../index.ts';
 import { untyped } from '../doubles.ts';
-import { retirementIn } from '../retired.ts';
-import { type Fingerprints, fingerprintOfTexts } from './fingerprint.ts';
+import { ignoreRetired, retirementIn } from '../retired.ts';
+import { type Fingerprints, fingerprintOfTexts, isSameRequest } from './fingerprint.ts';
 import { keepMsOf, type Scope, type Settings } from './options.ts';
 import { escapesStrictMarks, MARGIN_MS, periodsAt, timeIn, tokenOf } from './periods.ts';
 import { ensureScope } from './scopes.ts';
@@ -23,20 +23,38 @@ export interface KeyedRequest extends Fingerprints {
 /** Returns the chain at which the history of a key begins. */
 export async function firstChainOf(registers: Registers, settings: Settings, request: KeyedRequest): Promise<Chain> {
   const { scope, keep, earlier } = settings;
+  const other = await ensureScope(registers, settings);
   const own = await chainIn(registers, settings, request);
   if (keep !== undefined && outlivesKeep(request.key, keepMsOf(keep))) {
     const soon = { name: nameAt(scope, tokenOf(Date.now() + MARGIN_MS), own.id), id: own.id };
     await new Steps(registers, own).note(1, forwardTo(soon, request));
   }
-  if (earlier === undefined) return own;
+  const first = other === undefined ? own : await meetOtherKeep(registers, other, own, request);
+  if (earlier === undefined) return first;
   try {
+    const otherBefore = await ensureScope(registers, earlier);
     const before = await chainIn(registers, earlier, request);
-    await new Steps(registers, before).note(1, forwardTo(own, request));
-    return before;
+    await new Steps(registers, before).note(1, forwardTo(first, request));
+    return otherBefore === undefined ? before : await meetOtherKeep(registers, otherBefore, before, request);
   } catch (error) {
     // The forward of a key with a time expires with the earlier `keep`, which may be the shorter one.
-    if (retirementIn(error) === undefined || (await new Steps(registers, own).find(1)) === undefined) throw error;
-    return own;
+    if (retirementIn(error) === undefined || (await new Steps(registers, first).find(1)) === undefined) throw error;
+    return first;
+  }
+}
+
+/** Returns the chain that a request has under the other `keep` of its scope if it began only there, or else its own. */
+async function meetOtherKeep(registers: Registers, other: Scope, own: Chain, request: KeyedRequest): Promise<Chain> {
+  try {
+    const theirs = new Steps(registers, await chainIn(registers, other, request));
+    if (theirs.name === own.name) return own;
+    // Without a `keep`, the forward of each key would stay for ever.
+    const step = await (other.keep === undefined ? theirs.find(1) : theirs.note(1, forwardTo(own, request)));
+    if (step?.type !== 'claim' || step.forward?.name === own.name || !isSameRequest(step, request)) return own;
+    const begun = await new Steps(registers, own).find(1);
+    return begun?.type === 'claim' && begun.forward === undefined ? own : { name: theirs.name, id: theirs.id };
+  } catch (error) {
+    return ignoreRetired(error) ?? own;
   }
 }
 
@@ -48,7 +66,6 @@ function outlivesKeep(key: string, keepMs: number): boolean {
 
 /** Returns the chain of a key in one scope. `periods.ts` explains the names under `keep`. */
 async function chainIn(registers: Registers, { scope, keep }: Scope, { caller, key }: KeyedRequest): Promise<Chain> {
-  await ensureScope(registers, { scope, keep });
   const id = await fingerprintOfTexts([scope, caller, key]);
   if (keep === undefined) return { name: `${scope}.${id}`, id };
   if (timeIn(key, keepMsOf(keep)) !== undefined) return { name: nameAt(scope, key, id), id };

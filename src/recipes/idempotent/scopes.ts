@@ -1,13 +1,15 @@
-import { BadInputError, RefusedError, type RegisterClient, type Registers } from '../../index.ts';
+import { RefusedError, type RegisterClient, type Registers } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
 import { isRetired } from '../retired.ts';
+import { warnOnce } from '../warnings.ts';
 import { keepMsOf, type Scope } from './options.ts';
 import { Recent } from './recent.ts';
-import { otherKeysIn } from './unrecorded-scopes.ts';
+import { type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 
 /*
  * The names of a key's registers depend on `keep`, so a copy with another `keep` would run the key again. The first copy
- * with a `keep` records it in `<scope>.idempotency.keep`, and all copies with another one refuse to run.
+ * with a `keep` records it in `<scope>.idempotency.keep`. A copy with another one warns, and looks for its keys under
+ * the other names too. It does not refuse to run, because programs for 0.2 have several kinds of keys in one scope.
  */
 
 /** A month that every time mark covers. */
@@ -15,15 +17,15 @@ const LONG_AGO = '1970-01';
 const SCOPES_REMEMBERED = 10_000;
 
 /** The scopes of each client that have passed the check, or are being checked. */
-const checks = new WeakMap<Registers, Recent<Promise<void>>>();
+const checks = new WeakMap<Registers, Recent<Promise<Scope | undefined>>>();
 
 /**
- * Makes sure that a scope has this `keep`, and that the members retire its old keys. After one success it sends nothing.
- * @throws BadInputError if the scope has another `keep`.
+ * Checks the `keep` of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
+ * @returns the scope with the other `keep` under which it has keys, if there is one and it is known.
  * @throws the errors of `RegisterClient.retire`.
  */
-export function ensureScope(registers: Registers, { scope, keep }: Scope): Promise<void> {
-  const scopes = checks.get(registers) ?? new Recent<Promise<void>>(SCOPES_REMEMBERED);
+export function ensureScope(registers: Registers, { scope, keep }: Scope): Promise<Scope | undefined> {
+  const scopes = checks.get(registers) ?? new Recent<Promise<Scope | undefined>>(SCOPES_REMEMBERED);
   const both = `${scope} ${keep}`;
   const known = scopes.get(both);
   if (known !== undefined) return known;
@@ -35,22 +37,25 @@ export function ensureScope(registers: Registers, { scope, keep }: Scope): Promi
   return checking;
 }
 
-async function check(client: RegisterClient | undefined, { scope, keep }: Scope): Promise<void> {
-  if (client === undefined) return;
+async function check(client: RegisterClient | undefined, { scope, keep }: Scope): Promise<Scope | undefined> {
+  if (client === undefined) return undefined;
   const isMarked = await isRetired(client.read(`${scope}.${LONG_AGO}`));
   // Keys are only stored under a `keep` once their scope has a mark.
-  if (keep === undefined && !isMarked) return;
+  if (keep === undefined && !isMarked) return undefined;
   const other = await otherUseOf(client, { scope, keep });
   if (other !== undefined) {
-    throw new BadInputError(
-      `The handler did not run: the scope ${scope} is in use ${other}, so its keys would run again ${keep === undefined ? 'without keep' : `with keep "${keep}"`}. To change keep, take a new scope, and pass the present scope and keep as the option earlier.`,
+    warnOnce(
+      `The scope ${scope} is in use ${other === 'unknown' ? 'with an unknown keep' : described(other.keep)}, and here ${described(keep)}. A key that reaches both may run twice. Give each keep a scope of its own, and name the present scope and keep in the option earlier.`,
     );
   }
   if (keep !== undefined && !isMarked) await setRule(client, scope, keep);
+  return other === 'unknown' ? undefined : other;
 }
 
-/** Records the `keep` of a scope that has none. Returns how else the scope is used; undefined if it is not. */
-async function otherUseOf(client: RegisterClient, { scope, keep }: Scope): Promise<string | undefined> {
+const described = (keep: string | undefined) => (keep === undefined ? 'without keep' : `with keep "${keep}"`);
+
+/** Returns how else a scope is used. Records its `keep` if it has no record and no other use. */
+async function otherUseOf(client: RegisterClient, { scope, keep }: Scope): Promise<OtherUse> {
   const name = `${scope}.idempotency.keep`;
   let bytes = await client.readBytes(name);
   if (bytes === undefined) {
@@ -59,7 +64,7 @@ async function otherUseOf(client: RegisterClient, { scope, keep }: Scope): Promi
     ({ bytes } = await client.write(name, new TextEncoder().encode(keep)));
   }
   const recorded = new TextDecoder().decode(bytes);
-  return keep !== undefined && keepMsOf(keep) === keepMsOf(recorded) ? undefined : `with keep "${recorded}"`;
+  return keep !== undefined && keepMsOf(keep) === keepMsOf(recorded) ? undefined : { scope, keep: recorded };
 }
 
 /** Asks for the rule. A service needs no right to retire once an operator has set one. */

@@ -9,11 +9,11 @@ const ID = /^[\da-f]{64}$/;
 /** Sorts after the UUIDs of our time, and before its ULIDs. */
 const BEFORE_ULIDS = '01A';
 
-/**
- * Returns how the keys in a scope were stored, if that was not with this `keep`. A scope that has keys of this kind too
- * was already changed, and passes.
- */
-export async function otherKeysIn(client: RegisterClient, { scope, keep }: Scope): Promise<string | undefined> {
+/** The other settings with which a scope has keys: `unknown` for a `keep` of unknown length, undefined for none. */
+export type OtherUse = Scope | 'unknown' | undefined;
+
+/** Returns how some keys in a scope were stored, if that was not with this `keep`. */
+export async function otherKeysIn(client: RegisterClient, { scope, keep }: Scope): Promise<OtherUse> {
   const nowMs = Date.now();
   const keepMs = keep === undefined ? 0 : keepMsOf(keep);
   const own = keep === undefined ? [] : periodsAt(nowMs, keepMs);
@@ -24,14 +24,14 @@ export async function otherKeysIn(client: RegisterClient, { scope, keep }: Scope
   const expiring = names.filter(
     ([token = '', hash = '']) => timeIn(token, 0) !== undefined && /^[\da-f]{32}$/.test(hash),
   );
-  if (keep === undefined) return expiring.length > 0 && !isPermanent ? 'with a keep' : undefined;
-  if (expiring.length === 0) return isPermanent ? 'without keep' : undefined;
+  if (keep === undefined) return expiring.length > 0 ? 'unknown' : undefined;
+  if (isPermanent) return { scope };
   const periods = expiring.flatMap(([token = '', , step]) => (token.endsWith(PERIOD_END) && !step ? [token] : []));
   const live = periods.filter((token) => token > tokenOf(nowMs));
   if (own.every((token) => live.includes(token))) return undefined;
   // The token of the last period is still ahead for a while, and the clock of another copy may be in the next.
   const near = [-1, 0, 1].flatMap((count) => periodsAt(nowMs + count * keepMs, keepMs));
-  return live.every((token) => near.includes(token)) ? undefined : 'with another keep';
+  return live.every((token) => near.includes(token)) ? undefined : 'unknown';
 }
 
 /** Lists some names of a scope, each as its tokens below the scope. */
