@@ -1,5 +1,6 @@
 import { type Registers, WaitTimeoutError } from '../index.ts';
 import { assertCount, refuse } from './arguments.ts';
+import { warnOnce } from './warnings.ts';
 
 /** The outcome of a transaction, the same for all participants. */
 export type Fate = 'committed' | 'aborted';
@@ -10,7 +11,7 @@ export type Fate = 'committed' | 'aborted';
  *
  * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep
  * the part and its locks until it knows the outcome. The parts do not become visible at the same time.
- * @param prepared settles once all have prepared, as `Promise.all` of their answers does.
+ * @param prepared resolves once all have prepared, and rejects if one has failed to. Any value commits, even `false`.
  * @throws the errors of `Registers.write`. After an UnknownOutcomeError, call `fateOf`.
  * @example
  * const fate = await commit(registers, 'transfers.17', Promise.all([debit.prepare(), credit.prepare()]));
@@ -19,10 +20,28 @@ export async function commit(registers: Registers, transaction: string, prepared
   if (typeof prepared?.then !== 'function')
     refuse('The argument prepared', prepared, 'a promise, such as of Promise.all');
   const wish = await prepared.then(
-    () => 'committed',
+    (answers) => {
+      warnOfRefusals(answers);
+      return 'committed';
+    },
     () => 'aborted',
   );
   return fateIn((await registers.write(transaction, wish)).value);
+}
+
+/** Warns of answers that look like a no. They do not abort, because a program may mean something else by them. */
+function warnOfRefusals(answers: unknown): void {
+  const refusal = [answers].flat().map(refusalIn).find(Boolean);
+  if (refusal === undefined) return;
+  warnOnce(`commit() got the answer ${refusal}, and counts it as prepared. To abort, let the promise reject.`);
+}
+
+function refusalIn(answer: unknown): string | undefined {
+  if (answer === false) return 'false';
+  // These are the forms of `Promise.allSettled` and `fetch`.
+  const { status, ok } = Object(answer);
+  if (status === 'rejected') return "{ status: 'rejected' }";
+  return ok === false ? '{ ok: false }' : undefined;
 }
 
 /**

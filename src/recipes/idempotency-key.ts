@@ -1,5 +1,6 @@
 import { type Registers, ValueError } from '../index.ts';
 import { assertFunction } from './arguments.ts';
+import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { type Found, findIn, snapshotOf, untyped } from './doubles.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 
@@ -31,8 +32,8 @@ export async function withIdempotencyKey<Result extends NonNullable<unknown> | n
 /** Writes a result, or a note that says why it cannot be kept. */
 async function keep(registers: Registers, key: string, result: unknown): Promise<Found> {
   try {
-    const kind = kindOfBytes(result);
-    if (kind !== undefined) return await registers.write(key, result, { opId: `${MARK}${kind}/${randomHex()}` });
+    const bytesClass = classOfBytes(result);
+    if (bytesClass !== undefined) return await registers.write(key, result, { opId: opIdWith(bytesClass) });
     return await registers.write(key, await snapshotOf(registers, key, withPlainZeros(result)));
   } catch (error) {
     const reason = whyNeverWritten(error);
@@ -43,10 +44,10 @@ async function keep(registers: Registers, key: string, result: unknown): Promise
   }
 }
 
-function resultIn({ name, value, bytes, winner = '' }: Found): unknown {
+function resultIn({ name, value, bytes, winner }: Found): unknown {
   if (bytes === undefined) return value;
-  const restore = winner.startsWith(MARK) ? BYTES.get(winner.split('/')[2] ?? '') : undefined;
-  if (restore !== undefined) return restore(bytes);
+  const bytesClass = classInOpId(winner);
+  if (bytesClass !== undefined) return bytesAs(bytesClass, bytes);
   if (!isNote(bytes)) return value;
   const { reason } = JSON.parse(new TextDecoder().decode(bytes)) as { reason: string };
   const sentence = `The handler for ${name} ran, and is not run again. ${sentenceOfLoss(reason)}`;
@@ -64,26 +65,4 @@ function isNote(bytes: Uint8Array): boolean {
 function noteIn(error: unknown): Found {
   if (!ValueError.is(error) || !isNote(error.bytes)) throw error;
   return { name: error.register, value: undefined, bytes: error.bytes };
-}
-
-/**
- * The beginning of the operation id of a result that is bytes; its class follows. A read would decode bytes that happen
- * to be JSON. The mark is not in the value, so that every other reader of the key gets the bytes as they are.
- */
-const MARK = 'stele/recipes/';
-
-/** Restores bytes to their class. */
-const BYTES = new Map<string, (bytes: Uint8Array) => unknown>([
-  ['Uint8Array', (bytes) => bytes],
-  ['ArrayBuffer', (bytes) => new Uint8Array(bytes).buffer],
-  ['Buffer', (bytes) => (typeof Buffer === 'function' ? Buffer.from(bytes) : bytes)],
-]);
-
-function kindOfBytes(result: unknown): string | undefined {
-  const kind = Object.getPrototypeOf(result ?? {})?.constructor?.name;
-  return BYTES.has(kind) ? kind : undefined;
-}
-
-function randomHex(): string {
-  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (bits) => bits.toString(16).padStart(8, '0')).join('');
 }

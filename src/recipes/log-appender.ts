@@ -1,4 +1,4 @@
-import { AHEAD_MAX, type Cells } from './log-cells.ts';
+import { AHEAD_MAX, type Cells, type Content } from './log-cells.ts';
 import { whyNeverWritten } from './results.ts';
 
 /** The most bytes that a round writes, beyond its first entry. */
@@ -18,7 +18,7 @@ interface AppendCall {
 interface Waiting {
   readonly call: AppendCall;
   readonly index: number;
-  readonly content: unknown;
+  readonly content: Content;
 }
 
 /**
@@ -35,7 +35,7 @@ export class Appender {
   }
 
   /** Appends the contents of some cells, and returns their positions. */
-  append(contents: readonly unknown[]): Promise<number[]> {
+  append(contents: readonly Content[]): Promise<number[]> {
     if (contents.length === 0) return Promise.resolve([]);
     return new Promise((resolve, reject) => {
       const call = { positions: [], left: contents.length, hasFailed: false, resolve, reject };
@@ -58,7 +58,7 @@ export class Appender {
   async #writeRound(end: number): Promise<void> {
     let room = ROUND_BYTES_MAX;
     const round = this.#waiting.slice(0, AHEAD_MAX).filter(({ content }, ahead) => {
-      room -= content instanceof Uint8Array ? content.length : 0;
+      room -= content.value instanceof Uint8Array ? content.value.length : 0;
       return ahead === 0 || room >= 0;
     });
     // No call returns before all cells of the round are decided: a later entry could otherwise take an earlier cell.

@@ -1,4 +1,5 @@
 import { BadInputError, type CallOptions, type Registers, RetiredError } from '../index.ts';
+import { bytesAs, classInOpId, opIdWith } from './bytes.ts';
 import { clientOf, untyped } from './doubles.ts';
 import { endOf, markOf } from './ends.ts';
 import { ignoreRetired } from './retired.ts';
@@ -7,6 +8,19 @@ import { ignoreRetired } from './retired.ts';
 export const AHEAD_MAX = 100;
 /** A cell holds a list of one entry; an empty list fills a hole. */
 const FILLER: readonly never[] = [];
+
+/** The content of a cell that is to be written. */
+export interface Content {
+  readonly value: unknown;
+  /** Whether the entry is a Buffer, which JSON turns into an object. */
+  readonly isBuffer: boolean;
+}
+
+/** A cell that was read. A double may know the value alone. */
+interface Cell {
+  readonly value: unknown;
+  readonly winner?: string;
+}
 
 /** The registers of a shared log, one for each position. */
 export class Cells {
@@ -25,9 +39,10 @@ export class Cells {
   }
 
   /** Writes a cell, and returns whether the write won. It loses if others have written and trimmed the cell. */
-  async write(position: number, content: unknown): Promise<boolean> {
+  async write(position: number, { value, isBuffer }: Content): Promise<boolean> {
+    const options = isBuffer ? [{ opId: opIdWith('Buffer') }] : [];
     try {
-      return (await this.#registers.write(this.nameOf(position), content)).outcome === 'won';
+      return (await this.#registers.write(this.nameOf(position), value, ...options)).outcome === 'won';
     } catch (error) {
       // A write that may have won is unknown instead, and must not be appended again.
       if (RetiredError.is(error)) return false;
@@ -39,8 +54,8 @@ export class Cells {
   async fill(position: number, options?: CallOptions): Promise<unknown> {
     const name = this.nameOf(position);
     try {
-      const { outcome, value } = await untyped(this.#registers).write(name, FILLER, options);
-      return outcome === 'won' ? value : await this.#registers.read(name, options);
+      const { outcome, value, winner } = await untyped(this.#registers).write(name, FILLER, options);
+      return outcome === 'won' ? value : entriesIn({ value: await this.#registers.read(name, options), winner });
     } catch (error) {
       return ignoreRetired(error);
     }
@@ -84,16 +99,12 @@ export class Cells {
     let position = from;
     for await (const cell of this.#readEach(from, to, options)) {
       if ('error' in cell) yield { position, content: ignoreRetired(cell.error) };
-      else yield { position, content: cell.value ?? (await this.fill(position, options)) };
+      else yield { position, content: entriesIn(cell) ?? (await this.fill(position, options)) };
       position += 1;
     }
   }
 
-  async *#readEach(
-    from: number,
-    to: number,
-    options?: CallOptions,
-  ): AsyncGenerator<{ value: unknown } | { error: unknown }> {
+  async *#readEach(from: number, to: number, options?: CallOptions): AsyncGenerator<Cell | { error: unknown }> {
     const names = this.#namesOf(from, to);
     const client = clientOf(this.#registers);
     if (client !== undefined) yield* client.readMany(names, options);
@@ -108,4 +119,11 @@ export class Cells {
   *#namesOf(from: number, to: number): Generator<string> {
     for (let position = from; position < to; position += 1) yield this.nameOf(position);
   }
+}
+
+/** Returns the list in a cell. Restores a Buffer, unless a codec or a schema has made something else of it. */
+function entriesIn({ value, winner }: Cell): unknown {
+  if (classInOpId(winner) !== 'Buffer') return value;
+  const { type, data } = Object(Object(value)[0]);
+  return type === 'Buffer' && Array.isArray(data) ? [bytesAs('Buffer', Uint8Array.from(data))] : value;
 }

@@ -1,5 +1,6 @@
 import { BadInputError, type CallOptions, type Registers, RetiredError } from '../index.ts';
 import { assertCount, assertOptions, assertText, refuse } from './arguments.ts';
+import { classOfBytes } from './bytes.ts';
 import { snapshotOf } from './doubles.ts';
 import { Appender } from './log-appender.ts';
 import { Cells } from './log-cells.ts';
@@ -41,7 +42,10 @@ export class SharedLog<Entry> {
   async append(entries: readonly Entry[]): Promise<number[]> {
     if (!Array.isArray(entries)) refuse('The argument entries', entries, 'an array, also for a single entry');
     const name = this.#cells.nameOf(0);
-    const contents = Array.from(entries, (entry) => snapshotOf(this.#registers, name, [entry]));
+    const contents = Array.from(entries, async (entry) => ({
+      value: await snapshotOf(this.#registers, name, [entry]),
+      isBuffer: classOfBytes(entry) === 'Buffer',
+    }));
     return await this.#appender.append(await Promise.all(contents));
   }
 

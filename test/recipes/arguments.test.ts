@@ -76,6 +76,23 @@ describe.each([
   });
 });
 
+const keyed: Once = async (from, scope, work) =>
+  (await recipes.runIdempotent(from, { scope, caller: 'ann', key: 'k', payload: 1 }, work)).result;
+
+test.each([
+  ['runOnce', once],
+  ['runIdempotent', keyed],
+])('%s gives every caller bytes in their class, and leaves an object that only looks like them', async (_, recipe) => {
+  const buffers = [Buffer.from('{"error":"no"}'), Buffer.alloc(0), Buffer.alloc(20_000, 200)];
+  for (const result of [...buffers, Uint8Array.of(255), Uint8Array.of(49).buffer, Buffer.of(1).toJSON()]) {
+    expect(await thrice(recipe, result)).toStrictEqual(Array(3).fill(result));
+  }
+});
+
+test('runOnce tells every caller of bytes that no register can hold', async () => {
+  expect((await thrice(once, Buffer.alloc(70_000))).map(isLoss)).toEqual([true, true, true]);
+});
+
 describe('withIdempotencyKey', () => {
   test.each([Buffer.from('4711'), Buffer.of(255), new TextEncoder().encode('null'), Uint8Array.of(49).buffer])(
     'returns the bytes %o in their class, and stores them as they are',
@@ -163,11 +180,17 @@ describe('SharedLog', () => {
         const name = nextName('logs');
         const positions = await unlessRefused(() => new recipes.SharedLog(registers, name).append(entries));
         expect(await entriesOf(new recipes.SharedLog(registers, name))).toEqual(
-          positions === undefined ? [] : kept(entries),
+          positions === undefined ? [] : entries.map((entry) => (Buffer.isBuffer(entry) ? entry : kept(entry))),
         );
       }),
       SEEDED,
     ));
+
+  test('returns a Buffer as a Buffer, and leaves an object that only looks like one', async () => {
+    const [name, entries] = [nextName('logs'), [Buffer.from('4711'), Buffer.of(1).toJSON()]];
+    await new recipes.SharedLog(registers, name).append(entries);
+    expect(await entriesOf(new recipes.SharedLog(registers, name))).toStrictEqual(entries);
+  });
 
   test('takes entries as they are at the call', async () => {
     const log = new recipes.SharedLog(registers, nextName('logs'));

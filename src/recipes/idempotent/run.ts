@@ -1,4 +1,5 @@
 import type { Registers } from '../../index.ts';
+import { warnIfUnset } from '../warnings.ts';
 import { call } from './call.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import {
@@ -14,12 +15,11 @@ import {
  * dies or throws, a later call takes over once the lease has ended.
  *
  * A runner that is only slow is taken over too, so fence its effects with `attempt`, or deduplicate them by `id`.
- * @param handler Its result is JSON, a Uint8Array or undefined, a little under 64 KiB at most. Every call gets the
+ * @param handler Its result is JSON, bytes or undefined, a little under 64 KiB at most. Every call gets the
  * stored form, in which a `Date` is text.
  * @throws InProgressError if there is no result after `waitMs`.
  * @throws KeyReusedError if the key was used with another payload.
  * @throws ResultNotKeptError if another call ran the handler, and no register can hold its result.
- * @throws BadInputError if the scope has another `keep`.
  * @throws RetiredError if the key has expired, or its scope is retired. An earlier call may have run the handler.
  * @throws the errors of the handler, and of `Registers.write`. Calling again is safe.
  * @example
@@ -35,5 +35,6 @@ export async function runIdempotent<Result>(
   if (typeof caller !== 'string') throw badOption('caller', 'a string that identifies the caller');
   if (typeof key !== 'string' || key === '') throw badOption('key', 'a string that is not empty');
   if (typeof handler !== 'function') throw badOption('handler', 'a function');
+  warnIfUnset('The caller', caller, 'All such callers share their keys and results. Pass the id of the account.');
   return await call(registers, settings, { caller, key, fingerprint: await fingerprintOf(payload), handler });
 }

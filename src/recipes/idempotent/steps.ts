@@ -1,4 +1,5 @@
 import { type Decided, type Registers, SteleError, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
+import { type BytesClass, bytesAs, classOfBytes } from '../bytes.ts';
 import { snapshotOf } from '../doubles.ts';
 import { whyNeverWritten, withPlainZeros } from '../results.ts';
 import { type Fingerprints, isBytes } from './fingerprint.ts';
@@ -42,7 +43,7 @@ type Note =
   | ClaimNote
   | { readonly type: 'released' }
   | { readonly type: 'not-kept'; readonly reason: string }
-  | { readonly type: 'bytes' };
+  | { readonly type: 'bytes'; readonly class?: BytesClass };
 
 export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'; readonly result: unknown }) & {
   readonly number: number;
@@ -93,9 +94,8 @@ export class Steps implements Chain {
   /** Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`. */
   async end(number: number, result: unknown, untilMs: number): Promise<Step> {
     try {
-      const value = isBytes(result)
-        ? bytesOf({ type: 'bytes' }, result)
-        : await snapshotOf(this.registers, this.nameOf(number), withPlainZeros({ result }));
+      const value =
+        noteOfBytes(result) ?? (await snapshotOf(this.registers, this.nameOf(number), withPlainZeros({ result })));
       return await this.#write(number, value, untilMs);
     } catch (error) {
       const reason = whyNeverWritten(error);
@@ -155,6 +155,13 @@ export function splitLine<Line>(bytes: Uint8Array) {
 
 const bytesOf = (note: Note, rest?: Uint8Array) => joinLine({ 'stele/recipes': note }, rest);
 
+/** Encodes a result that is bytes. A note without a class stands for a Uint8Array. */
+function noteOfBytes(result: unknown): Uint8Array | undefined {
+  const bytesClass = classOfBytes(result) ?? 'Uint8Array';
+  if (bytesClass === 'Uint8Array') return isBytes(result) ? bytesOf({ type: 'bytes' }, result) : undefined;
+  return bytesOf({ type: 'bytes', class: bytesClass }, new Uint8Array(result as ArrayBuffer));
+}
+
 function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boolean): Step {
   const place = { number, winner, isOurs };
   if (DECODER.decode(bytes.subarray(0, NOTE.length)) !== NOTE) {
@@ -162,5 +169,6 @@ function stepIn({ value, bytes, winner }: Decided, number: number, isOurs: boole
   }
   const { line, rest } = splitLine<{ 'stele/recipes': Note }>(bytes);
   const note = line['stele/recipes'];
-  return note.type === 'bytes' ? { type: 'result', result: rest, ...place } : { ...note, ...place };
+  if (note.type !== 'bytes') return { ...note, ...place };
+  return { type: 'result', result: bytesAs(note.class ?? 'Uint8Array', rest), ...place };
 }
