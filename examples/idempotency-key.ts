@@ -3,7 +3,8 @@ import { connect } from 'nats';
 import { createRegisters } from 'stele';
 import { withIdempotencyKey } from 'stele/recipes';
 
-const nats = await connect({ servers: process.env.STELE_NATS ?? 'nats://127.0.0.1:4222' });
+const servers = process.env.STELE_NATS ?? 'nats://127.0.0.1:4222';
+const nats = await connect({ servers, maxReconnectAttempts: -1 });
 const registers = createRegisters(nats);
 const key = `payments.cart-${Date.now()}`;
 

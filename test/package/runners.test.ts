@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { blocksOf } from '../docs/page.ts';
 import { createProject, type Project } from './project.ts';
 
 const JEST = 'node_modules/jest/bin/jest.js';
@@ -47,9 +48,15 @@ test('the tests of a project pass under Jest, in CommonJS without any setting', 
   const root = await packageOf('commonjs', {
     'package.json': { name: 'commonjs' },
     'suite.js': suiteAs(ts.ModuleKind.CommonJS),
-    'all.test.js': `require('./suite.js').defineTests(${JEST_RUNNER});`,
+    'all.test.js': `require('./suite.js').defineTests(${JEST_RUNNER});
+      describe('with the hooks of TEST-YOUR-SERVICE.md', () => {
+        ${blocksOf('docs/TEST-YOUR-SERVICE.md', 'js').join('')}
+        const tomorrowMs = Date.now() + 86400000;
+        test('one test passes time', () => registers.passTime(2 * 86400000), 120000);
+        test('the next has the real time', () => expect(Date.now()).toBeLessThan(tomorrowMs));
+      });`,
   });
-  expect(await runJest(root)).toEqual({ code: 0, output: expect.stringMatching(/Tests: +5 passed, 5 total/) });
+  expect(await runJest(root)).toEqual({ code: 0, output: expect.stringMatching(/Tests: +7 passed, 7 total/) });
 });
 
 test('they compile and pass under Jest with ts-jest', async () => {
