@@ -224,8 +224,9 @@ describe('decisions', () => {
     await decide('a', 'b');
     const seen = new Set<string>();
     for await (const { name } of registers.decisions({ durable })) {
+      const isNew = !seen.has(name);
       seen.add(name);
-      if (seen.size === 2) {
+      if (isNew && name === 'b') {
         const { consumers } = await askJetStream(world.client, 'CONSUMER.NAMES.register_decided');
         for (const consumer of consumers as string[])
           await askJetStream(world.client, `CONSUMER.DELETE.register_decided.${consumer}`);

@@ -120,6 +120,7 @@ export class Fetcher {
 
   #noteEmpty(): void {
     this.#isEmpty = true;
+    this.#size.noteIdle();
     this.#parts.onEmpty();
   }
 

@@ -1,7 +1,7 @@
 /*
  * Large pulls save round trips. The size doubles while a pull and the work on it take under a second, and halves
  * otherwise. A loop that shares its consumer also takes no more than it would finish in half a second, at the pace of its
- * last pull, and one message if that pull was empty. If the next messages take longer, `Feed` gives them to an idle loop.
+ * last pull, and begins with one message. If the next messages take longer, `Feed` gives them to an idle loop.
  */
 
 const MESSAGES_MIN = 16;
@@ -13,6 +13,7 @@ const SHARED_WORK_MS = 500;
 export class PullSize {
   readonly #isShared: boolean;
   #size = MESSAGES_MIN;
+  #sharedSize = 1;
   #pulledMs = 0;
   /** The number of messages that the last pull has brought, and the time of the first. */
   #arrived = 0;
@@ -27,14 +28,20 @@ export class PullSize {
     this.#arrived += 1;
   }
 
+  /** Forgets the pace, because the work that follows a pause may be of another kind. */
+  noteIdle(): void {
+    this.#sharedSize = 1;
+  }
+
   /** Returns the size of a pull that begins now. */
   next(): number {
     const nowMs = performance.now();
     const wished = this.#size * (nowMs - this.#pulledMs < ROUND_MS ? 2 : 0.5);
-    const manageable = Math.floor((this.#arrived * SHARED_WORK_MS) / Math.max(1, nowMs - this.#firstMs));
+    const workedMs = Math.max(1, nowMs - this.#firstMs);
+    if (this.#arrived > 0) this.#sharedSize = Math.max(1, Math.floor((this.#arrived * SHARED_WORK_MS) / workedMs));
     this.#size = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
     this.#pulledMs = nowMs;
     this.#arrived = 0;
-    return this.#isShared ? Math.max(1, Math.min(this.#size, manageable)) : this.#size;
+    return this.#isShared ? Math.min(this.#size, this.#sharedSize) : this.#size;
   }
 }
