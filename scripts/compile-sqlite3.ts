@@ -19,10 +19,10 @@ function hasDriver(): boolean {
   }
 }
 
-function compile(directory: string): void {
+async function compile(directory: string): Promise<void> {
   console.error('The binary of sqlite3 does not load on this machine. Compiling it, once; this takes some minutes.');
   const absent = TOOLS.filter((tool) => !runs(tool, '--version'));
-  if (absent.length > 0 && mayInstall()) {
+  if (absent.length > 0 && (await mayInstall(absent))) {
     console.error(`Installing ${absent.join(', ')} with apt-get.`);
     install(absent);
   }
@@ -31,4 +31,4 @@ function compile(directory: string): void {
 }
 
 const directory = sqlite3Directory();
-if (directory !== undefined && !hasDriver()) compile(directory);
+if (directory !== undefined && !hasDriver()) await compile(directory);

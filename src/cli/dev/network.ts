@@ -19,15 +19,15 @@ class NatsServerMissingError extends SteleError {
 }
 
 /**
- * Checks that this process can run `nats-server`. Installs a missing one with `apt-get` if this user may: as root, or
- * with a `sudo` that asks for no password.
+ * Checks that this process can run `nats-server`. Installs a missing one with `apt-get` if `mayInstall` allows it.
  * @param tell receives a sentence before the installation.
+ * @param signal ends the wait for the user's answer.
  * @throws NatsServerMissingError with instructions.
  */
-export async function ensureNatsServer(tell: (sentence: string) => void): Promise<void> {
+export async function ensureNatsServer(tell: (sentence: string) => void, signal?: AbortSignal): Promise<void> {
   process.env.PATH = [process.env.PATH ?? '/usr/bin', ...MORE_PLACES].join(delimiter);
   if (runs('nats-server', '--version')) return;
-  if (!mayInstall()) throw new NatsServerMissingError(HOW_TO_GET_IT);
+  if (!(await mayInstall(['nats-server'], signal))) throw new NatsServerMissingError(HOW_TO_GET_IT);
   tell('There is no nats-server on this machine yet. Installing it with apt-get, without the service of its package.');
   install(['nats-server'], DISABLE_SERVICE);
   if (runs('nats-server', '--version')) return;

@@ -78,7 +78,7 @@ async function serve({ nodes, port, data }: DevOptions, started: Started, signal
   const dataDir = resolve(data);
   const url = `nats://${LOOPBACK}:${port}`;
   const ids = await prepareStores(dataDir, nodes);
-  await ensureNatsServer(say);
+  await ensureNatsServer(say, signal);
   await requireFreePort(port);
   signal.throwIfAborted();
   const network = new Network(dataDir);
