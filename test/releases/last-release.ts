@@ -1,6 +1,7 @@
 import { COMMITS } from '../upgrade/commits.ts';
+import type { Correction } from './old-results.ts';
 
-/** The last release. After a release, add it to `COMMITS`, name it here, and empty the exceptions. */
+/** The last release. After a release, add it to `COMMITS`, name it here, and empty both lists. */
 export const LAST_VERSION = '0.4.1';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
@@ -13,6 +14,14 @@ export const EXCEPTIONS = {
   usage: [],
   output: [],
 } satisfies Record<string, readonly RegExp[]>;
+
+/** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
+export const CORRECTED: readonly Correction[] = [
+  {
+    tests: /testing\/readers.* stuck at the default limit/,
+    why: 'A loop at the default limit of unacknowledged decisions waits and warns. It threw.',
+  },
+];
 
 /** Returns the breaks that no exception covers, and the exceptions that cover none. */
 export function unexpected(breaks: readonly string[], exceptions: readonly RegExp[]): string[] {

@@ -1,0 +1,71 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { Command } from 'commander';
+import type { JsonTestResults } from 'vitest/reporters';
+import { VERSION } from '../../src/version.ts';
+import prepareTests from '../support/global-setup.ts';
+import { checkOut, commitIn } from '../upgrade/release.ts';
+import { CORRECTED, LAST_RELEASE, LAST_VERSION } from './last-release.ts';
+import { verdictOn } from './old-results.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+
+/** The tests of the library, the recipes and the commands. */
+const SUITES = ['client', 'recipes', 'testing', 'node/embedded', 'cli', 'system'].map((name) => `test/${name}/`);
+
+/**
+ * The modules that lead to this build: the entry points, and those through which old tests reach the same exports. All
+ * other modules stay those of the release, because its tests build their doubles from them.
+ */
+const REPLACED = [
+  'index',
+  'node/index',
+  'recipes/index',
+  'testing/index',
+  'client/index',
+  'contract/errors',
+  'version',
+];
+
+/** Puts this build into the checkout of a release, in the place of its library and its command line. */
+async function transplant(folder: string): Promise<void> {
+  await cp(join(ROOT, 'dist'), join(folder, 'dist'), { recursive: true });
+  for (const module of REPLACED) {
+    const built = relative(dirname(`src/${module}`), `dist/${module}.js`);
+    await writeFile(join(folder, `src/${module}.ts`), `export * from ${JSON.stringify(built)};\n`);
+  }
+  const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
+  // A build there would bring the release back.
+  const scripts = { ...manifest.scripts, build: 'exit 0', prepare: 'exit 0' };
+  await writeFile(join(folder, 'package.json'), JSON.stringify({ ...manifest, version: VERSION, scripts }));
+}
+
+const program = new Command('npm run test:last-release --')
+  .description(`Runs the tests of release ${LAST_VERSION} against this build.`)
+  .argument('[filters...]', 'parts of the paths of test files in that release', SUITES)
+  .option('-t, --name <pattern>', 'runs only the tests whose names match', '.')
+  .addHelpText(
+    'after',
+    '\nExit codes:\n  0  exactly the tests fail that CORRECTED lists in test/releases/last-release.ts\n  1  otherwise',
+  )
+  .parse();
+
+const commit =
+  (await commitIn(LAST_RELEASE)) ?? program.error(`This clone lacks ${LAST_RELEASE}. Run git fetch --unshallow.`);
+await prepareTests();
+const folder = await checkOut(commit, ['.']);
+try {
+  await transplant(folder);
+  const flags = ['--reporter=default', '--reporter=json', '--outputFile.json=results.json', '-t', program.opts().name];
+  const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...flags, ...program.processedArgs[0]];
+  const [code] = await once(spawn(process.execPath, args, { cwd: folder, stdio: 'inherit' }), 'exit');
+  const results: JsonTestResults = JSON.parse(await readFile(join(folder, 'results.json'), 'utf8'));
+  const { corrected, problems } = verdictOn(results, code, CORRECTED);
+  console.log(`\nCorrected results: ${[corrected.length, ...corrected].join('\n  ')}`);
+  console.log(`Problems: ${[problems.length, ...problems].join('\n  ')}`);
+  process.exitCode = problems.length === 0 ? 0 : 1;
+} finally {
+  await rm(folder, { recursive: true });
+}
