@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe } from './api/declaration.ts';
@@ -22,7 +21,7 @@ const ENTRIES = [
 
 const HEAD = `# API
 
-Written from the docstrings by \`npm run api\`. All fields are read-only, and every function throws a
+Written from the docstrings by \`npm run docs\`. All fields are read-only, and every function throws a
 \`BadInputError\` for an invalid argument. The links under "Other types" lead to the declarations,
 which explain each field. The [rules for loops](#loops) are at the end.
 `;
@@ -106,9 +105,4 @@ function rankOf({ name, declaration }: { name: string; declaration: ts.Declarati
   if (ts.isFunctionDeclaration(declaration)) return 0;
   if (MAIN.includes(name)) return 1 + MAIN.indexOf(name) / MAIN.length;
   return ts.isClassDeclaration(declaration) ? 1 : 2;
-}
-
-const [, script] = process.argv;
-if (script === fileURLToPath(import.meta.url)) {
-  writeFileSync(new URL('../docs/API.md', import.meta.url), apiPage());
 }

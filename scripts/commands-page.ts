@@ -1,11 +1,9 @@
-import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { createProgram } from '../src/cli/program.ts';
 
 const HEAD = `# Commands
 
-Written from the commands' help by \`npm run commands\`.
+Written from the commands' help by \`npm run docs\`.
 
 \`stele <command> --help\` explains each flag, and has examples. Every flag has an environment variable,
 such as \`STELE_OP_ID\` for \`--op-id\`. The page on security explains the flags for
@@ -71,9 +69,4 @@ function usageOf(command: Command): string {
 
 function listOf(flags: readonly string[]): string {
   return flags.map((flag) => `\`${flag}\``).join(' ');
-}
-
-const [, script] = process.argv;
-if (script === fileURLToPath(import.meta.url)) {
-  writeFileSync(new URL('../docs/COMMANDS.md', import.meta.url), commandsPage());
 }

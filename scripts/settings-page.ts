@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { SETTING_SPECS, type SettingName } from '../src/settings.ts';
@@ -24,7 +24,7 @@ const CHANGE: Partial<Record<SettingName, string>> = {
 
 const HEAD = `# Settings of a member
 
-Written from \`src/settings.ts\` by \`npm run settings\`.
+Written from \`src/settings.ts\` by \`npm run docs\`.
 
 Give all members the same settings, and restart them one after the other:
 
@@ -77,9 +77,4 @@ function docstrings(): ReadonlyMap<string, string> {
 function inOneLine(text: string): string {
   if (text === '') throw new Error('A setting has no docstring: say in src/settings.ts what it is.');
   return text.replaceAll('\n', ' ');
-}
-
-const [, script] = process.argv;
-if (script === fileURLToPath(import.meta.url)) {
-  writeFileSync(new URL('../docs/SETTINGS.md', import.meta.url), settingsPage());
 }

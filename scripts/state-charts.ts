@@ -1,5 +1,3 @@
-import { writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import type { AnyStateMachine, StateNode } from 'xstate';
 import { acceptorMachine } from '../src/core/acceptor/acceptor-machine.ts';
 import { memberMachine } from '../src/core/member-machine.ts';
@@ -41,7 +39,7 @@ export function stateCharts(): string {
       `## ${title}\n${wrapped(text + inEveryState(machine))}\n\n\`\`\`mermaid\n${diagramOf(machine)}\n\`\`\`\n\n${notesOf(machine.root).join('\n')}\n`,
   );
   return `# State charts
-Drawn by \`npm run charts\`; a test fails when they differ from the code.
+Drawn by \`npm run docs\`; a test fails when they differ from the code.
 
 ## An acceptor and one register
 Paxos Made Simple §2.2 and §2.3, drawn by sending every request to \`protocol/acceptor.ts\`. A label
@@ -153,9 +151,4 @@ function isNamed(action: unknown): boolean {
 function nameOf(item: unknown): string {
   if (typeof item === 'object' && item !== null && 'type' in item) return String(item.type);
   return String(item);
-}
-
-const [, script] = process.argv;
-if (script === fileURLToPath(import.meta.url)) {
-  writeFileSync(new URL('../docs/internals/STATE-CHARTS.md', import.meta.url), stateCharts());
 }

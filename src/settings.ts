@@ -93,7 +93,7 @@ const milliseconds = (initial: number): Rule => ({ unit: 'milliseconds', initial
 const bytes = (initial: number, max: number): Rule => ({ unit: 'bytes', initial, max });
 const count = (initial: number, max: number): Rule => ({ unit: 'number', initial, max });
 
-/** The bounds and the default of each setting. `npm run settings` draws them into `docs/SETTINGS.md`. */
+/** The bounds and the default of each setting. `npm run docs` draws them into `docs/SETTINGS.md`. */
 export const SETTING_SPECS: Readonly<Record<SettingName, Rule>> = {
   valueBytesMax: bytes(65_536, MESSAGE_BYTES_MAX),
   pendingOperationsMax: count(65_536, 16_777_216),

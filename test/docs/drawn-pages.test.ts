@@ -5,18 +5,18 @@ import { settingsPage } from '../../scripts/settings-page.ts';
 import { stateCharts } from '../../scripts/state-charts.ts';
 import { readPage } from './page.ts';
 
-test('the state charts in docs/ are those of the machines: run `npm run charts` after a change of a machine', () => {
+test('the state charts in docs/ are those of the machines: run `npm run docs` after a change of a machine', () => {
   expect(readPage('docs/internals/STATE-CHARTS.md')).toBe(stateCharts());
 });
 
-test('docs/API.md has the exports and their docstrings: run `npm run api` after a change of one', () => {
+test('docs/API.md has the exports and their docstrings: run `npm run docs` after a change of one', () => {
   expect(readPage('docs/API.md')).toBe(apiPage());
 });
 
-test('docs/SETTINGS.md has every setting as the code has it: run `npm run settings` after a change of one', () => {
+test('docs/SETTINGS.md has every setting as the code has it: run `npm run docs` after a change of one', () => {
   expect(readPage('docs/SETTINGS.md')).toBe(settingsPage());
 });
 
-test('docs/COMMANDS.md has every command as its help has it: run `npm run commands` after a change of one', () => {
+test('docs/COMMANDS.md has every command as its help has it: run `npm run docs` after a change of one', () => {
   expect(readPage('docs/COMMANDS.md')).toBe(commandsPage());
 });

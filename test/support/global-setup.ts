@@ -14,5 +14,5 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 export default async function setup(): Promise<void> {
   requireDrivers();
   await ensureNatsServer((sentence) => console.log(sentence));
-  await promisify(execFile)('npm', ['run', 'build'], { cwd: ROOT });
+  await promisify(execFile)(process.execPath, ['scripts/build.mjs', '--if-changed'], { cwd: ROOT });
 }

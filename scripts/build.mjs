@@ -1,0 +1,52 @@
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+
+/*
+ * Builds `dist/`. With --if-changed, it does nothing if the sources are those of the last complete build. In a checkout,
+ * npm runs that before each `npx stele`, so this file is plain JavaScript and loads no package.
+ */
+
+const SOURCES = [
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'tsconfig.build.json',
+  'scripts',
+  'src',
+  'page',
+  // The page runs the simulation.
+  'test/simulation',
+];
+const STAMP = 'dist/.sources';
+
+function filesIn(path) {
+  const found = statSync(path, { throwIfNoEntry: false });
+  if (found?.isDirectory()) return readdirSync(path).flatMap((name) => filesIn(join(path, name)));
+  return found?.isFile() ? [path] : [];
+}
+
+function hashOfSources() {
+  const hash = createHash('sha256');
+  for (const file of SOURCES.flatMap(filesIn).sort()) hash.update(`\0${file}\0`).update(readFileSync(file));
+  return hash.digest('hex');
+}
+
+function runNode(...args) {
+  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+process.chdir(join(import.meta.dirname, '..'));
+// The hash is taken first, so that a file that changes during this build causes another.
+const sources = hashOfSources();
+const isCurrent = existsSync(STAMP) && readFileSync(STAMP, 'utf8') === sources;
+if (!isCurrent || !process.argv.includes('--if-changed')) {
+  rmSync(STAMP, { force: true });
+  runNode(createRequire(import.meta.url).resolve('typescript/bin/tsc'), '-p', 'tsconfig.build.json');
+  runNode('--import', 'tsx', 'scripts/build-commonjs.ts');
+  runNode('--import', 'tsx', 'scripts/build-page.ts');
+  writeFileSync(STAMP, sources);
+}

@@ -1,0 +1,30 @@
+import { existsSync } from 'node:fs';
+import { cp, mkdir, rename, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { ROOT } from '../docs/page.ts';
+
+test('a checkout is built again only if a source has changed, or the last build has failed', async () => {
+  const checkout = await temporaryDirectory();
+  const at = (path: string) => join(checkout, path);
+  const compilerOptions = { noCheck: true, lib: ['ES5'], types: [], rootDir: 'src', outDir: 'dist' };
+  await cp(join(ROOT, 'scripts/build.mjs'), at('scripts/build.mjs'));
+  await symlink(join(ROOT, 'node_modules'), at('node_modules'));
+  await mkdir(at('src'));
+  await writeFile(at('tsconfig.build.json'), JSON.stringify({ compilerOptions, include: ['src'] }));
+  await writeFile(at('scripts/build-commonjs.ts'), '');
+  await writeFile(at('scripts/build-page.ts'), 'console.log("built");');
+  const prepare = async () => {
+    const { code, stdout } = await startScript(at('scripts/build.mjs'), ['--if-changed']).ended;
+    return code === 0 ? stdout.trim() || 'skipped' : 'failed';
+  };
+  const prepareWith = (source: string) => writeFile(at('src/a.ts'), source).then(prepare);
+
+  expect(await prepareWith('1;')).toBe('built');
+  expect(await prepareWith('1;')).toBe('skipped');
+  expect(await prepareWith('1(')).toBe('failed');
+  expect(await prepareWith('1;')).toBe('built');
+  await rename(at('src/a.ts'), at('src/b.ts'));
+  expect([await prepare(), existsSync(at('dist/b.js'))]).toEqual(['built', true]);
+});
