@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { connect, type NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { Stored } from '../../src/client/decisions/jetstream.ts';
-import { Witness } from '../../src/client/decisions/witness.ts';
+import { SequenceReuse } from '../../src/client/decisions/sequence-reuse.ts';
 import { createRegisters, type DecisionsOptions } from '../../src/index.ts';
 import {
   askJetStream,
@@ -99,19 +99,19 @@ describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing
   },
 );
 
-test('a witness proves a loss exactly if a message that is still there has reused a sequence', async () => {
+test('a loss is proven exactly if a message that is still there has reused a sequence', async () => {
   const flags = fc.array(fc.boolean(), { maxLength: 40 });
   const property = fc.asyncProperty(flags, fc.nat(40), flags, async (old, lost, later) => {
-    const witness = { sequence: old.length + 1, storedMs: old.length + 1 };
-    const kept = [...old, old[0] ?? false].slice(0, Math.max(0, witness.sequence - (lost % 2) * lost));
+    const received = { sequence: old.length + 1, storedMs: old.length + 1 };
+    const kept = [...old, old[0] ?? false].slice(0, Math.max(0, received.sequence - (lost % 2) * lost));
     const stream = kept.flatMap((isLive, at): Stored[] => (isLive ? [{ sequence: at + 1, storedMs: at + 1 }] : []));
-    const one = new Witness({ nextFrom: async (from) => stream.find(({ sequence }) => sequence >= from) });
-    one.note(witness);
+    const one = new SequenceReuse({ nextFrom: async (from) => stream.find(({ sequence }) => sequence >= from) });
+    one.note(received);
     expect(await one.provesLoss()).toBe(false);
     for (const [at, isLive] of later.entries()) {
       const message = { sequence: kept.length + 1 + at, storedMs: 1_000 + at };
       if (isLive) stream.push(message);
-      const isSkipped = isLive && message.sequence <= witness.sequence;
+      const isSkipped = isLive && message.sequence <= received.sequence;
       expect(await one.provesDoubtedLoss()).toBe(isSkipped);
       if (isSkipped) return;
     }

@@ -11,7 +11,7 @@ import {
   NANOSECONDS_PER_MS,
   type Stored,
 } from './jetstream.ts';
-import { Witness } from './witness.ts';
+import { SequenceReuse } from './sequence-reuse.ts';
 
 /** The time without a sign of life after which JetStream delivers a message again. */
 export const ACK_WAIT_MS = 10_000;
@@ -36,7 +36,7 @@ export interface Consumer {
   /** The time for which an idle consumer needs no check. After it, the consumer must be opened again. */
   readonly freshMs: number;
   /** Tells whether the stream has lost its end. If so, the consumer must be opened again. */
-  readonly witness: Witness;
+  readonly reuse: SequenceReuse;
   /** The number of unacknowledged messages at which JetStream delivers no new ones. */
   readonly unacknowledgedMax: number;
   /** Whether other loops may share its messages. */
@@ -69,7 +69,7 @@ export class DurableConsumer implements Consumer {
   /** Limits what is read again if the consumer is deleted. */
   readonly freshMs = 30_000;
   readonly isShared = true;
-  readonly witness: Witness;
+  readonly reuse: SequenceReuse;
   readonly #stream: JetStream;
   readonly #name: string;
   readonly #subject: string;
@@ -86,7 +86,7 @@ export class DurableConsumer implements Consumer {
 
   constructor(stream: JetStream, name: string, subject: string, from: Position, unacknowledgedMax?: number) {
     this.#chosenMax = unacknowledgedMax;
-    this.witness = new Witness(stream);
+    this.reuse = new SequenceReuse(stream);
     this.#stream = stream;
     this.#name = name;
     this.#subject = subject;
@@ -118,7 +118,7 @@ export class DurableConsumer implements Consumer {
   }
 
   takes(message: Message): boolean {
-    this.witness.note(placeOf(message));
+    this.reuse.note(placeOf(message));
     return true;
   }
 
@@ -165,11 +165,11 @@ export class DurableConsumer implements Consumer {
   /** Finds the consumer. If the stream has reused sequences, the consumer would skip those messages, so it is deleted. */
   async #find(): Promise<ConsumerInfo | undefined> {
     const known = await this.#stream.find(this.#name);
-    if (!(await this.witness.provesLoss())) return known;
+    if (!(await this.reuse.provesLoss())) return known;
     // Another user of the name may have deleted it and created a new one.
     const isStale = known !== undefined && Date.parse(known.created) <= this.#createdMs + CREATED_SLACK_MS;
     if (isStale) await this.#stream.remove(this.#name);
-    this.witness.forget();
+    this.reuse.forget();
     this.#position = 0;
     return isStale ? undefined : known;
   }
@@ -210,7 +210,7 @@ export class OrderedConsumer implements Consumer {
   readonly freshMs = 60_000;
   readonly isShared = false;
   readonly unacknowledgedMax = Number.POSITIVE_INFINITY;
-  readonly witness: Witness;
+  readonly reuse: SequenceReuse;
   readonly #stream: JetStream;
   readonly #subject: string;
   #position: Position;
@@ -221,7 +221,7 @@ export class OrderedConsumer implements Consumer {
   #closed: Promise<void> | undefined;
 
   constructor(stream: JetStream, subject: string, from: Position) {
-    this.witness = new Witness(stream);
+    this.reuse = new SequenceReuse(stream);
     this.#stream = stream;
     this.#subject = subject;
     this.#position = from;
@@ -233,12 +233,12 @@ export class OrderedConsumer implements Consumer {
 
   async open(): Promise<ConsumerInfo> {
     await this.#discard();
-    if (await this.witness.provesLoss()) {
+    if (await this.reuse.provesLoss()) {
       // The stream has lost its end. It is unknown which messages replaced it, so everything is read again.
-      this.witness.forget();
+      this.reuse.forget();
       this.#position = 0;
     }
-    const position = this.witness.isSet
+    const position = this.reuse.hasReceived
       ? this.#position
       : await withinStream(this.#stream, this.#subject, this.#position);
     const info = await this.#stream.create(ephemeralAfter(position, this.#subject));
@@ -255,7 +255,7 @@ export class OrderedConsumer implements Consumer {
     if (place.delivery !== this.#delivered + 1) return false;
     this.#delivered = place.delivery;
     this.#position = place.sequence;
-    this.witness.note(place);
+    this.reuse.note(place);
     return true;
   }
 

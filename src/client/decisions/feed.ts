@@ -2,8 +2,8 @@ import { attempt } from '../../timing/timers.ts';
 import type { Message } from '../connection.ts';
 import { ACK_WAIT_MS, type Consumer, nakAfter, placeOf } from './consumers.ts';
 import { Fetcher } from './fetcher.ts';
-import { Hand } from './hand.ts';
 import type { JetStream } from './jetstream.ts';
+import { Unacknowledged } from './unacknowledged.ts';
 
 /** The interval between signs of life for fetched messages. */
 const HOLD_MS = ACK_WAIT_MS / 3;
@@ -18,7 +18,7 @@ export class Feed {
   readonly caughtUp: Promise<void>;
   readonly #stream: JetStream;
   readonly #consumer: Consumer;
-  readonly #hand: Hand;
+  readonly #unacknowledged: Unacknowledged;
   readonly #fetcher: Fetcher;
   readonly #passed = new WeakSet<Message>();
   #drained: Promise<void> | undefined;
@@ -36,11 +36,11 @@ export class Feed {
   constructor(stream: JetStream, consumer: Consumer) {
     this.#stream = stream;
     this.#consumer = consumer;
-    this.#hand = new Hand(consumer);
+    this.#unacknowledged = new Unacknowledged(consumer);
     this.#fetcher = new Fetcher({
       stream,
       consumer,
-      hand: this.#hand,
+      unacknowledged: this.#unacknowledged,
       onMessage: () => this.#wakeLoop(),
       onEmpty: () => this.#sayCaughtUp(),
     });
@@ -67,7 +67,7 @@ export class Feed {
     if (this.#isTaking) this.#begin();
     try {
       while (this.#isTaking) {
-        const message = this.#hand.give();
+        const message = this.#unacknowledged.give();
         if (message === undefined) {
           await this.#more();
           continue;
@@ -79,7 +79,7 @@ export class Feed {
     } finally {
       this.#isLooping = false;
       // Only manual acknowledgements can follow the loop.
-      if (this.#drained === undefined || (ack === 'auto' && this.#hand.isBusy)) this.end();
+      if (this.#drained === undefined || (ack === 'auto' && this.#unacknowledged.isBusy)) this.end();
       if (this.#end !== undefined) await this.#release();
     }
   }
@@ -90,14 +90,14 @@ export class Feed {
   }
 
   ack(message: Message): void {
-    this.#hand.settle(message, '+ACK');
+    this.#unacknowledged.settle(message, '+ACK');
     this.#wakeDrain();
     if (placeOf(message).pending === 0) this.#sayCaughtUp();
   }
 
   /** Has a message delivered again after a delay, unless it was given back already. */
   nak(message: Message, delayMs: number): void {
-    if (this.#hand.isOpen(message)) this.#hand.settle(message, nakAfter(delayMs));
+    if (this.#unacknowledged.isOpen(message)) this.#unacknowledged.settle(message, nakAfter(delayMs));
     this.#wakeDrain();
   }
 
@@ -140,14 +140,14 @@ export class Feed {
       // The loop may be busy with a message for any time. It gets the error when it asks for the next one.
       onClosed: (error) => this.end({ error }),
     });
-    const hold = () => this.#hand.hold();
+    const hold = () => this.#unacknowledged.hold();
     // If that fails, JetStream delivers the messages again.
     this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
     if (this.#consumer.isShared) this.#sharing = setInterval(() => this.#share().catch(() => undefined), SHARE_MS);
   }
 
   #pass(message: Message): void {
-    if (this.#hasFailed || !this.#hand.isOpen(message)) return;
+    if (this.#hasFailed || !this.#unacknowledged.isOpen(message)) return;
     this.#passed.add(message);
     this.ack(message);
   }
@@ -163,9 +163,9 @@ export class Feed {
   async #fetch(): Promise<void> {
     this.#isFetching = true;
     try {
-      if (this.#hand.isBusy && this.#hand.stillMs >= STUCK_MS) await this.#consumer.warnIfFull();
+      if (this.#unacknowledged.isBusy && this.#unacknowledged.stillMs >= STUCK_MS) await this.#consumer.warnIfFull();
       await this.#fetcher.fetch();
-      if (this.#end !== undefined) this.#hand.giveBackWaiting();
+      if (this.#end !== undefined) this.#unacknowledged.giveBackWaiting();
     } catch (error) {
       this.end({ error });
     } finally {
@@ -180,16 +180,16 @@ export class Feed {
    */
   async #share(): Promise<void> {
     // An open pull of this loop would count as an idle loop, and would get the messages again.
-    const isSlow = () => this.#isTaking && !this.#isFetching && this.#hand.waitedMs >= SHARE_MS;
-    if (isSlow() && (await this.#consumer.hasWaitingPull()) && isSlow()) this.#hand.giveBackWaiting();
+    const isSlow = () => this.#isTaking && !this.#isFetching && this.#unacknowledged.waitedMs >= SHARE_MS;
+    if (isSlow() && (await this.#consumer.hasWaitingPull()) && isSlow()) this.#unacknowledged.giveBackWaiting();
   }
 
   async #drain(): Promise<void> {
     this.#fetcher.stop();
     this.#wakeLoop();
     await (this.#fetcher.cancelIdlePull() ?? this.#fetcher.pulled);
-    this.#hand.giveBackWaiting();
-    while (this.#end === undefined && this.#hand.isBusy)
+    this.#unacknowledged.giveBackWaiting();
+    while (this.#end === undefined && this.#unacknowledged.isBusy)
       await new Promise<void>((resolve) => (this.#wakeDrain = resolve));
     // The caller may close the connection next.
     if (!this.#hasFailed) await this.#stream.flush();
@@ -204,7 +204,7 @@ export class Feed {
       this.#unfollow();
       const cancelled = this.#fetcher.cancelIdlePull();
       if (cancelled !== undefined) await cancelled;
-      this.#hand.giveBackAll();
+      this.#unacknowledged.giveBackAll();
       await this.#consumer.close();
     };
     this.#released ??= release();

@@ -1,23 +1,23 @@
 import { SteleError } from '../../contract/errors.ts';
 import type { Message } from '../connection.ts';
 import { type Consumer, placeOf } from './consumers.ts';
-import type { Hand } from './hand.ts';
 import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';
 import { PullSize } from './pull-size.ts';
+import type { Unacknowledged } from './unacknowledged.ts';
 
 const PAUSE_MS = 500;
 
 interface FetcherParts {
   readonly stream: JetStream;
   readonly consumer: Consumer;
-  readonly hand: Hand;
-  /** Called for each message that is added to the hand. */
+  readonly unacknowledged: Unacknowledged;
+  /** Called for each message that is fetched. */
   readonly onMessage: () => void;
   /** Called when the stream has no message for the consumer. */
   readonly onEmpty: () => void;
 }
 
-/** Pulls the messages of a consumer into a hand, and survives the loss of the connection or the consumer. */
+/** Pulls the messages of a consumer, and survives the loss of the connection or the consumer. */
 export class Fetcher {
   readonly #parts: FetcherParts;
   readonly #size: PullSize;
@@ -73,7 +73,7 @@ export class Fetcher {
    */
   async fetch(): Promise<void> {
     const { consumer } = this.#parts;
-    const isDue = (await consumer.witness.provesDoubtedLoss()) || performance.now() >= this.#dueMs;
+    const isDue = (await consumer.reuse.provesDoubtedLoss()) || performance.now() >= this.#dueMs;
     if (isDue) await this.#openDespite(isRetryable);
     if (this.#isStopped) return;
     const taken = this.#taken;
@@ -113,9 +113,9 @@ export class Fetcher {
     return end;
   }
 
-  /** Whether JetStream sends no new message before one of the hand is acknowledged. */
+  /** Whether JetStream sends no new message before one of the fetched ones is acknowledged. */
   get #isFull(): boolean {
-    return this.#parts.hand.size >= this.#parts.consumer.unacknowledgedMax;
+    return this.#parts.unacknowledged.size >= this.#parts.consumer.unacknowledgedMax;
   }
 
   #noteEmpty(): void {
@@ -125,12 +125,12 @@ export class Fetcher {
   }
 
   readonly #take = (message: Message): boolean => {
-    const { consumer, hand, onMessage } = this.#parts;
+    const { consumer, unacknowledged, onMessage } = this.#parts;
     this.#taken += 1;
     this.#size.noteMessage();
     if (!consumer.takes(message)) return false;
     this.#isEmpty = placeOf(message).pending === 0;
-    hand.add(message);
+    unacknowledged.add(message);
     onMessage();
     if (this.#isStopped && this.#isFull) this.#cancelling.abort();
     return true;
@@ -140,13 +140,13 @@ export class Fetcher {
    * Opens the consumer, however long that takes.
    * @throws SteleError if waiting does not help.
    */
-  async #openDespite(isPassing: (error: unknown) => boolean): Promise<void> {
+  async #openDespite(isTransient: (error: unknown) => boolean): Promise<void> {
     while (!this.#isStopped) {
       try {
         await this.open();
         return;
       } catch (error) {
-        if (!isPassing(error)) throw error;
+        if (!isTransient(error)) throw error;
       }
       await pause();
     }

@@ -153,7 +153,7 @@ function takesRoom({ isDecided }: Candidate): boolean {
   return !isDecided;
 }
 
-/** Returns the first candidates, as many as fit into some room in the window. */
+/** Returns the first candidates, with up to `room` undecided ones among them. */
 function within(room: number, candidates: readonly Candidate[]): readonly Candidate[] {
   const firstLeftOut = candidates.filter(takesRoom)[room];
   return firstLeftOut === undefined ? candidates : candidates.slice(0, candidates.indexOf(firstLeftOut));

@@ -2,7 +2,7 @@ import type { Message } from '../connection.ts';
 import { type Acknowledgement, type Consumer, placeOf } from './consumers.ts';
 
 /** The messages that one loop has fetched, and that JetStream expects it to acknowledge. */
-export class Hand {
+export class Unacknowledged {
   readonly #consumer: Pick<Consumer, 'acknowledge'>;
   /** The messages that the loop has not got yet. */
   readonly #waiting: Message[] = [];

@@ -2,24 +2,24 @@ import type { JetStream, Stored } from './jetstream.ts';
 
 /*
  * After a power failure, a stream can lose its end and give the same sequences to other decisions. A consumer that is past
- * those sequences would skip them. The last message that a reader has received is its witness.
+ * those sequences would skip them. So a reader remembers the last message that it has received.
  *
- * A missing witness proves nothing, because retired decisions are removed too. The only proof of a loss is a message that
- * was stored after the witness, at or before its sequence. Such a message is also the only thing that could be skipped.
+ * If that message is missing, this proves nothing, because retired decisions are removed too. The only proof of a loss is
+ * a message that was stored later, at or before its sequence. Such a message is also the only thing that could be skipped.
  */
 
 type Verdict = 'lost' | 'sound' | 'open';
 
 interface Trial extends Stored {
-  /** Every message before this sequence is known to be older than the witness. */
+  /** Every message before this sequence is known to be older than the received one. */
   from: number;
 }
 
 /** Notices that a stream has reused the sequences that a reader has passed. */
-export class Witness {
+export class SequenceReuse {
   readonly #stream: Pick<JetStream, 'nextFrom'>;
   #last: Trial | undefined;
-  /** A witness that is gone, with no message after it yet. Its sequence may still be reused. */
+  /** A received message that is gone, with no message after it yet. Its sequence may still be reused. */
   #doubted: Trial | undefined;
 
   constructor(stream: Pick<JetStream, 'nextFrom'>) {
@@ -27,7 +27,7 @@ export class Witness {
   }
 
   /** Whether the reader has received a message since the last loss. */
-  get isSet(): boolean {
+  get hasReceived(): boolean {
     return this.#last !== undefined;
   }
 
