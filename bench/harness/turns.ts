@@ -49,6 +49,8 @@ export interface Plan {
   readonly warmupSeconds: number;
   /** How long each system gets a load before its first turn under that load; not at all unless given. */
   readonly warmSeconds?: number;
+  /** Whether that load is only for systems that compile their code while they run. */
+  readonly warmsOnlyCold?: boolean;
   readonly batch?: number;
 }
 
@@ -60,6 +62,12 @@ export async function takeTurns(plan: Plan): Promise<Cell[]> {
   const cells: Cell[] = [];
   for (const inFlight of plan.inFlight) cells.push(...(await takeRounds(plan, inFlight)));
   return cells;
+}
+
+/** Returns the order of the turns in a round. */
+export function inOrderOf<T>(round: number, all: readonly T[]): T[] {
+  const first = round % all.length;
+  return [...all.slice(first), ...all.slice(0, first)];
 }
 
 async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
@@ -79,8 +87,7 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
   };
   for (const contender of contenders) await attempt(contender, () => warm(plan, contender, inFlight));
   for (let round = 0; round < plan.rounds; round += 1) {
-    const first = round % contenders.length;
-    for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
+    for (const contender of inOrderOf(round, contenders)) {
       await attempt(contender, async () => {
         const turn = await takeTurn(plan, contender, inFlight);
         turns.get(contender.id)?.push(turn);
@@ -107,7 +114,7 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
 /** Sends the load that is about to be measured. Code that V8 has compiled under another load may not fit this one. */
 async function warm(plan: Plan, contender: Contender, inFlight: number): Promise<void> {
   const { site, operation, warmSeconds = 0 } = plan;
-  if (warmSeconds === 0) return;
+  if (warmSeconds === 0 || (plan.warmsOnlyCold && !contender.startsCold)) return;
   const isFirst = operation === 'create' && inFlight === Math.min(...plan.inFlight);
   const seconds = isFirst && contender.startsCold ? warmSeconds * COLD_FACTOR : warmSeconds;
   site.tell(`warming up, ${operation}, ${inFlight} in flight: ${contender.label}`);

@@ -19,7 +19,7 @@ export const ROUND_TRIPS_MS = [0.5, 2.5, 30];
 export const PARTS = [...REQUEST_PARTS, 'calls'] as const;
 export type Options = CommonOptions &
   Omit<Where, 'speaksEtcd'> &
-  SystemOptions<string> & { readonly roundTrip?: readonly number[] };
+  SystemOptions<string> & { readonly roundTrip?: readonly number[]; readonly rates?: readonly number[] };
 
 /** The systems as the light client asks them, and as a service calls them. */
 interface Plans {

@@ -1,9 +1,10 @@
 import { Command, Option } from 'commander';
-import { commonOptions, positiveNumbers, systemOptions } from '../harness/options.ts';
+import { commonOptions, positiveNumbers, systemOptions, wholeNumbers } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
 import { SYSTEMS } from '../service/contenders.ts';
 import { isApart, runApart } from './apart.ts';
 import { compareOverNetwork, FULL, type Options, PARTS, ROUND_TRIPS_MS } from './compare.ts';
+import { RATES } from './regions/arrivals.ts';
 import { compareRegions, REGION_PARTS, REGIONS_MS } from './regions/compare.ts';
 import { IN_FLIGHT } from './regions/load.ts';
 
@@ -15,7 +16,8 @@ round. Where one answer is wrong or missing there is no figure, and exit code 1.
 
 With --regions, each of the three hosts is a region with a client of its own. Gateways join the NATS servers of stele, and
 JetStream has one stretched cluster. It measures lone requests in round trips, ${IN_FLIGHT} writes in flight in each region, and the
-pauses of stele's writes when a link or a region is lost.
+pauses of stele's writes when a link or a region is lost. In the part "arrivals", a service in each region writes through each
+system's library at random times, without waiting for earlier answers.
 
 Parts: ${PARTS.join(', ')}; with --regions: ${REGION_PARTS.join(', ')}.
 
@@ -25,6 +27,7 @@ Examples:
   npm run build && npm run bench -- network
   npm run bench -- network --quick --only stele,etcd --round-trip 2.5
   npm run bench -- network --regions --parts lone,pauses
+  npm run bench -- network --regions --parts arrivals --only stele,jetstream-durable --seconds 4 --warm 3
   npm run bench -- network --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 bench/peers/README.md says how it is measured, and how to get the servers.
@@ -42,6 +45,7 @@ const program = new Command('npm run bench -- network')
   .addOption(
     new Option('--regions', 'put a client beside each server, and join NATS by gateways').conflicts('inFlight'),
   )
+  .option('--rates <list>', `arrivals: writes per second in each region (default: ${RATES})`, wholeNumbers(1))
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
 for (const option of [
@@ -55,5 +59,6 @@ const parts: readonly string[] = options.regions ? REGION_PARTS : PARTS;
 if (program.getOptionValueSource('parts') !== 'default' && !options.parts.every((part) => parts.includes(part)))
   program.error(`error: ${options.regions ? 'with' : 'without'} --regions, the parts are ${parts.join(', ')}.`);
 if (options.regions && (options.roundTrip?.length ?? 1) > 1) program.error('error: --regions takes one round trip.');
+if (options.rates && !options.regions) program.error('error: --rates needs --regions.');
 const compare = options.regions ? compareRegions : compareOverNetwork;
 process.exitCode = isApart() ? await onSite(options.work, (site) => compare(site, options)) : await runApart();

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { offer } from '../../bench/arrivals.ts';
 import { measure } from '../../bench/load.ts';
+import { onVirtualTime } from '../simulation/latency/calm-cluster.ts';
+import { sleep } from '../simulation/service/clients/sleep.ts';
 
 const nothing = async () => undefined;
 
@@ -27,4 +30,17 @@ test('one wrong answer leaves no figure, and the error says how many there were'
   const operation = (n: number) => (n % 10 === 3 ? Promise.reject(new Error(`wrong ${n}`)) : nothing());
   const measured = measure({ inFlight: 100, warmupMs: 0, durationMs: 0, count: 100 }, operation);
   await expect(measured).rejects.toThrow('10 of 100 operations failed (Error: 10), the first: Error: wrong 3');
+});
+
+test('arrivals keep their rate however slow the answers are, and the warm-up does not count', async () => {
+  const arrivals = { perSecond: 100, warmupMs: 10_000, durationMs: 10_000 };
+  const latenciesMs = await onVirtualTime(() => offer(arrivals, () => sleep(5_000)));
+  expect(Math.abs(latenciesMs.length - 1_000)).toBeLessThan(100);
+  expect(latenciesMs.filter((ms) => Math.abs(ms - 5_000) > 1)).toEqual([]);
+});
+
+test('a wrong answer to an arrival leaves no figure', async () => {
+  const operation = (n: number) => (n === 3 ? Promise.reject(new Error('wrong')) : nothing());
+  const offered = onVirtualTime(() => offer({ perSecond: 100, warmupMs: 0, durationMs: 1_000 }, operation));
+  await expect(offered).rejects.toThrow('the first: Error: wrong');
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { forbidden } from '../../bench/network/apart.ts';
-import { goalRows } from '../../bench/network/regions/goals.ts';
+import { arrivalGoalRows, goalRows } from '../../bench/network/regions/goals.ts';
 import { pauseOf } from '../../bench/network/regions/pauses.ts';
 import type { RegionsReport } from '../../bench/network/regions/report.ts';
 import { need } from '../support/programs.ts';
@@ -54,8 +54,20 @@ test('writes a second are compared with the better peer, and only if both were m
   expect(goalOf('writes a second', { rates: rates.slice(0, 2) })).toEqual(['not measured', '']);
 });
 
+test('latency under arrivals is compared with JetStream at the same rate', () => {
+  const rows = arrivalGoalRows([
+    { contender: 'stele', perSecond: 50, rounds: [{ p50Ms: 66, p99Ms: 120 }] },
+    { contender: 'jetstream-durable', perSecond: 10, rounds: [{ p50Ms: 1, p99Ms: 1 }] },
+    { contender: 'jetstream-durable', perSecond: 50, rounds: [{ p50Ms: 120, p99Ms: 150 }] },
+  ]);
+  expect(rows.map((row) => row.slice(2).join(' '))).toEqual(['0.55 × reached', '0.80 × not reached']);
+});
+
 test('a part of the other layout is refused', async () => {
-  const refusal = { code: 2, stderr: expect.stringContaining('with --regions, the parts are load, lone, pauses') };
+  const refusal = {
+    code: 2,
+    stderr: expect.stringContaining('with --regions, the parts are load, arrivals, lone, pauses'),
+  };
   await expect(bench('--regions', '--parts', 'reads')).rejects.toMatchObject(refusal);
 });
 

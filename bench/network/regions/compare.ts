@@ -6,13 +6,14 @@ import { json, save } from '../../harness/save.ts';
 import type { Site } from '../../harness/site.ts';
 import { FULL, type Options } from '../compare.ts';
 import { layNetwork } from '../network.ts';
+import { measureArrivals, RATES } from './arrivals.ts';
 import type { Stage } from './clients.ts';
 import { measureLoad } from './load.ts';
 import { measureLone } from './lone.ts';
 import { homeInCharge, measurePauses } from './pauses.ts';
 import { type RegionsReport, regionsMarkdown } from './report.ts';
 
-export const REGION_PARTS = ['load', 'lone', 'pauses'] as const;
+export const REGION_PARTS = ['load', 'arrivals', 'lone', 'pauses'] as const;
 /** The usual round trip between two regions. */
 export const REGIONS_MS = 60;
 /** A fault outlasts the 9 s after which NATS gives up a silent gateway, since that may cause a second pause. */
@@ -22,7 +23,7 @@ const QUICK_SIZES = { loneCount: 5, faultSeconds: 4 };
 /** Starts the systems in three regions, and measures them with a client in each. */
 export async function compareRegions(local: Site, options: Options): Promise<void> {
   const startedAt = new Date().toISOString();
-  const { only, parts, quick, out, roundTrip: [roundTripMs = REGIONS_MS] = [] } = options;
+  const { only, parts, quick, out, rates = RATES, roundTrip: [roundTripMs = REGIONS_MS] = [] } = options;
   const extent = extentOf(options, FULL);
   const sizes = quick ? QUICK_SIZES : SIZES;
   const { client, speaksEtcd } = await buildClient(local.tell, only.includes('etcd'));
@@ -39,6 +40,7 @@ export async function compareRegions(local: Site, options: Options): Promise<voi
     ...{ startedAt, machine: machineWords(), measuredMs, extent, ...sizes, missing },
     contenders: contenders.map(({ id, label, note }) => ({ id, label, note })),
     rates: parts.includes('load') ? await measureLoad(stage, extent) : [],
+    arrivals: parts.includes('arrivals') ? await measureArrivals(stage, { ...options, ...extent, rates }) : [],
     latencies: parts.includes('lone') ? await measureLone(stage, options, sizes.loneCount) : [],
     pauses: parts.includes('pauses') ? await measurePauses(stage, network, sizes.faultSeconds) : [],
     failures: stage.failures,

@@ -1,6 +1,7 @@
 import { median } from '../../harness/median.ts';
 import { verdict } from '../../harness/report/goals.ts';
 import { figure, times } from '../../harness/report/markdown.ts';
+import type { Arrived } from './arrivals.ts';
 import type { Rates } from './load.ts';
 import { KINDS, type Kind } from './lone.ts';
 import type { Pause } from './pauses.ts';
@@ -12,6 +13,8 @@ const PEERS = ['jetstream-durable', 'etcd'];
 /** The most round trips in any region. */
 const ROUND_TRIPS: Record<Kind, number> = { create: 1.3, lose: 0.2, read: 0.2, idempotent: 2.6 };
 const MEAN_WRITE = 0.75;
+/** The highest latency under random arrivals, as a share of JetStream's. */
+const ARRIVALS = { p50: 0.6, p99: 0.75 };
 const RATE = 1.3;
 const PAUSE_MS = 3_000;
 
@@ -38,6 +41,23 @@ export function goalRows(results: Results): string[][] {
   const rate = Math.min(...PEERS.map((peer) => rateRatio(rates, peer)));
   const rateRow = ['writes a second ÷ the better peer', `≥ ${RATE} ×`, times(rate), verdict(rate, rate >= RATE)];
   return [...trips, ...means, rateRow, pauseRow(results)];
+}
+
+/** Shows the goals under random arrivals. A ratio is the median of those within each round. */
+export function arrivalGoalRows(arrivals: readonly Arrived[]): string[][] {
+  const own = arrivals.filter(({ contender }) => contender === 'stele');
+  return own.flatMap(({ perSecond, rounds }) =>
+    (['p50', 'p99'] as const).map((p) => {
+      const peer = roundsAt(arrivals, 'jetstream-durable', perSecond);
+      const ratio = median(rounds.map((round, at) => round[`${p}Ms`] / (peer[at]?.[`${p}Ms`] ?? Number.NaN)));
+      const what = `${p} at ${perSecond} writes a second ÷ JetStream`;
+      return [what, `≤ ${ARRIVALS[p]} ×`, times(ratio), verdict(ratio, ratio <= ARRIVALS[p])];
+    }),
+  );
+}
+
+export function roundsAt(arrivals: readonly Arrived[], id: string, rate: number): Arrived['rounds'] {
+  return arrivals.find(({ contender, perSecond }) => contender === id && perSecond === rate)?.rounds ?? [];
 }
 
 function pauseRow({ pauses }: Results): string[] {

@@ -1,7 +1,7 @@
 import type { Extent } from '../../harness/options.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
-import { COLD_FACTOR } from '../../harness/turns.ts';
+import { COLD_FACTOR, inOrderOf } from '../../harness/turns.ts';
 import { attempt, driveIn, everywhere, type Stage, type Work } from './clients.ts';
 
 /** The writes in flight in each region. */
@@ -34,8 +34,7 @@ export async function measureLoad(stage: Stage, { rounds, seconds, warmupSeconds
   }
   const turn = { warmup: `${warmupSeconds}s`, duration: `${seconds}s` };
   for (let round = 0; round < rounds; round += 1) {
-    const first = round % contenders.length;
-    for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
+    for (const contender of inOrderOf(round, contenders)) {
       const rates = await write(`round ${round + 1}/${rounds}`, contender, turn);
       taken.get(contender)?.push(rates);
     }

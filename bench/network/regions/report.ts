@@ -3,8 +3,9 @@ import type { Extent } from '../../harness/options.ts';
 import { GOAL_HEAD } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { Row } from '../../harness/report/peers-report.ts';
+import type { Arrived } from './arrivals.ts';
 import { REGIONS } from './clients.ts';
-import { goalRows, mean, pauseWords, rateRatio, sum } from './goals.ts';
+import { arrivalGoalRows, goalRows, mean, pauseWords, rateRatio, roundsAt, sum } from './goals.ts';
 import { IN_FLIGHT, type Rates } from './load.ts';
 import { AGE_MS, KINDS, type Latencies } from './lone.ts';
 import type { Pauses } from './pauses.ts';
@@ -21,6 +22,7 @@ export interface RegionsReport {
   readonly missing: readonly string[];
   readonly latencies: readonly Latencies[];
   readonly rates: readonly Rates[];
+  readonly arrivals: readonly Arrived[];
   readonly pauses: readonly Pauses[];
   readonly failures: readonly string[];
 }
@@ -40,10 +42,11 @@ export function regionsMarkdown(report: RegionsReport): string {
     ...missing.map((sentence) => `- ${sentence}`),
     '',
     ...loneSection(report),
+    ...arrivalSection(report),
     ...loadSection(report),
     ...pauseSection(report),
     ...(failures.length === 0 ? [] : ['## Failed', '', ...failures.map((sentence) => `- ${sentence}`), '']),
-    ...section('What it should reach', [], GOAL_HEAD, goalRows(report)),
+    ...section('What it should reach', [], GOAL_HEAD, [...arrivalGoalRows(report.arrivals), ...goalRows(report)]),
   ].join('\n');
 }
 
@@ -56,6 +59,20 @@ function loneSection(report: RegionsReport): string[] {
   ]);
   const method = `Each region has one request in flight. A figure is the p50 of ${loneCount} requests; of those in some seconds for \`runIdempotent\`. A register that is read or lost was written in another region at least ${AGE_MS} ms before, and is asked for once.`;
   return section('One request, in round trips', [method], [...HEAD, 'mean'], rows);
+}
+
+function arrivalSection({ arrivals, contenders, measuredMs, extent }: RegionsReport): string[] {
+  const rows = Array.from(new Set(arrivals.map(({ perSecond }) => perSecond)), (rate) => [
+    String(rate),
+    ...contenders.map(({ id }) => {
+      const rounds = roundsAt(arrivals, id, rate);
+      const trips = (name: 'p50Ms' | 'p99Ms') => figure(median(rounds.map((round) => round[name])) / measuredMs);
+      return rounds.length === 0 ? 'failed' : `${trips('p50Ms')}; ${trips('p99Ms')}`;
+    }),
+  ]);
+  const method = `A service in each region calls each system's library. A figure is that of the slowest region, and the median of ${extent.rounds} rounds.`;
+  const head = ['writes a second in each region', ...contenders.map(({ label }) => label)];
+  return section('Writes that arrive at random times, in round trips: p50; p99', [method], head, rows);
 }
 
 function loadSection(report: RegionsReport): string[] {

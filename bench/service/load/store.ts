@@ -9,7 +9,9 @@ export interface Store {
   close(): unknown;
 }
 
-export type Connect = (options: Options) => Promise<Store>;
+export type Connect = (
+  options: Pick<Options, 'servers' | 'library' | 'bucket' | 'operation' | 'isWarm'>,
+) => Promise<Store>;
 
 /** How long a call may take. It is the same for all: a call that takes long is slow, and not wrong. */
 export const PATIENCE_MS = 60_000;
