@@ -13,9 +13,9 @@ export function machineWords(): string {
 }
 
 /** Asks a program for its version; undefined when it cannot be run. */
-export async function versionOf(binary: string): Promise<string | undefined> {
+export async function versionOf(binary: string, ...args: string[]): Promise<string | undefined> {
   try {
-    const { stdout, stderr } = await run(binary, ['--version']);
+    const { stdout, stderr } = await run(binary, [...args, '--version']);
     return /\d+\.\d+\.\d+/.exec(stdout + stderr)?.[0];
   } catch {
     return undefined;

@@ -68,7 +68,7 @@ export function commonOptions(results: string, full: Partial<Extent> = {}): Opti
       `how long each turn is measured, after ${warmupSeconds} s that do not count (default: ${seconds})`,
     ).argParser(number),
     new Option('--rounds <n>', 'how often each system has its turn (default: 3)').argParser(one),
-    new Option('--quick', 'a short run that shows that all works, and no more: 1 round of 0.8 s').default(false),
+    new Option('--quick', 'one short round, which shows only that all works').default(false),
     new Option('--nats-server <path>', 'which nats-server to start, for stele and for JetStream')
       .argParser(programPath)
       .env('STELE_BENCH_NATS_SERVER')
@@ -94,8 +94,15 @@ export function systemOptions(systems: readonly string[], parts: readonly string
     ).argParser(number),
     new Option('--only <systems>', `some of ${systems.join(', ')}`).argParser(words(systems)).default(systems, 'all'),
     new Option('--before <main.js>', 'an earlier build of stele, to measure in the same turns').argParser(programPath),
-    new Option('--etcd <path>', 'which etcd to start').argParser(programPath).env('STELE_BENCH_ETCD').default('etcd'),
+    etcdOption(),
   ];
+}
+
+export function etcdOption(): Option {
+  return new Option('--etcd <path>', 'which etcd to start')
+    .argParser(programPath)
+    .env('STELE_BENCH_ETCD')
+    .default('etcd');
 }
 
 /** Parses the path of a program, or its bare name. The servers start in another directory, where a relative path leads elsewhere. */

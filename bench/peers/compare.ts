@@ -56,7 +56,7 @@ export async function comparePeers(site: Site, { client, speaksEtcd }: BuiltClie
 }
 
 /** Measures the first writes that each system gets, one at a time. */
-function measureCold(plan: Omit<Plan, 'operation'>): Promise<Cell[]> {
+export function measureCold(plan: Omit<Plan, 'operation'>): Promise<Cell[]> {
   const contenders = plan.contenders.map((one) => ({ ...one, load: { ...one.load, count: COLD_WRITES } }));
   return takeTurns({ ...plan, contenders, operation: 'create', inFlight: [1], rounds: 1 });
 }

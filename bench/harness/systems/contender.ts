@@ -7,6 +7,12 @@ export interface Keys {
   readonly keys: number;
 }
 
+/** A process that holds a copy of the data. */
+export interface Replica {
+  readonly dataDir: string;
+  readonly server: () => Server;
+}
+
 /** A running system that can be measured. */
 export interface Contender {
   /** Its name for `--only` and in the JSON. */
@@ -17,6 +23,10 @@ export interface Contender {
   readonly note: string;
   /** Its processes, with those that serve it alone. */
   readonly servers: readonly Server[];
+  /** Its replicas, in the order of `load.servers`. */
+  readonly replicas?: readonly Replica[];
+  /** Finds the place of the replica that leads the writes; -1 if none does. */
+  readonly leader?: () => Promise<number>;
   /** The options of the load client for this system. */
   readonly load: Pick<Load, 'system' | 'servers'> & Partial<Load>;
   /** Whether its servers compile their code while they run, as Node does. */

@@ -15,10 +15,11 @@ export async function startEtcd(site: Site, binary: string, version: string): Pr
   const clients = places.map(({ address }) => address);
   const peers = (await findPlaces(site, MEMBERS)).map(({ address }) => `http://${address}`);
   const cluster = peers.map((peer, index) => `e${index + 1}=${peer}`).join();
+  const dataDirOf = (index: number) => join(site.directory, 'etcd', `e${index + 1}`);
   const servers: Server[] = [];
   for (const [index, { host, address: client }] of places.entries()) {
     const name = `e${index + 1}`;
-    const directory = join(site.directory, 'etcd', name);
+    const directory = dataDirOf(index);
     // etcd 3.5 refuses a directory that other users can read.
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const peer = peers[index] ?? '';
@@ -42,6 +43,11 @@ export async function startEtcd(site: Site, binary: string, version: string): Pr
     label: `etcd ${version}`,
     note: 'durable when it answers; reads are linearizable',
     servers,
+    replicas: servers.map((server, index) => ({ dataDir: dataDirOf(index), server: () => server })),
+    leader: async () => {
+      const pages = await Promise.all(clients.map(async (client) => (await fetch(`http://${client}/metrics`)).text()));
+      return pages.findIndex((page) => /^etcd_server_is_leader 1$/m.test(page));
+    },
     load: { system: 'etcd', servers: clients },
   };
 }

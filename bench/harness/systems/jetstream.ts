@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { StorageType } from 'nats';
 import { type Site, until } from '../site.ts';
 import type { Contender } from './contender.ts';
@@ -35,6 +36,11 @@ export async function startJetStream(site: Site, options: JetStreamOptions): Pro
       ? '`sync_interval: always`: durable when it answers; a get may be stale'
       : 'synced every two minutes: not durable when it answers; a get may be stale',
     servers,
+    replicas: servers.map((server, at) => ({ dataDir: join(site.directory, id, `s${at + 1}`), server: () => server })),
+    leader: async () => {
+      const now = await (await connection.jetstreamManager()).streams.info(config.name);
+      return servers.findIndex((_, at) => now.cluster?.leader === `${id}-s${at + 1}`);
+    },
     load: { system: 'jetstream', servers: addresses, bucket: BUCKET },
   };
 }

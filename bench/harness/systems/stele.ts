@@ -7,9 +7,9 @@ import type { NatsConnection } from 'nats';
 import { gatherStatus } from '../../../src/admin/cluster/gather.ts';
 import { DEFAULT_PREFIX } from '../../../src/contract/subjects.ts';
 import { hostOf } from '../hosts.ts';
-import { endedOf, type Server, startServer } from '../servers.ts';
+import { endedOf, startServer } from '../servers.ts';
 import { type Site, until } from '../site.ts';
-import type { Contender } from './contender.ts';
+import type { Contender, Replica } from './contender.ts';
 import { type NatsCluster, startNatsCluster } from './nats-cluster.ts';
 
 const run = promisify(execFile);
@@ -54,10 +54,8 @@ export interface Stele extends Contender {
   readonly serving: (ids?: readonly string[]) => Promise<void>;
 }
 
-export interface Member {
+export interface Member extends Replica {
   readonly id: string;
-  readonly dataDir: string;
-  readonly server: () => Server;
   /** Starts a member again that was killed. */
   readonly start: () => void;
 }
@@ -116,6 +114,11 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     startsCold: true,
     load: { system: 'stele', servers: nats.addresses, ...(knowsFrames(main) ? { frame: true } : {}) },
     members,
+    replicas: members,
+    leader: async () => {
+      const statuses = await gatherStatus(nats.connection, STATUS_TIMEOUT_MS, { prefixes: [prefix] });
+      return ids.indexOf(statuses.find(({ oneRoundTrip, takesWrites }) => oneRoundTrip && takesWrites)?.member ?? '');
+    },
     connection: nats.connection,
     learn: async (id) => {
       await stele('init', '--learner', '--id', id, '--data', dataDirOf(id), ...onNats);

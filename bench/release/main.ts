@@ -1,0 +1,29 @@
+import { Command } from 'commander';
+import { commonOptions, etcdOption, words } from '../harness/options.ts';
+import { onSite } from '../harness/site.ts';
+import { isApart, runApart } from '../network/apart.ts';
+import { FULL, measureRelease, type Options, PARTS } from './measure.ts';
+
+const MORE = `
+Each part is saved when it ends, and the marked tables of README.md and docs/PERFORMANCE.md and their plots are written
+again. A later run keeps the finished parts of the same version of stele, on the same machine and servers. A part that
+fails does not stop the others. With --quick, copies of the pages go below --out, and the checkout stays as it is.
+
+Close all other programs first. bench/peers/README.md says how to get the servers.
+
+Examples:
+  npm run build && npm run bench -- release --nats-server newer/nats-server --etcd newer/etcd
+  npm run bench -- release --parts regions --rounds 5
+
+Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
+
+const program = new Command('npm run bench -- release')
+  .description('Measures this release beside JetStream KV and etcd, and writes the figures into the documentation.')
+  .option('--parts <list>', `measure these again: ${PARTS.join(', ')} (default: the unfinished ones)`, words(PARTS))
+  .addOption(etcdOption())
+  .addHelpText('after', MORE)
+  .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
+for (const option of commonOptions('release', FULL)) if (option.long !== '--in-flight') program.addOption(option);
+
+const options = program.parse().opts<Options>();
+process.exitCode = isApart() ? await onSite(options.work, (site) => measureRelease(site, options)) : await runApart();

@@ -1,0 +1,76 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { drive, LIBRARY_TRIES } from '../../harness/client.ts';
+import { freshPrefix } from '../../harness/prepare.ts';
+import type { Server } from '../../harness/servers.ts';
+import { until } from '../../harness/site.ts';
+import type { Contender } from '../../harness/systems/contender.ts';
+import { pauseOf } from '../../network/regions/pauses.ts';
+import { throughLibrary } from '../../service/contenders.ts';
+import { connectWriter, VALUE } from '../../service/load/libraries.ts';
+import { type Figures, record, SYSTEMS, type System } from '../results.ts';
+import { afresh, type Run, startAll } from './run.ts';
+
+export const FAILOVER_IN_FLIGHT = 256;
+const PROBE_MS = 20;
+/** The time for which a new cluster takes writes before the kill. */
+const CALM_MS = 2_000;
+/** The load goes on for this long after the kill. If the answers have not resumed by then, there is no figure. */
+const AFTER_MS = 4_000;
+
+/** Kills the process that leads the writes, in a new cluster for each sample. */
+export async function measureFailover(run: Run): Promise<Figures> {
+  const figures: Figures = {};
+  for (let round = 0; round < run.extent.rounds; round += 1) {
+    for (const system of SYSTEMS) {
+      record(figures, 'failover.pauseMs', system, [await afresh(run, (own) => pauseMs(own, system))]);
+    }
+    record(figures, 'failover.slowestMs', 'stele', [await afresh(run, slowestMs)]);
+  }
+  return figures;
+}
+
+/** Returns the time from the kill until a write that began after it has succeeded. */
+async function pauseMs(run: Run, system: System): Promise<number> {
+  const { signal, undo } = run.site;
+  const [contender] = await startAll(run, [system]);
+  const { place, server } = await leaderOf(run, contender);
+  const { load } = throughLibrary(contender, run, 1);
+  const store = await connectWriter({ ...load, servers: load.servers.filter((_, other) => other !== place) });
+  undo.add(() => store.close());
+  const write = () => store.create(`probe.${freshPrefix()}`, VALUE);
+  for (const endMs = performance.now() + CALM_MS; performance.now() < endMs; await sleep(PROBE_MS)) await write();
+
+  const killedMs = performance.now();
+  await server.kill();
+  let tookMs: number | undefined;
+  const onWon = () => {
+    tookMs ??= performance.now() - killedMs;
+  };
+  // Writes fail or hang until there is a new leader.
+  const probes = setInterval(() => write().then(onWon, () => undefined), PROBE_MS);
+  undo.add(() => clearInterval(probes));
+  return until(`a write to ${contender.label} after the kill`, signal, async () => tookMs);
+}
+
+/** Returns the slowest write of stele under load, where the client has to repeat those that the home took with it. */
+async function slowestMs(run: Run): Promise<number> {
+  const { client, site } = run;
+  const [stele] = await startAll(run, ['stele']);
+  const { server } = await leaderOf(run, stele);
+  const work = { operation: 'create', prefix: freshPrefix(), inFlight: FAILOVER_IN_FLIGHT, retry: true } as const;
+  const times = { ...LIBRARY_TRIES, warmup: `${CALM_MS / 2}ms`, duration: `${CALM_MS / 2 + AFTER_MS}ms` };
+  const [figure] = await Promise.all([
+    drive(client, { ...stele.load, ...work, ...times, timeline: true }, site.signal),
+    sleep(CALM_MS).then(server.kill),
+  ]);
+  const { ms, hasEnded } = pauseOf(figure);
+  return hasEnded ? ms : Number.NaN;
+}
+
+function leaderOf({ site }: Run, { label, leader, replicas }: Contender): Promise<{ place: number; server: Server }> {
+  return until(`the leader of ${label}`, site.signal, async () => {
+    const place = (await leader?.()) ?? -1;
+    const server = replicas?.[place]?.server();
+    return server && { place, server };
+  });
+}

@@ -1,0 +1,109 @@
+import { median } from '../harness/median.ts';
+import { RATES } from '../network/regions/arrivals.ts';
+import { IN_FLIGHT } from '../network/regions/load.ts';
+import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
+import { NETWORK_MS } from './parts/requests.ts';
+import { COLUMNS, type Figures, hasFailed, SYSTEMS } from './results.ts';
+
+/** The words above the first column, and the words of each row by the name of its figure. */
+type Layout = readonly [head: string, rows: Record<string, string>];
+
+const NETWORK = `${NETWORK_MS} ms round trip`;
+
+const LAYOUTS: Record<string, Layout> = {
+  latency: [
+    'milliseconds; lower is better',
+    {
+      'machine.create.1.p50Ms': 'one machine: a write, p50',
+      'machine.create.1.p99Ms': 'one machine: a write, p99',
+      'cold.create.1.p50Ms': 'one machine: the first 1,000 writes after the start, p50',
+      'machine.read.1.p50Ms': 'one machine: a read, p50',
+      'network.create.1.p50Ms': `${NETWORK}: a write, p50`,
+      'network.create.1.p99Ms': `${NETWORK}: a write, p99`,
+      'network.read.1.p50Ms': `${NETWORK}: a read, p50`,
+    },
+  ],
+  throughput: [
+    'per second; higher is better',
+    {
+      'machine.create.16.perSecond': 'one machine: writes, 16 in flight',
+      'machine.create.64.perSecond': 'one machine: writes, 64 in flight',
+      'machine.create.1024.perSecond': 'one machine: writes, 1,024 in flight',
+      'service.create.1024.perSecond': 'one machine: writes of a Node service, 1,024 in flight',
+      'machine.read.1024.perSecond': 'one machine: reads, 1,024 in flight',
+      'network.create.64.perSecond': `${NETWORK}: writes, 64 in flight`,
+      'network.create.1024.perSecond': `${NETWORK}: writes, 1,024 in flight`,
+      'network.read.1024.perSecond': `${NETWORK}: reads, 1,024 in flight`,
+      'regions.perSecond': `three regions: writes, ${IN_FLIGHT} in flight in each`,
+    },
+  ],
+  regions: [
+    'round trips; lower is better',
+    {
+      ...Object.fromEntries(
+        RATES.flatMap((rate) => ['p50', 'p99'].map((p) => [`regions.${rate}.${p}`, `${rate} writes per second, ${p}`])),
+      ),
+      'regions.create.slowest': 'a lone write',
+      'regions.create.fastest': 'a lone write, from the fastest region',
+      'regions.lose.slowest': 'a lone write that loses',
+      'regions.read.slowest': 'a lone linearizable read of a decided register',
+      'regions.idempotent.slowest': 'a lone [idempotent](IDEMPOTENCY.md) request',
+    },
+  ],
+  failover: [
+    'milliseconds; lower is better',
+    {
+      'failover.pauseMs': 'from the kill until a new write succeeds',
+      'failover.slowestMs': `the slowest write, with ${FAILOVER_IN_FLIGHT} in flight`,
+    },
+  ],
+  size: [
+    '',
+    {
+      'size.keys': 'keys',
+      'size.diskMib': 'disk of one server, MiB',
+      'size.memoryMib': 'peak memory of one server, MiB',
+      'size.restartMs': 'start after `kill -9`, ms',
+      'size.read.64.perSecond': 'reads per second across all keys, 64 in flight',
+    },
+  ],
+  summary: [
+    '',
+    {
+      'regions.50.p50': 'round trips of a write from the slowest of three regions, at 50 per second',
+      'network.create.1.p50Ms': `milliseconds for a write, ${NETWORK}`,
+      'failover.pauseMs': 'milliseconds without writes after the leader is killed',
+      'service.create.1024.perSecond': 'writes per second from a Node service, one machine, 1,024 in flight',
+      'network.create.1024.perSecond': `writes per second, ${NETWORK}, 1,024 in flight`,
+      'network.read.1024.perSecond': `reads per second, ${NETWORK}, 1,024 in flight`,
+    },
+  ],
+};
+
+/** Returns the tables in Markdown, by their names. */
+export function tablesOf(figures: Figures): Record<string, string> {
+  return Object.fromEntries(Object.entries(LAYOUTS).map(([name, layout]) => [name, tableOf(layout, figures)]));
+}
+
+function tableOf([head, rows]: Layout, figures: Figures): string {
+  const cells = (name: string) => SYSTEMS.map((id) => (name in figures ? cellOf(figures[name]?.[id]) : 'not measured'));
+  const lines = [
+    [head, ...Object.values(COLUMNS)],
+    ['---', ...SYSTEMS.map(() => '---:')],
+    ...Object.entries(rows).map(([name, words]) => [words, ...cells(name)]),
+  ];
+  return lines.map((line) => `| ${line.join(' | ')} |`).join('\n');
+}
+
+/** Shows the median of some rounds, and their range. */
+export function cellOf(rounds: readonly number[] | undefined): string {
+  if (rounds === undefined) return '';
+  if (hasFailed(rounds)) return 'failed';
+  const [lowest, highest] = [rounded(Math.min(...rounds)), rounded(Math.max(...rounds))];
+  return lowest === highest ? lowest : `${rounded(median(rounds))} (${lowest}–${highest})`;
+}
+
+function rounded(value: number): string {
+  if (value < 1) return value.toFixed(2);
+  return value.toLocaleString('en', { minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
+}
