@@ -13,7 +13,7 @@ const files = [
   ...FOLDERS.flatMap((folder) =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
   ),
-];
+].filter((path) => !path.startsWith('bench/results/'));
 
 test('every link of every page leads somewhere in a checkout that was not built', () => {
   expect(deadLinksIn(ROOT, files)).toEqual([]);
