@@ -13,7 +13,7 @@ export function errorItem(name: string, node: ts.ClassDeclaration): string {
   const fields = members
     .filter((member) => ts.isPropertyDeclaration(member) && member.initializer === undefined)
     .filter((member) => member.name?.getText() !== 'isRetryable')
-    .map(nestedItem);
+    .map((member) => `\n${memberItem(member)}`.replaceAll('\n', '\n  '));
   const marks = members.some((member) => textOf(member) === 'isRetryable = true;') ? ', retryable' : '';
   const item = wrapped(`- \`${name}\` (\`${code}\`${marks}): ${docstringOf(node)}`, '  ');
   return item + fields.join('');
@@ -23,22 +23,7 @@ export function errorItem(name: string, node: ts.ClassDeclaration): string {
 export function typeItem(name: string, node: ts.Declaration, hasParts: boolean): string {
   const link = `[\`${name}\`](${relative(DOCS, node.getSourceFile().fileName).replaceAll('\\', '/')})`;
   const parts = hasParts ? [...new Set(partsOf(node))].map((part) => `\`${part}\``).join(', ') : '';
-  const item = wrapped(`- ${link}${parts === '' ? '' : ` (${parts})`}: ${docstringOf(node)}`, '  ');
-  return item + providedBy(node).map(nestedItem).join('');
-}
-
-const nestedItem = (member: ts.Node) => `\n${memberItem(member)}`.replaceAll('\n', '\n  ');
-
-/** Returns the members that an interface inherits through `Provided`, from a literal or an interface in its file. */
-function providedBy(node: ts.Node): ts.TypeElement[] {
-  const bases = ts.isInterfaceDeclaration(node) ? (node.heritageClauses ?? []).flatMap(({ types }) => types) : [];
-  return bases.flatMap(({ expression, typeArguments: [type] = [] }) => {
-    if (expression.getText() !== 'Provided' || type === undefined) return [];
-    const interfaces = node.getSourceFile().statements.filter(ts.isInterfaceDeclaration);
-    const declared = ts.isTypeLiteralNode(type) ? type : interfaces.find(({ name }) => name.text === type.getText());
-    if (declared === undefined) throw new Error(`Declare ${type.getText()} in the file that passes it to Provided.`);
-    return declared.members;
-  });
+  return wrapped(`- ${link}${parts === '' ? '' : ` (${parts})`}: ${docstringOf(node)}`, '  ');
 }
 
 /** Names the base types and fields of an interface, or the cases of a union. */
