@@ -3,11 +3,21 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 
 const ROOT = join(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'page');
 const GZIPPED_BYTES_MAX = 150_000;
+
+/** Leaves out zod's conversion to JSON Schema. The page never calls it, but each schema refers to it. */
+const withoutJsonSchema: Plugin = {
+  name: 'without-json-schema',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, () => ({
+      contents: '',
+      loader: 'empty',
+    })),
+};
 
 /**
  * Builds the page into one HTML file that needs no other, and allows nothing else by its policy.
@@ -49,6 +59,7 @@ export async function bundle(entry: string): Promise<string> {
     tsconfig: join(PAGE, 'tsconfig.json'),
     bundle: true,
     minify: true,
+    plugins: [withoutJsonSchema],
     write: false,
     logLevel: 'silent',
   });
