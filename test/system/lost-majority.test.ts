@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import { temporaryDirectory } from '../cli/support.ts';
 import { commandsBelow } from '../docs/commands.ts';
@@ -17,12 +17,14 @@ const NEW_STORE = '/var/lib/stele';
 
 let cluster: Cluster;
 let directory: string;
-beforeAll(async () => {
+beforeEach(async () => {
   directory = await temporaryDirectory();
   cluster = await startCluster();
   await cluster.ready();
+  await write('old', 500);
+  await expect.poll(async () => (await cluster.ready()).map(({ registers }) => registers)).toEqual([500, 500, 500]);
 });
-afterAll(() => cluster?.stop());
+afterEach(() => cluster?.stop());
 
 /** Runs commands of the page as a shell does, in the directory with the backups. */
 async function runShown(commands: string): Promise<string> {
@@ -42,8 +44,8 @@ async function backUpAlone(id: string, dataDir: string): Promise<void> {
 }
 
 /** Follows the page from the backups to a cluster that serves. */
-async function makeNewCluster(name: string, backups: string): Promise<void> {
-  const storeOf = (id: string) => join(directory, name, id);
+async function makeNewCluster(backups: string): Promise<void> {
+  const storeOf = (id: string) => join(directory, 'new', id);
   await Promise.all(
     MEMBERS.map((id) =>
       runShown(RESTORE.replace('./*.backup', backups).replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id))),
@@ -65,27 +67,23 @@ const read = (prefix: string, count: number) => {
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);
 
 test('two of three disks are gone for good: the page makes a new cluster out of the third', async () => {
-  await write('old', 500);
-  const registersOfLast = async () => (await cluster.ready()).find(({ member }) => member === 'n3')?.registers;
-  await expect.poll(registersOfLast).toBe(500);
   for (const id of MEMBERS) await cluster.kill(id);
   for (const id of ['n1', 'n2']) await rm(cluster.dataDir(id), { recursive: true });
 
   expect(await runShown(REWRITE.replace('/mnt/n3', cluster.dataDir('n3')))).toMatch(
     /with 500 registers.*n1, n2 are lost/s,
   );
-  const rewritten = MEMBERS.map((id) => cluster.start(id, join(directory, 'new', id)));
+  for (const id of MEMBERS) cluster.start(id, join(directory, 'new', id));
   await cluster.ready();
   expect(await read('old', 500)).toEqual(numbers(500));
   const old = cluster.start('n3', cluster.dataDir('n3'));
   expect(await exitOf(old)).toBe(4);
-  for (const { signal } of rewritten) signal('SIGKILL');
-  await Promise.all(rewritten.map(({ exit }) => exit));
 });
 
 test('the page makes a new cluster out of the backup of one member', async () => {
+  for (const id of MEMBERS) await cluster.kill(id);
   await backUpAlone('n3', cluster.dataDir('n3'));
-  await makeNewCluster('first', 'n3.backup');
+  await makeNewCluster('n3.backup');
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(new Set((await write('old', 500)).map(({ outcome }) => outcome))).toEqual(new Set(['lost']));
 });
@@ -94,8 +92,8 @@ test('members that all come from snapshots of different moments do not serve, an
   const snapshotOf = (id: string) => join(directory, 'snapshots', id);
   for (const id of MEMBERS) {
     await cluster.kill(id);
-    await cp(join(directory, 'first', id), snapshotOf(id), { recursive: true });
-    cluster.start(id, join(directory, 'first', id));
+    await cp(cluster.dataDir(id), snapshotOf(id), { recursive: true });
+    cluster.start(id);
     await cluster.ready();
     await write(`after-${id}`, 20);
   }
@@ -109,10 +107,8 @@ test('members that all come from snapshots of different moments do not serve, an
   newest?.signal('SIGTERM');
   expect(await exitOf(newest as never)).toBe(0);
 
-  // The first cluster was made from such a file.
-  await rm(join(directory, 'n3.backup'));
   for (const id of MEMBERS) await backUpAlone(id, snapshotOf(id));
-  await makeNewCluster('second', MEMBERS.map((id) => `${id}.backup`).join(' '));
+  await makeNewCluster(MEMBERS.map((id) => `${id}.backup`).join(' '));
   // All that was written before the second of the three snapshots.
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(await read('after-n1', 20)).toEqual(numbers(20));
