@@ -5,8 +5,8 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
 /*
- * Builds `dist/`. With --if-changed, it does nothing if the sources are those of the last complete build. In a checkout,
- * npm runs that before each `npx stele`, so this file is plain JavaScript and loads no package.
+ * Builds `dist/`. With --if-changed, it does nothing if the sources are those of the last complete build. That check runs
+ * before all tests, and when `npx stele` links a checkout, so this file is plain JavaScript and loads no package.
  */
 
 const SOURCES = [

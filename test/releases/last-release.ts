@@ -21,6 +21,10 @@ export const CORRECTED: readonly Correction[] = [
     tests: /testing\/readers.* stuck at the default limit/,
     why: 'A loop at the default limit of unacknowledged decisions waits and warns. It threw.',
   },
+  {
+    tests: /recipes\/arguments.* SharedLog refuses all entries of a call/,
+    why: 'A shared log returns a Buffer as a Buffer. It returned an object.',
+  },
 ];
 
 /** Returns the breaks that no exception covers, and the exceptions that cover none. */

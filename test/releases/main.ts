@@ -29,6 +29,11 @@ const REPLACED = [
   'version',
 ];
 
+/** Adds to the settings of the release that Node loads the build as it is, without Vitest's transformations. */
+const CONFIG = `import config from './vitest.config.ts';
+export default { ...config, test: { ...config.test, server: { deps: { external: [/stele-release-\\w+.dist/] } } } };
+`;
+
 /** Puts this build into the checkout of a release, in the place of its library and its command line. */
 async function transplant(folder: string): Promise<void> {
   await cp(join(ROOT, 'dist'), join(folder, 'dist'), { recursive: true });
@@ -36,6 +41,7 @@ async function transplant(folder: string): Promise<void> {
     const built = relative(dirname(`src/${module}`), `dist/${module}.js`);
     await writeFile(join(folder, `src/${module}.ts`), `export * from ${JSON.stringify(built)};\n`);
   }
+  await writeFile(join(folder, 'transplanted.config.ts'), CONFIG);
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
   // A build there would bring the release back.
   const scripts = { ...manifest.scripts, build: 'exit 0', prepare: 'exit 0' };
@@ -59,7 +65,13 @@ const folder = await checkOut(commit, ['.']);
 try {
   await transplant(folder);
   const flags = ['--reporter=default', '--reporter=json', '--outputFile.json=results.json', '-t', program.opts().name];
-  const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', ...flags, ...program.processedArgs[0]];
+  const args = [
+    join(ROOT, 'node_modules/vitest/vitest.mjs'),
+    'run',
+    '--config=transplanted.config.ts',
+    ...flags,
+    ...program.processedArgs[0],
+  ];
   const [code] = await once(spawn(process.execPath, args, { cwd: folder, stdio: 'inherit' }), 'exit');
   const results: JsonTestResults = JSON.parse(await readFile(join(folder, 'results.json'), 'utf8'));
   const { corrected, problems } = verdictOn(results, code, CORRECTED);
