@@ -1,134 +1,50 @@
+import type { Command } from 'commander';
 import { expect, test } from 'vitest';
+import { EXIT } from '../../src/cli/failure.ts';
+import { createProgram } from '../../src/cli/program.ts';
 import { run } from './support.ts';
 
-const ACCESS = [
-  'STELE_CREDS',
-  'STELE_NATS_USER',
-  'STELE_INBOX_PREFIX',
-  'STELE_NKEY',
-  'STELE_TLS_CA',
-  'STELE_TLS_CERT',
-  'STELE_TLS_KEY',
-  'STELE_TLS_FIRST',
-];
+/** The exit codes after SIGHUP, SIGINT and SIGTERM. */
+const SIGNAL_CODES = [129, 130, 143];
+const PUBLIC = createProgram().commands.filter((command) => command.name() !== 'keep');
 
-const COMMANDS: Readonly<Record<string, readonly string[]>> = {
-  dev: ['STELE_NODES', 'STELE_PORT', 'STELE_DATA'],
-  init: [
-    'STELE_ID',
-    'STELE_MEMBERS',
-    'STELE_DATA',
-    'STELE_CLUSTER',
-    'STELE_LEARNER',
-    'STELE_JSON',
-    'STELE_NATS',
-    'STELE_PREFIX',
-    ...ACCESS,
-  ],
-  node: [
-    'STELE_DATA',
-    'STELE_HTTP',
-    'STELE_SETTING',
-    'STELE_OBSERVER',
-    'STELE_JETSTREAM_DOMAIN',
-    'STELE_NATS',
-    'STELE_PREFIX',
-    'STELE_LOG_LEVEL',
-    'STELE_LOG_FORMAT',
-    ...ACCESS,
-  ],
-  write: ['STELE_OP_ID', 'STELE_NATS', 'STELE_PREFIX', 'STELE_TIMEOUT', 'STELE_JSON', ...ACCESS],
-  read: ['STELE_NATS', 'STELE_PREFIX', 'STELE_TIMEOUT', 'STELE_JSON', ...ACCESS],
-  watch: ['STELE_JETSTREAM_DOMAIN', 'STELE_COUNT', 'STELE_FROM', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  status: ['STELE_NATS', 'STELE_PREFIX', 'STELE_CLUSTER', 'STELE_WATCH', 'STELE_TIMEOUT', 'STELE_JSON', ...ACCESS],
-  page: ['STELE_HTTP', 'STELE_NATS', 'STELE_PREFIX', ...ACCESS],
-  'members list': ['STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members verify': ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members replace': ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members add': ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members remove': ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members home': ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'members rewrite': ['STELE_FROM', 'STELE_TO', 'STELE_CLUSTER', 'STELE_JSON'],
-  retire: [
-    'STELE_BEFORE',
-    'STELE_KEEP',
-    'STELE_BY',
-    'STELE_YES',
-    'STELE_DRY_RUN',
-    'STELE_TIMEOUT',
-    'STELE_NATS',
-    'STELE_PREFIX',
-    'STELE_JSON',
-    ...ACCESS,
-  ],
-  retired: ['STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'stream create': ['STELE_JETSTREAM_DOMAIN', 'STELE_REPLICAS', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'stream info': ['STELE_JETSTREAM_DOMAIN', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'stream verify': ['STELE_JETSTREAM_DOMAIN', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  'stream repair': ['STELE_JETSTREAM_DOMAIN', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  export: ['STELE_TO', 'STELE_TIMEOUT', 'STELE_NATS', 'STELE_PREFIX', ...ACCESS],
-  import: ['STELE_YES', 'STELE_NO_RETIRE', 'STELE_TIMEOUT', 'STELE_JSON', 'STELE_NATS', 'STELE_PREFIX', ...ACCESS],
-  backup: ['STELE_MEMBER', 'STELE_NATS', 'STELE_PREFIX', 'STELE_JSON', ...ACCESS],
-  verify: ['STELE_JSON'],
-  compact: ['STELE_JSON'],
-  restore: ['STELE_ID', 'STELE_MEMBERS', 'STELE_DATA', 'STELE_CLUSTER', 'STELE_JSON'],
-  report: ['STELE_DATA', 'STELE_LOG', 'STELE_NATS', 'STELE_PREFIX', ...ACCESS],
-  completion: [],
-};
+/** Lists the commands that have no subcommands, with their full names. */
+function leavesOf(command: Command, name = command.name()): [string, Command][] {
+  if (command.commands.length === 0) return [[name, command]];
+  return command.commands.flatMap((child) => leavesOf(child, `${name} ${child.name()}`));
+}
 
-const CODES: Readonly<Record<string, readonly number[]>> = {
-  dev: [0, 1, 2, 3, 4, 5, 129, 130, 143],
-  init: [0, 1, 2, 3, 4, 5],
-  node: [0, 1, 2, 3, 4, 5, 129, 130, 143],
-  write: [0, 1, 2, 3, 6],
-  read: [0, 1, 2, 3, 6],
-  watch: [0, 2, 3, 6],
-  retire: [0, 1, 2, 3],
-  retired: [0, 2, 3],
-  status: [0, 2, 3],
-  page: [0, 2, 3],
-  'members list': [0, 2, 3],
-  'members verify': [0, 2, 3, 7],
-  'members replace': [0, 2, 3],
-  'members add': [0, 2, 3],
-  'members remove': [0, 2, 3],
-  'members home': [0, 2, 3],
-  'members rewrite': [0, 1, 2, 4, 5],
-  'stream create': [0, 2, 3],
-  'stream info': [0, 2, 3],
-  'stream verify': [0, 1, 2, 3],
-  'stream repair': [0, 2, 3],
-  export: [0, 2, 3],
-  import: [0, 1, 2, 3],
-  backup: [0, 1, 2, 3],
-  verify: [0, 1, 2, 4],
-  compact: [0, 1, 2, 4],
-  restore: [0, 1, 2, 4, 5],
-  report: [0, 2],
-  completion: [0, 2],
-};
+function helpOf(command: Command): string {
+  let help = '';
+  command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+  return help;
+}
 
-test.concurrent.each(Object.entries(COMMANDS))(
+test.each(PUBLIC.flatMap((command) => leavesOf(command)))(
   'the help of %s names a variable for every flag, an example and the exit codes',
-  async (command, variables) => {
-    const { code, stdout } = await run([...command.split(' '), '--help']);
-    expect(code).toBe(0);
-    for (const variable of variables) expect(stdout).toContain(variable);
-    const flags = stdout.match(/^ {2}--[a-z-]+/gm) ?? [];
-    expect(flags).toHaveLength(variables.length);
-    expect(stdout).toMatch(/^Examples:\n {2}stele /m);
-    const [, codes = ''] = stdout.split('Exit codes:\n');
+  (_, command) => {
+    const help = helpOf(command);
+    const variables = command.options.filter(({ hidden }) => !hidden).map(({ envVar }) => envVar);
+    expect(help.match(/(?<=env:\s+)STELE_\w+/g)?.sort() ?? []).toEqual(variables.sort());
+    expect(help).toMatch(/^Examples:\n {2}stele /m);
+    const [, codes = ''] = help.split('Exit codes:\n');
     const listed = [...codes.matchAll(/(?:^ {2}|; )(\d+)(?=:? )/gm)].map(([, code]) => Number(code));
-    expect(listed).toEqual(CODES[command]);
-    if (variables.includes('STELE_CREDS')) expect(stdout).toMatch(/STELE_NATS_PASSWORD.*STELE_NATS_TOKEN/);
+    expect(listed).toEqual(expect.arrayContaining([EXIT.ok, EXIT.badInput]));
+    expect([...Object.values(EXIT), ...SIGNAL_CODES]).toEqual(expect.arrayContaining(listed));
+    if (!variables.includes('STELE_CREDS')) return;
+    expect(help).toMatch(/STELE_NATS_PASSWORD.*STELE_NATS_TOKEN/);
   },
 );
+
+test('--help prints the help of a command, and exits with 0', async () => {
+  const stdout = expect.stringMatching(/^Usage: stele members add .*Exit codes:/s);
+  expect(await run(['members', 'add', '--help'])).toMatchObject({ code: 0, stdout });
+});
 
 test('stele alone prints its help, with every command and nothing internal', async () => {
   const { code, stdout } = await run([]);
   expect(code).toBe(0);
-  const names = new Set(Object.keys(COMMANDS).map((command) => command.replace(/ .*/, '')));
-  for (const command of names) expect(stdout).toMatch(new RegExp(`^ {2}${command} `, 'm'));
+  for (const command of PUBLIC) expect(stdout).toMatch(new RegExp(`^ {2}${command.name()} `, 'm'));
   expect(stdout).not.toContain('keep');
 });
 

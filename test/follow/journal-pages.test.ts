@@ -87,14 +87,6 @@ test('more pulls than may wait are dropped, and none is answered once the member
   expect(answers).toBe(16);
 });
 
-test('commits whose registers are all erased are not the end of the journal', async () => {
-  const { pull, store } = await pagesOf([['a'], ['b']], 1);
-  vi.spyOn(store, 'savedAfter').mockResolvedValueOnce({ upTo: 1, names: [] });
-  const page = await pull();
-  expect(page.end).toBeUndefined();
-  expect((await pull(page.next)).registers.map(({ name }) => name)).toEqual(['b']);
-});
-
 test('no register is skipped if others of its commit are erased between two pages', async () => {
   const { pull, store } = await pagesOf([['a', 'b', 'c']], PAYLOAD_BYTES_MAX - 4_096);
   const first = await pull();

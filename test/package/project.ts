@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -20,14 +20,22 @@ export interface Project {
   remove(): Promise<void>;
 }
 
+/** Packing takes seconds, so the test files of one process share the archive. */
+let packed: Promise<Buffer> | undefined;
+
+async function pack(directory: string): Promise<Buffer> {
+  const flags = ['--ignore-scripts', '--silent', '--pack-destination', directory];
+  const { stdout } = await execute('npm', ['pack', ...flags], { cwd: ROOT });
+  return await readFile(join(directory, stdout.trim()));
+}
+
 /** Installs what `npm pack` makes of the package as it was built last. Nothing is fetched from a registry. */
 export async function createProject(): Promise<Project> {
   const directory = await mkdtemp(join(tmpdir(), 'stele-project-'));
   const modules = join(directory, 'node_modules');
   await mkdir(join(modules, 'stele'), { recursive: true });
-  const pack = ['pack', '--ignore-scripts', '--silent', '--pack-destination', directory];
-  const { stdout: archive } = await execute('npm', pack, { cwd: ROOT });
-  await execute('tar', ['-xzf', join(directory, archive.trim()), '-C', join(modules, 'stele'), '--strip-components=1']);
+  packed ??= pack(directory);
+  execFileSync('tar', ['-xzf', '-', '-C', join(modules, 'stele'), '--strip-components=1'], { input: await packed });
   const { dependencies, optionalDependencies } = await readPackage(join(modules, 'stele'));
   for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
     await link(name, join(modules, 'stele/node_modules'));

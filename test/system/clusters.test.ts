@@ -1,11 +1,10 @@
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNode, initStore, type MemberEvent, type SteleNode } from '../../src/node/index.ts';
+import { freePort } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { connectTo } from '../support/connect.ts';
 import { LASTING } from '../support/embedding.ts';
@@ -39,17 +38,6 @@ async function startMembers(nats: NatsConnection, members: readonly string[], id
   }
   const states = () => nodes.map((node) => node.status().state);
   return { nodes, events, states, clashes: () => nodes.map((node) => node.status().clash) };
-}
-
-/** A port that nothing listens on, as of now. */
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  await once(server, 'close');
-  if (address === null || typeof address === 'string') throw new Error('there is no port');
-  return address.port;
 }
 
 describe('beside a cluster that serves', () => {
