@@ -341,7 +341,7 @@ export interface DecisionsStream {
 
 /** The stream of decisions, as far as erasing needs it. A rejection means that it could not be asked. */
 export interface ErasableStream {
-  /** Returns undefined if there is no stream. */
+  /** Returns undefined if there is no stream. Rejects if there was one, and it is out of reach. */
   inspect(): Promise<(StreamExtent & { readonly storage: StreamStorage }) | undefined>;
   /** Lists the streams of the account that copy it. Undefined if JetStream does not say. */
   copies(): Promise<readonly StreamCopy[] | undefined>;
@@ -354,6 +354,19 @@ export interface ErasableStream {
    * @param before removes only those before this sequence. At least 2: nats-server 2.9 takes 1 for no limit.
    */
   purge(pattern: string, before?: number): Promise<number>;
+}
+
+/** Records that a member has seen a stream of decisions. */
+export interface Sighting {
+  /** The JetStream domain that had it, if that is known. Empty for a JetStream without a domain. */
+  readonly domain?: string | undefined;
+}
+
+/** A member's lasting memory of the stream of decisions. Neither method rejects. */
+export interface Sightings {
+  recall(): Promise<Sighting | undefined>;
+  /** @param sighting undefined once the stream is known to be deleted. */
+  remember(sighting: Sighting | undefined): Promise<void>;
 }
 
 /** A decision in the stream, with the size of its value. */

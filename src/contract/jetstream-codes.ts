@@ -7,12 +7,15 @@ export const JETSTREAM_CODES = {
   consumerNotFound: 10_014,
   tooManyConsumers: 10_026,
   messageNotFound: 10_037,
+  notEnabledForAccount: 10_039,
   sequenceNotFound: 10_043,
+  deleteFailed: 10_057,
   streamNotFound: 10_059,
   /** The subject of a decision has a message already. */
   wrongLastSequence: 10_071,
   /** A single server was asked for several replicas. */
   notClustered: 10_074,
+  notEnabled: 10_076,
   /** The stream exists, on servers that are down. */
   streamOffline: 10_118,
   consumerOffline: 10_119,

@@ -13,7 +13,7 @@ import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
-import type { DecisionsStream, ErasableStream, StreamExtent, StreamFault } from '../ports.ts';
+import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
 import { receiveOn } from './connection.ts';
@@ -24,12 +24,18 @@ import {
 } from './decision-publisher.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
 import { StreamApi } from './stream-api.ts';
-import { sentenceOfFault, sentenceOfStreamElsewhere } from './stream-faults.ts';
+import {
+  sentenceOfFailedDelete,
+  sentenceOfFault,
+  sentenceOfStreamElsewhere,
+  sentenceOfStreamOutOfReach,
+} from './stream-faults.ts';
 import { StreamMessages } from './stream-messages.ts';
 import { serveCommand } from './tools.ts';
 
 /** A purge of millions of messages takes a while. */
 const PURGE_TIMEOUT_MS = 60_000;
+const NOT_ENABLED: readonly unknown[] = [JETSTREAM_CODES.notEnabled, JETSTREAM_CODES.notEnabledForAccount];
 /** JetStream's words for a message that is gone, where it has only a general code. */
 const NOTHING_TO_DELETE = /no message found|stream store EOF|message not found/;
 
@@ -39,6 +45,7 @@ export interface NatsDecisionsStreamOptions
   readonly member: MemberId;
   /** The JetStream domain of the stream. Undefined for that of the member's NATS server. */
   readonly domain?: string | undefined;
+  readonly sightings: Sightings;
   /** Returns whether NATS is known to deny requests to JetStream. */
   readonly isDenied: () => boolean;
   /** Also counts the decisions, of any member, that the stream rejects. */
@@ -82,9 +89,18 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
       ...options,
       stream: this.#api.name,
       hasStream,
-      domainOf: () =>
-        domain ?? (connection.info?.jetstream ? (connection.info as { domain?: string }).domain : undefined),
+      domainOf: () => this.#domain || undefined,
+      onUnexpected: (seen = '') => void options.sightings.remember({ domain: seen }),
     });
+  }
+
+  /** The JetStream domain that requests reach: empty if it has no name, and undefined if the member cannot tell. */
+  get #domain(): string | undefined {
+    const {
+      domain,
+      connection: { info },
+    } = this.#options;
+    return domain ?? (info?.jetstream ? ((info as { domain?: string }).domain ?? '') : undefined);
   }
 
   get payloadBytesMax(): number {
@@ -126,6 +142,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     const unexpected = this.#acknowledgements.takeUnexpected();
     if (this.#options.isDenied()) {
       this.#isThere = false;
+      this.#isProbeDue = true;
       return undefined;
     }
     const info = await this.#askForInfo();
@@ -167,8 +184,11 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   async inspect(): ReturnType<ErasableStream['inspect']> {
     if (this.#options.isDenied()) throw new Error(this.#denial);
     const info = await this.#askForInfo();
-    if (info === undefined && this.#elsewhere !== undefined) throw new Error(this.#elsewhere);
-    return info && { ...extentOf(info), storage: storageOf(info) };
+    if (info !== undefined) return { ...extentOf(info), storage: storageOf(info) };
+    if (this.#elsewhere !== undefined) throw new Error(this.#elsewhere);
+    const sighting = await this.#options.sightings.recall();
+    if (sighting === undefined) return undefined;
+    throw new Error(sentenceOfStreamOutOfReach(this.#api.name, this.#options.member, sighting));
   }
 
   get #denial(): string {
@@ -206,7 +226,10 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     const { error } = await this.#api.call(`STREAM.MSG.DELETE.${this.#api.name}`, request);
     if (error === undefined) return true;
     if (error.err_code === JETSTREAM_CODES.sequenceNotFound || NOTHING_TO_DELETE.test(error.description)) return false;
-    throw new Error(`JetStream did not delete a message of the stream of decisions: ${error.description}`);
+    const sentence = sentenceOfFailedDelete(this.#api.name, error.description);
+    // JetStream gives the reason only here. It leaves the decisions that it can no longer store unanswered.
+    if (error.err_code === JETSTREAM_CODES.deleteFailed) this.#acknowledgements.refuse(error.description, sentence);
+    throw new Error(sentence);
   }
 
   async purge(pattern: string, before?: number): Promise<number> {
@@ -219,24 +242,37 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     return purged;
   }
 
+  /** Returns undefined if it finds no stream. That does not show that there is none: see the sightings. */
   async #askForInfo(): Promise<StreamInfo | undefined> {
-    try {
-      const { error, ...info } = await this.#api.call<StreamInfo>(`STREAM.INFO.${this.#api.name}`);
-      if (error?.err_code === JETSTREAM_CODES.streamNotFound) return undefined;
-      if (error !== undefined)
-        throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
-      this.#messages.probe();
-      return info;
-    } catch (error) {
-      // JetStream is off.
+    const answer = await this.#api.call<StreamInfo>(`STREAM.INFO.${this.#api.name}`).catch((error: unknown) => {
       if (natsFaultOf(error) === 'no-responders') return undefined;
       throw error;
+    });
+    if (answer === undefined || NOT_ENABLED.includes(answer.error?.err_code)) return undefined;
+    const { error, ...info } = answer;
+    if (error?.err_code === JETSTREAM_CODES.streamNotFound) {
+      await this.#forgetIfDeleted();
+      return undefined;
     }
+    if (error !== undefined)
+      throw new Error(`JetStream did not return the state of the stream of decisions: ${error.description}`);
+    void this.#options.sightings.remember({ domain: this.#domain });
+    this.#messages.probe();
+    return info;
+  }
+
+  /** Handles JetStream's answer that it has no such stream. Only the domain that had the stream can tell that it is gone. */
+  async #forgetIfDeleted(): Promise<void> {
+    const { sightings } = this.#options;
+    const [seen, asked] = [(await sightings.recall())?.domain, this.#domain];
+    const isOtherDomain = seen !== undefined && asked !== undefined && seen !== asked;
+    if (!isOtherDomain && this.#elsewhere === undefined) void sightings.remember(undefined);
   }
 
   async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
     if (ERASURE.safeParse(jsonIn(data)).success) {
-      if (this.#options.isDenied()) return { denial: this.#denial };
+      if (this.#options.isDenied())
+        return (await this.#options.sightings.recall()) ? { error: this.#denial } : { denial: this.#denial };
       return await listener.erasure().then(
         (erasure) => ({ erasure }),
         (error: unknown) => ({ error: asError(error).message }),

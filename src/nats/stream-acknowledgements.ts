@@ -33,6 +33,8 @@ export interface AcknowledgementsOptions {
   readonly hasStream: () => boolean;
   /** Returns the JetStream domain that the member's requests reach, if it is known. */
   readonly domainOf: () => string | undefined;
+  /** Called when a stream answers although none is known, with its domain. */
+  readonly onUnexpected: (domain: string | undefined) => void;
   readonly counts: { refusedByStream: number };
   /** Receives messages that were dropped because they could not be read or answered. */
   readonly onGarbage: (garbage: Garbage) => void;
@@ -84,7 +86,7 @@ export class StreamAcknowledgements {
     if (error.err_code === JETSTREAM_CODES.wrongLastSequence || error.description?.includes('per subject')) {
       if (this.duplicates.size >= DUPLICATES_MAX) this.duplicates.clear();
       this.duplicates.add(name);
-    } else this.#refuse(error.description ?? 'JetStream gave no reason');
+    } else this.refuse(error.description ?? 'JetStream gave no reason');
     return undefined;
   }
 
@@ -102,7 +104,7 @@ export class StreamAcknowledgements {
     const { stream, hasStream, domainOf, onGarbage } = this.#options;
     if (data.length === 0) {
       // NATS reports that no stream received the decision.
-      if (hasStream() && headers?.code === NO_RESPONDERS) this.#refuse('JetStream is off, or the stream is gone');
+      if (hasStream() && headers?.code === NO_RESPONDERS) this.refuse('JetStream is off, or the stream is gone');
       return undefined;
     }
     const ack = Object(jsonIn(data)) as PublishAck;
@@ -113,6 +115,7 @@ export class StreamAcknowledgements {
       return undefined;
     }
     if (ack.stream !== stream) return undefined;
+    if (!hasStream()) this.#options.onUnexpected(ack.domain);
     const domain = domainOf();
     if (domain !== undefined && ack.domain !== undefined && ack.domain !== domain) {
       this.tell(sentenceOfStreamElsewhere(stream, ack.domain));
@@ -122,9 +125,10 @@ export class StreamAcknowledgements {
     return ack;
   }
 
-  #refuse(why: string): void {
+  /** Records and reports the reason why the stream takes no changes. */
+  refuse(why: string, sentence = sentenceOfRefusal(this.#options.stream, why)): void {
     this.#refusal = why;
     this.#options.counts.refusedByStream += 1;
-    this.tell(sentenceOfRefusal(this.#options.stream, why));
+    this.tell(sentence);
   }
 }

@@ -31,6 +31,7 @@ import type { SqliteStore } from '../store/sqlite-store.ts';
 import { StreamEraser } from '../stream/eraser.ts';
 import { StreamKeeper } from '../stream/keeper.ts';
 import type { PositionFile } from '../stream/position.ts';
+import { StreamMemory } from '../stream/stream-memory.ts';
 import { Lifetime } from '../timing/lifetime.ts';
 import { clockOf } from '../timing/timers.ts';
 import { VERSION } from '../version.ts';
@@ -144,10 +145,12 @@ export async function assemble(
     machine,
     endings,
   );
+  const memory = new StreamMemory(machine.positions);
   const stream = new NatsDecisionsStream({
     ...nats,
     member: id,
     domain: jetstreamDomain,
+    sightings: memory,
     counts: metrics.nats,
     onFailure,
     onGarbage,
@@ -166,7 +169,7 @@ export async function assemble(
     get window() {
       return member.current.readWindow;
     },
-    positions: machine.positions,
+    positions: memory,
     isHome: () => isHome(id, store.identity.members),
   });
   const eraser: StreamEraser = new StreamEraser({

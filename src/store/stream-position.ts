@@ -47,7 +47,11 @@ export class StreamPositionFile {
 
   /** Replaces the position. After a failure the old one remains, and the next start has to compare more. */
   write(position: Naming): Promise<void> {
-    return this.#inTurn(() => this.#replace(position)).catch(() => undefined);
+    return this.#inTurn(async () => {
+      await this.#replace(position);
+      // The file is also the member's evidence that the cluster has a stream.
+      await syncToDisk(this.#directory, 'directory');
+    }).catch(() => undefined);
   }
 
   /** Removes the retired names for good. A file that cannot be read or replaced is deleted. */
@@ -73,7 +77,7 @@ export class StreamPositionFile {
     const witness = all.witness && this.#rules.covers(all.witness.name) ? undefined : all.witness;
     const text = JSON.stringify({ storeId: this.#storeId, position: { ...all, open, witness } });
     this.#isUnsynced = true;
-    await writeFile(this.#draft, text, { mode: PRIVATE_FILE });
+    await writeFile(this.#draft, text, { mode: PRIVATE_FILE, flush: true });
     await rename(this.#draft, this.#file);
   }
 

@@ -45,6 +45,7 @@ export class Deleter implements Remover {
   /** Shares each batch among the patterns, in rotation, so that a large one does not hold up a small one. */
   async removeMatching(turn: Turn): Promise<void> {
     const { index } = turn;
+    await this.#repeatUnconfirmed(turn);
     while (index.patterns.size > 0 && !turn.isOver()) {
       const shares = index.nextSearches(this.#windows.overwrite.size);
       const searches = shares.flatMap(({ pattern, ranges }) => ranges.map((range) => ({ ...range, pattern })));
@@ -55,6 +56,17 @@ export class Deleter implements Remover {
         const left = ranges.flatMap((range, at) => (messages[at] ? rangesAfter(range, messages[at].sequence) : []));
         index.noteSearched(pattern, ranges.length, left);
       }
+    }
+  }
+
+  /** After a failed overwrite, JetStream may no longer return a message that its files still have. */
+  async #repeatUnconfirmed(turn: Turn): Promise<void> {
+    const { stream, index } = turn;
+    for (const sequence of [...index.unconfirmed]) {
+      if (!(await turn.isCurrent())) return;
+      const isHidden = (await stream.nextFrom(sequence, '>'))?.sequence !== sequence;
+      if (isHidden && index.isValid) await deleteOne(turn, sequence, 'overwrite');
+      else index.unconfirmed.delete(sequence);
     }
   }
 
@@ -89,8 +101,8 @@ export class Deleter implements Remover {
     const found = searches.map(({ to }, at) => (answers[at] && answers[at].sequence <= to ? answers[at] : undefined));
     const isDue = (name: string) => (how === 'unlink' ? index.isPassed(name) : index.rules.covers(name));
     const due = new Set(found.flatMap((message) => (message && isDue(message.name) ? message.sequence : [])));
-    const deleteAll = () => Promise.all([...due].map((sequence) => stream.delete(sequence, how)));
-    const deletingMs = await turn.remove(async () => (await deleteAll()).filter(Boolean).length, roundTripMs);
+    const deleteAll = () => Promise.all([...due].map((sequence) => deleteOne(turn, sequence, how)));
+    const deletingMs = await turn.remove(how, async () => (await deleteAll()).filter(Boolean).length, roundTripMs);
     const bytes = answers.reduce((sum, message) => sum + (message?.bytes ?? 0), 0);
     const busyMs = Math.max(readMs - roundTripMs, deletingMs);
     this.#windows[how].adjust({ requests: searches.length, bytes, busyMs, roundTripMs });
@@ -101,6 +113,13 @@ export class Deleter implements Remover {
     const startedMs = this.#clock.now();
     return [await request(), this.#clock.now() - startedMs];
   }
+}
+
+async function deleteOne({ stream, index }: Turn, sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {
+  if (how === 'overwrite') index.unconfirmed.add(sequence);
+  const wasThere = await stream.delete(sequence, how);
+  index.unconfirmed.delete(sequence);
+  return wasThere;
 }
 
 /** Groups runs that are in order, so that each group fills a batch, and no two groups overlap in the stream. */

@@ -18,11 +18,12 @@ import { walk } from './walk.ts';
  * Removing can hold up the stream, so it gets only a share of the time.
  */
 
-const REMOVING_PERCENT = 50;
+/** Unlinking has to keep up with the writes, and new decisions wait for one batch of it at most. */
+const REMOVING_PERCENT = { unlink: 80, overwrite: 50, purge: 50 } as const;
 const IDLE_PAUSE_MS = 1_000;
 const BUSY_PAUSE_MS = 100;
-/** The pause after a failure. NATS logs each request that it denies. */
-const FAILED_PAUSE_MS = 30_000;
+/** The longest pause after a failure. Each is twice the previous one. NATS logs each request that it denies. */
+const FAILED_PAUSE_MS_MAX = 30_000;
 /** The time after which one kind of work gives the others a turn. */
 const TURN_MS = 2_000;
 
@@ -65,16 +66,18 @@ export class StreamEraser {
 
   /** Erases until its lifetime ends. */
   async run(): Promise<void> {
-    while (!this.#lifetime.hasEnded) {
+    for (let failures = 0; !this.#lifetime.hasEnded; ) {
       try {
         const isBusy = await this.#step();
         this.#problem = undefined;
+        failures = 0;
         await this.#lifetime.sleep(isBusy ? BUSY_PAUSE_MS : IDLE_PAUSE_MS);
       } catch (error) {
         this.#problem = asError(error).message;
         // Too many requests at once may have caused the failure, so the batches start small again.
         this.#deleter = new Deleter(this.#options.clock);
-        await this.#lifetime.sleep(FAILED_PAUSE_MS);
+        failures += 1;
+        await this.#lifetime.sleep(Math.min(IDLE_PAUSE_MS * 2 ** failures, FAILED_PAUSE_MS_MAX));
       }
     }
   }
@@ -124,9 +127,9 @@ export class StreamEraser {
 
   /** Brings the index up to the end of the stream. Returns how to erase; undefined if this member need not, or cannot. */
   async #look(): Promise<Remover | undefined> {
-    const { store, stream, isInCharge, onUnexplainedGaps } = this.#options;
+    const { store, isInCharge, onUnexplainedGaps } = this.#options;
     const known = this.#index?.last ?? 0;
-    const extent = store.retired.size > 0 && isInCharge() ? await stream.inspect() : undefined;
+    const extent = store.retired.size > 0 && isInCharge() ? await this.#inspect() : undefined;
     if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
     this.#created = extent?.created;
     if (extent === undefined) return undefined;
@@ -137,6 +140,16 @@ export class StreamEraser {
     this.#index ??= new StreamIndex(store.retired);
     this.#index.reach(lastSequence);
     return storage.removal === 'delete' ? this.#deleter : PURGER;
+  }
+
+  async #inspect(): ReturnType<ErasableStream['inspect']> {
+    try {
+      return await this.#options.stream.inspect();
+    } catch (error) {
+      // A stream that stays away may lose its tail unnoticed. One failure is usually a change of its leader.
+      if (this.#problem !== undefined) this.forget();
+      throw error;
+    }
   }
 
   async #takeRules(index: StreamIndex): Promise<void> {
@@ -174,12 +187,12 @@ export class StreamEraser {
         if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
         return index.isValid;
       },
-      remove: async (request, roundTripMs = 0) => {
+      remove: async (how, request, roundTripMs = 0) => {
         const startedMs = clock.now();
         const removed = await request();
         this.#holes += removed;
         const busyMs = Math.max(0, clock.now() - startedMs - roundTripMs);
-        await this.#lifetime.sleep(pauseAfter(busyMs, REMOVING_PERCENT));
+        await this.#lifetime.sleep(pauseAfter(busyMs, REMOVING_PERCENT[how]));
         return busyMs;
       },
       pause: (forMs) => this.#lifetime.sleep(forMs),

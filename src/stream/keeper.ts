@@ -151,7 +151,7 @@ export class StreamKeeper {
     if (extent === undefined) return false;
     const hasNewGaps =
       (extent.holes ?? 0) > (extent.created === this.#position.created ? (this.#position.holes ?? 0) : 0);
-    if (hasNewGaps && (await this.#lacksRules())) return false;
+    if (hasNewGaps && (await this.#mayLackRules())) return false;
     if (await this.#isIntact(extent, lastSequence)) {
       this.#position = { ...this.#position, ...extent, commit: this.#resumeAt(this.#position.commit) };
     } else {
@@ -166,14 +166,14 @@ export class StreamKeeper {
     return true;
   }
 
-  /** Returns whether the others have a rule of retirement that this member lacks. It would refill what they remove. */
-  async #lacksRules(): Promise<boolean> {
+  /** Returns whether the others may have a rule of retirement that this member lacks. It would refill what they remove. */
+  async #mayLackRules(): Promise<boolean> {
     const { store, read } = this.#options;
     const { entries } = store.retired;
-    const isDecided = await new Promise((resolve) =>
-      read(retirementEntryOf(entries + 1), (result) => resolve(result?.outcome === 'decided')),
+    const isEmpty = await new Promise<boolean>((resolve) =>
+      read(retirementEntryOf(entries + 1), (result) => resolve(result?.outcome === 'empty')),
     );
-    return isDecided === true && store.retired.entries === entries;
+    return !isEmpty && store.retired.entries === entries;
   }
 
   get #lastSequenceKnown(): number {

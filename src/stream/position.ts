@@ -1,4 +1,4 @@
-import type { StreamExtent } from '../ports.ts';
+import type { Sighting, StreamExtent } from '../ports.ts';
 import type { StoredDecision } from './page-check.ts';
 
 /** Records that the stream, as described here, had every decision in the journal up to `commit`. */
@@ -16,12 +16,14 @@ export interface StreamPosition extends StreamExtent {
   readonly open: readonly string[];
   /** The `commit` at which `open` was saved. Releases before 0.1.4 advance `commit` without updating `open`. */
   readonly openAt?: number;
+  /** See `StreamMemory`. */
+  readonly sighting?: Sighting | undefined;
 }
 
 /** The position before anything was compared. */
 export const NOWHERE: StreamPosition = { created: '', lastSequence: 0, commit: 0, open: [] };
 
-/** Keeps the position for the next start. Losing it costs work, never a decision. */
+/** Keeps the position for the next start. Losing it costs work and the sighting, never a decision. */
 export interface PositionFile {
   read(): Promise<StreamPosition | undefined>;
   write(position: StreamPosition): Promise<void>;

@@ -25,7 +25,7 @@ export const PURGER: Remover = {
   async removeMatching({ stream, index, isOver, remove }) {
     while (index.patterns.size > 0 && !isOver()) {
       for (const { pattern, ranges } of index.nextSearches(1)) {
-        await remove(() => stream.purge(pattern));
+        await remove('purge', () => stream.purge(pattern));
         index.noteSearched(pattern, ranges.length, []);
       }
     }
@@ -79,7 +79,7 @@ async function sortOut(turn: Turn, run: Run, isFirst: boolean): Promise<void> {
 }
 
 async function purgeUpTo(turn: Turn, scope: string, last: number): Promise<void> {
-  if (await turn.isCurrent()) await turn.remove(() => turn.stream.purge(`${scope}.>`, last + 1));
+  if (await turn.isCurrent()) await turn.remove('purge', () => turn.stream.purge(`${scope}.>`, last + 1));
 }
 
 /** Returns whether the index knows every message up to the end of a run. */

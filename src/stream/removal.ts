@@ -17,7 +17,7 @@ export interface Turn {
    * @param roundTripMs the part of their time in which JetStream was not busy.
    * @returns the rest of their time.
    */
-  remove(request: () => Promise<number>, roundTripMs?: number): Promise<number>;
+  remove(how: 'unlink' | 'overwrite' | 'purge', request: () => Promise<number>, roundTripMs?: number): Promise<number>;
   pause(forMs: number): Promise<void>;
 }
 

@@ -53,6 +53,8 @@ export class StreamIndex {
   /** The rules that it works with. They may be older than the store's. */
   readonly rules = new Retirements();
   readonly patterns = new Map<string, Waiting>();
+  /** The sequences whose overwriting JetStream has not confirmed. */
+  readonly unconfirmed = new Set<number>();
   /** All that the first so many entries of the log cover is removed, or matches one of the `patterns`. */
   sortedEntries = 0;
   /** False once the stream may have reused the sequences. */

@@ -8,6 +8,7 @@ function receive(ack: object) {
   const troubles: string[] = [];
   const acknowledgements = new StreamAcknowledgements({
     stream: 'register_decided',
+    onUnexpected: () => undefined,
     hasStream: () => true,
     domainOf: () => 'hub',
     counts,

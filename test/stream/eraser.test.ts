@@ -303,3 +303,16 @@ test('a rule is no longer done once a late decision of its name arrives', async 
   world.publish('users.17.email');
   expect([before, world.eraser.erasedEntries]).toEqual([1, 0]);
 });
+
+test('a failed overwrite is not done, although JetStream no longer returns the message', async () => {
+  const world = new World('delete');
+  const sound = world.delete.bind(world);
+  world.delete = (sequence, how) => sound(sequence, how).then(() => Promise.reject(new Error('no space')));
+  world.publish('users.17.email');
+  await world.retire({ kind: 'name', name: 'users.17' });
+  await world.clock.pass(60_000);
+  expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: 0, problem: 'no space' });
+  world.delete = sound;
+  await world.clock.pass(60_000);
+  expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: 1, problem: undefined });
+});

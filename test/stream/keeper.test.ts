@@ -31,6 +31,7 @@ class World {
   position: StreamPosition | undefined;
   /** Time that has passed for the keeper without its timers running. */
   skippedMs = 0;
+  hasQuorum = true;
   lifetime = new Lifetime(this.clock, () => undefined);
   #keeper: StreamKeeper | undefined;
 
@@ -56,7 +57,8 @@ class World {
     };
     const read: ConstructorParameters<typeof StreamKeeper>[0]['read'] = (name, done) => {
       const decision = this.decided.get(name);
-      done(decision === undefined ? { outcome: 'empty' } : { outcome: 'decided', decision });
+      if (!this.hasQuorum) done(undefined);
+      else done(decision === undefined ? { outcome: 'empty' } : { outcome: 'decided', decision });
     };
     const { store, source, stream, lifetime } = this;
     const clock = {
@@ -317,6 +319,10 @@ test('purged decisions are neither a loss nor refilled, also at a member that ge
   const entry = { ...decisionOf(0), proposal: { opId: 'op', value: encodeEntry([{ kind: 'name', name: 'old' }]) } };
   world.decided.set('_retired.1', entry);
   world.stream.messages = [HOLE, 'live', HOLE];
+  // A read without an answer does not show that there is no rule.
+  world.hasQuorum = false;
+  await world.clock.pass(MINUTE_MS);
+  world.hasQuorum = true;
   await world.clock.pass(MINUTE_MS);
   const after = { promised: entry.ballot, accepted: entry, decided: true };
   await world.store.save([{ name: '_retired.1', before: undefined, after } as never]);

@@ -1,68 +1,66 @@
 import type { NatsConnection } from 'nats';
-import { type StreamErasure, streamAddressOf } from '../../contract/decisions-stream.ts';
+import { streamAddressOf } from '../../contract/decisions-stream.ts';
+import { jsonIn } from '../../contract/json-bytes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { type StreamInfo, storageOf } from '../../contract/stream-storage.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import type { Retirement } from '../../protocol/retirement.ts';
-import { votersAmong } from '../cluster/answers.ts';
-import { type Remain, remainsOf } from './remains.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { STATUS_TIMEOUT_MS } from '../cluster/answers.ts';
+import { gatherStatus } from '../cluster/gather.ts';
+import {
+  type ErasureAnswer,
+  type Needed,
+  type StreamEvidence,
+  type StreamProgress,
+  streamProgressIn,
+} from './erasure-verdict.ts';
 
 const ANSWER_TIMEOUT_MS = 2_000;
 /** A member waits 5 seconds for JetStream, if NATS denies it a request. */
 const MEMBER_TIMEOUT_MS = 8_000;
 
-/** The consequence of a stream that an earlier release has created. */
-export const NOT_ERASABLE =
-  'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/STREAM.md.';
-
-/** How far the stream of decisions is erased. */
-export interface StreamProgress {
-  /**
-   * `removed` if it delivers none of the values, but some may be left elsewhere. `unknown` if no member could ask
-   * JetStream, or this user could ask no member.
-   */
-  readonly state: 'erased' | 'removed' | 'erasing' | 'not erasable' | 'unknown';
-  readonly erasedEntries: number;
-  readonly problem?: string | undefined;
-  /** Where values may be left. Only for the state `removed`. */
-  readonly remains?: readonly Remain[];
-}
-
-/**
- * Asks the members how far they have erased the stream. Returns undefined if there is none.
- * @param needed the rules to report on, and the number of entries of the log of retirement that they stand for.
- */
+/** Asks the members how far they have erased the stream. Returns undefined if there is none. */
 export async function streamProgressOf(
   connection: NatsConnection,
   subjects: Subjects,
   statuses: readonly ServiceStatus[],
-  needed: { readonly rules: readonly Retirement[]; readonly entries: number },
+  needed: Needed,
 ): Promise<StreamProgress | undefined> {
-  type Answer = { readonly erasure?: StreamErasure; readonly error?: string; readonly denial?: string };
-  const asked = votersAmong(statuses).serving.map(({ member }) =>
-    jsonAt<Answer>(connection, subjects.streamCheckOf(member), '{"erasure":true}', MEMBER_TIMEOUT_MS),
+  const answers = await askMembers(connection, subjects, statuses, MEMBER_TIMEOUT_MS);
+  const isSettled = [...answers.values()].some((answer) => answer?.erasure ?? answer?.error);
+  const isSeen = !isSettled && (await infoOf(connection, subjects)) !== undefined;
+  return streamProgressIn({ answers, isSeen }, needed, subjects);
+}
+
+/** Makes the members look for a new stream at once, so that they remember it even if it goes out of reach right away. */
+export async function announceStream(
+  connection: NatsConnection,
+  subjects: Subjects,
+  inboxPrefix: string | undefined,
+): Promise<void> {
+  const { prefix } = subjects;
+  const all = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, prefixes: [prefix] }).catch(() => []);
+  await askMembers(
+    connection,
+    subjects,
+    all.filter((status) => status.prefix === prefix),
+    ANSWER_TIMEOUT_MS,
   );
-  const answers = (await Promise.all(asked)).flatMap((answer) => answer ?? []);
-  const found = answers.flatMap(({ erasure }) => erasure ?? []);
-  if (found.length === 0) {
-    if (answers.some(({ error, denial }) => (error ?? denial) === undefined)) return undefined;
-    // Roles without a stream leave JetStream out, so a denial alone says nothing.
-    const [problem] = answers.flatMap(({ denial }) => denial ?? []);
-    if (problem !== undefined)
-      return (await infoOf(connection, subjects)) && { state: 'unknown', erasedEntries: 0, problem };
-    const unasked = `No member said whether there is a stream of decisions. This user needs the permission to publish on ${subjects.streamCheckOf('*')}.`;
-    return { state: 'unknown', erasedEntries: 0, problem: answers[0]?.error ?? unasked };
-  }
-  const furthest = found.reduce((a, b) => (b.erasedEntries > a.erasedEntries ? b : a));
-  const { erasedEntries } = furthest;
-  // Members of releases before 0.3.0 cannot erase a newer stream, and do not know where values are left.
-  const informed = found.find(({ storage }) => storage !== undefined) ?? furthest;
-  if (informed.deniesPurge) return { state: 'not erasable', erasedEntries, problem: NOT_ERASABLE };
-  if (erasedEntries < needed.entries)
-    return { state: 'erasing', erasedEntries, problem: found.find(({ problem }) => problem !== undefined)?.problem };
-  const remains = remainsOf(furthest, needed.rules, subjects);
-  return remains.length === 0 ? { state: 'erased', erasedEntries } : { state: 'removed', erasedEntries, remains };
+}
+
+async function askMembers(
+  connection: NatsConnection,
+  subjects: Subjects,
+  statuses: readonly ServiceStatus[],
+  timeoutMs: number,
+): Promise<StreamEvidence['answers']> {
+  const askOne = async ({ member }: ServiceStatus) =>
+    [
+      member,
+      await jsonAt<ErasureAnswer>(connection, subjects.streamCheckOf(member), '{"erasure":true}', timeoutMs),
+    ] as const;
+  return new Map(await Promise.all(statuses.filter(({ epoch }) => epoch !== NO_EPOCH).map(askOne)));
 }
 
 /** Returns whether this user can see a stream of decisions that cannot be erased. */
@@ -86,6 +84,6 @@ function jsonAt<Answer>(
   timeout = ANSWER_TIMEOUT_MS,
 ): Promise<Answer | undefined> {
   return ask(connection, () => connection.request(subject, payload, { timeout }))
-    .then((answer) => answer.json<Answer>())
+    .then(({ data }) => jsonIn(data) as Answer | undefined)
     .catch(() => undefined);
 }

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import { NOT_ERASABLE } from '../../admin/stream/erasure-verdict.ts';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { describeLag, showTime } from '../../contract/mark-words.ts';
@@ -82,7 +83,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const rule = checkedRule(name, mark);
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
-  const { NOT_ERASABLE, isNotErasable } = await import('../../admin/stream/erasure.ts');
+  const { isNotErasable } = await import('../../admin/stream/erasure.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(

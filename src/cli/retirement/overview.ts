@@ -1,5 +1,5 @@
 import { isObserver } from '../../admin/cluster/answers.ts';
-import type { StreamProgress } from '../../admin/stream/erasure.ts';
+import { erasureVerdict, type StoreState, type StreamProgress } from '../../admin/stream/erasure-verdict.ts';
 import { counted, showKeep, showTime } from '../../contract/mark-words.ts';
 import { runbookOf } from '../../contract/runbook.ts';
 import type { RetirementStatus, ServiceStatus } from '../../contract/status.ts';
@@ -19,8 +19,7 @@ const VERSION_WITHOUT_RULES = '0.1.0';
 interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLagMs'>> {
   readonly member: MemberId;
   readonly role: 'member' | 'observer' | 'learner';
-  /** `behind` if it lacks some of the listed rules. */
-  readonly state: 'erased' | 'erasing' | 'behind' | 'down';
+  readonly state: StoreState;
   /** The reason why it will never erase, as a sentence. */
   readonly problem?: string;
 }
@@ -54,10 +53,7 @@ export function overviewOf(list: RuleList, answers: readonly Answer[], stream?: 
     ...silent.map((member): StoreProgress => ({ member, role: 'member', state: 'down' })),
   ];
   const isCoveredErased =
-    quorum &&
-    (list.entries === 0
-      ? list.isRetired === undefined
-      : [...stores, ...(stream ? [stream] : [])].every(({ state }) => state === 'erased'));
+    list.entries === 0 ? quorum && list.isRetired === undefined : erasureVerdict({ quorum, stores, stream }) === 'yes';
   const isErased = isCoveredErased && list.isRetired !== false;
   return { cluster, prefix, quorum, isErased, isCoveredErased, stores, ...(stream && { stream }), ...list };
 }
@@ -131,11 +127,13 @@ function streamLine({ state, erasedEntries, problem, remains = [] }: StreamProgr
   return [`${summary}. Readers no longer get the values, but files may have them:`, ...places].join('\n');
 }
 
-function erasureLine({ isErased, isCoveredErased, stores, stream }: Overview, name: string | undefined): string {
+function erasureLine(overview: Overview, name: string | undefined): string {
+  const { isErased, isCoveredErased, stores, stream } = overview;
   if (isErased) return 'erased: yes, at every store above';
   if (isCoveredErased)
     return `erased: only what these rules cover, at every store above. ${name} itself is not retired`;
   const unfinished = stores.flatMap(({ member, state }) => (state === 'erased' ? [] : `${member} is ${state}`));
   if (stream !== undefined && stream.state !== 'erased') unfinished.push(`the stream is ${stream.state}`);
-  return `erased: no, ${unfinished.join(', ') || 'there is no quorum'}`;
+  const word = erasureVerdict(overview) === 'no' ? 'no' : 'not known';
+  return `erased: ${word}, ${unfinished.join(', ') || 'there is no quorum'}`;
 }

@@ -20,6 +20,8 @@ export async function create(context: StreamContext): Promise<CommandResult> {
   const existing = await findStream(manager, stream);
   if (existing === undefined) {
     const info = await addStream(context, wanted as unknown as StreamConfig).catch(refuse);
+    const { announceStream } = await import('../../admin/stream/erasure.ts');
+    await announceStream(context.connection, subjects, context.inboxPrefix);
     return {
       data: { isNew: true, ...summaryOf(info) },
       lines: [`created the stream ${stream}; the members fill it with all decisions`],

@@ -3,6 +3,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NatsDecisionsStream } from '../../../src/nats/decisions-stream.ts';
 import type { DecisionsStream, ErasableStream } from '../../../src/ports.ts';
 import type { Decision } from '../../../src/protocol/register.ts';
+import { StreamMemory } from '../../../src/stream/stream-memory.ts';
 import { Broker } from '../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../src/testing/real-time.ts';
@@ -37,7 +38,15 @@ async function realStream(onStored: FakeStream['onStored'], settings: object = {
 async function adapterOn(connection: NatsConnection, onStored: FakeStream['onStored']): Promise<NatsDecisionsStream> {
   const counts = { published: 0, unpublished: 0, refusedByStream: 0 };
   const ignored = { onGarbage: () => undefined, onTrouble: () => undefined };
-  const stream = new NatsDecisionsStream({ connection, member: 'n1', isDenied: () => false, counts, ...ignored });
+  const sightings = new StreamMemory({ read: async () => undefined, write: async () => undefined });
+  const stream = new NatsDecisionsStream({
+    connection,
+    member: 'n1',
+    isDenied: () => false,
+    counts,
+    sightings,
+    ...ignored,
+  });
   const unused = () => Promise.reject(new Error('No tool asks.'));
   onTestFinished(stream.serve({ onStored, check: unused, erasure: unused }));
   await stream.look();

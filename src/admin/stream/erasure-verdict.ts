@@ -1,0 +1,102 @@
+import type { StreamErasure } from '../../contract/decisions-stream.ts';
+import type { Subjects } from '../../contract/subjects.ts';
+import type { MemberId } from '../../protocol/ballot.ts';
+import type { Retirement } from '../../protocol/retirement.ts';
+import { type Remain, remainsOf } from './remains.ts';
+
+/* Whether retired values are erased. docs/internals/PROTOCOL.md says which evidence a "yes" needs. */
+
+/** The consequence of a stream that an earlier release has created. */
+export const NOT_ERASABLE =
+  'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/STREAM.md.';
+
+/** How far the stream of decisions is erased. */
+export interface StreamProgress {
+  /**
+   * `removed` if it delivers none of the values, but some may be left elsewhere. `unknown` if no member has found
+   * it, but there may be one.
+   */
+  readonly state: 'erased' | 'removed' | 'erasing' | 'not erasable' | 'unknown';
+  readonly erasedEntries: number;
+  readonly problem?: string | undefined;
+  /** Where values may be left. Only for the state `removed`. */
+  readonly remains?: readonly Remain[];
+}
+
+/** A member's answer about the stream. Without any field, it has found no stream, and remembers none. */
+export interface ErasureAnswer {
+  readonly erasure?: StreamErasure;
+  /** Why it cannot tell. */
+  readonly error?: string;
+  /** NATS does not permit it to ask JetStream, and it remembers no stream. */
+  readonly denial?: string;
+}
+
+export interface StreamEvidence {
+  /** The answer of each running member. Undefined for one that gave none. */
+  readonly answers: ReadonlyMap<MemberId, ErasureAnswer | undefined>;
+  /** Whether the tool itself has found a stream. */
+  readonly isSeen: boolean;
+}
+
+/** The rules to report on, and the number of entries of the log of retirement that they stand for. */
+export interface Needed {
+  readonly rules: readonly Retirement[];
+  readonly entries: number;
+}
+
+/** Judges how far the stream is erased. Returns undefined only on evidence that there is none. */
+export function streamProgressIn(
+  evidence: StreamEvidence,
+  needed: Needed,
+  subjects: Subjects,
+): StreamProgress | undefined {
+  const found = [...evidence.answers.values()].flatMap((answer) => answer?.erasure ?? []);
+  if (found.length === 0) {
+    const problem = doubtAboutAbsence(evidence, subjects);
+    return problem === undefined ? undefined : { state: 'unknown', erasedEntries: 0, problem };
+  }
+  const furthest = found.reduce((a, b) => (b.erasedEntries > a.erasedEntries ? b : a));
+  const { erasedEntries } = furthest;
+  // Members of releases before 0.3.0 cannot erase a newer stream, and do not know where values are left.
+  const informed = found.find(({ storage }) => storage !== undefined) ?? furthest;
+  if (informed.deniesPurge) return { state: 'not erasable', erasedEntries, problem: NOT_ERASABLE };
+  if (erasedEntries < needed.entries)
+    return { state: 'erasing', erasedEntries, problem: found.find(({ problem }) => problem !== undefined)?.problem };
+  const remains = remainsOf(furthest, needed.rules, subjects);
+  return remains.length === 0 ? { state: 'erased', erasedEntries } : { state: 'removed', erasedEntries, remains };
+}
+
+/** Returns why there may be a stream although no member has found one. */
+function doubtAboutAbsence({ answers, isSeen }: StreamEvidence, subjects: Subjects): string | undefined {
+  const given = [...answers.values()].filter((answer) => answer !== undefined);
+  if (given.length === 0)
+    return `No member said whether there is a stream of decisions. This user needs the permission to publish on ${subjects.streamCheckOf('*')}.`;
+  const [error] = given.flatMap((answer) => answer.error ?? []);
+  if (error !== undefined) return error;
+  // The silent member may be the only one that has seen the stream.
+  const [silent] = [...answers].find(([, answer]) => answer === undefined) ?? [];
+  if (silent !== undefined) return `${silent} did not say whether there is a stream of decisions. Try again.`;
+  // Roles for a cluster without a stream leave JetStream out, so a denial alone is no reason for doubt.
+  if (!isSeen) return undefined;
+  const [denial] = given.flatMap((answer) => answer.denial ?? []);
+  return denial ?? 'This user finds a stream of decisions, but the requests of the members do not reach it.';
+}
+
+/** `behind` if a store lacks some of the rules. */
+export type StoreState = 'erased' | 'erasing' | 'behind' | 'down';
+
+export interface ErasureEvidence {
+  /** Whether a majority serves. Otherwise rules may be missing. */
+  readonly quorum: boolean;
+  readonly stores: readonly { readonly state: StoreState }[];
+  /** Undefined if there is no stream. */
+  readonly stream?: StreamProgress | undefined;
+}
+
+/** Judges whether all that some rules cover is erased. Only a part that has answered can make it a "no". */
+export function erasureVerdict({ quorum, stores, stream }: ErasureEvidence): 'yes' | 'no' | 'unknown' {
+  const unfinished = [...stores, ...(stream ? [stream] : [])].filter(({ state }) => state !== 'erased');
+  if (unfinished.some(({ state }) => state !== 'down' && state !== 'unknown')) return 'no';
+  return quorum && unfinished.length === 0 ? 'yes' : 'unknown';
+}

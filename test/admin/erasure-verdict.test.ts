@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import {
+  type ErasureAnswer,
+  erasureVerdict,
+  NOT_ERASABLE,
+  streamProgressIn,
+} from '../../src/admin/stream/erasure-verdict.ts';
+import type { StreamErasure } from '../../src/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
+
+const storage = { removal: 'delete', hasGaps: true, deletesOnly: true, replicas: 1 } as const;
+const found = (erasedEntries: number, more: Partial<StreamErasure> = {}) => ({
+  erasure: { deniesPurge: false, erasedEntries, storage, copies: [], ...more },
+});
+const unknown = (problem: string) => ({
+  state: 'unknown',
+  erasedEntries: 0,
+  problem: expect.stringContaining(problem),
+});
+const ERASED = { state: 'erased', erasedEntries: 2 };
+const OF_RELEASE_0_2 = { erasure: { deniesPurge: true, erasedEntries: 0 } };
+
+test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>([
+  ['no member remembers one', [{}, { denial: 'denied' }], false, undefined],
+  ['one member remembers one', [{}, { error: 'out of reach' }], false, unknown('out of reach')],
+  ['one member is silent', [{}, undefined], false, unknown('n2 did not say')],
+  ['all members are silent', [undefined], false, unknown('_register.*.stream.check')],
+  ['only the tool finds it', [{}], true, unknown('do not reach it')],
+  ['only the tool may look', [{}, { denial: 'denied' }], true, unknown('denied')],
+  ['one member has erased it', [found(0), found(2), found(1), { error: 'away' }, undefined], false, ERASED],
+  ['a member of 0.2 cannot erase it', [OF_RELEASE_0_2, found(2)], false, ERASED],
+  [
+    'no member can erase it',
+    [OF_RELEASE_0_2],
+    false,
+    { state: 'not erasable', erasedEntries: 0, problem: NOT_ERASABLE },
+  ],
+  [
+    'a rule is not done',
+    [found(1), found(0, { problem: 'full' })],
+    false,
+    { state: 'erasing', erasedEntries: 1, problem: 'full' },
+  ],
+  [
+    'its copies are not known',
+    [found(2, { copies: undefined })],
+    false,
+    { ...ERASED, state: 'removed', remains: [expect.objectContaining({ where: 'copies' })] },
+  ],
+])('the progress of the stream if %s', (_, given, isSeen, progress) => {
+  const answers = new Map(given.map((answer, at) => [`n${at + 1}`, answer]));
+  const needed = { rules: [{ kind: 'name', name: 'users.17' }], entries: 2 } as const;
+  expect(streamProgressIn({ answers, isSeen }, needed, subjectsOf())).toEqual(progress);
+});
+
+test.each([
+  ['erased', undefined, true, 'yes'],
+  ['erased', 'erased', true, 'yes'],
+  ['erased', 'erased', false, 'unknown'],
+  ['erased', 'unknown', true, 'unknown'],
+  ['down', 'erased', true, 'unknown'],
+  ['down', 'removed', true, 'no'],
+  ['behind', 'unknown', false, 'no'],
+  ['erasing', undefined, true, 'no'],
+] as const)('with a store %s, a stream %s and a quorum %s, the verdict is %s', (ofStore, state, quorum, verdict) => {
+  const stores = [{ state: 'erased' }, { state: ofStore }] as const;
+  expect(erasureVerdict({ quorum, stores, stream: state && { state, erasedEntries: 0 } })).toBe(verdict);
+});
