@@ -292,6 +292,8 @@ export interface Ports {
   readonly readRouting?: ReadRouting | undefined;
   /** Starts or stops receiving writes, although another member may be in charge: see `Regions`. */
   readonly takeRegionWrites?: ((takes: boolean) => void) | undefined;
+  /** Leaves all requests of clients to other members, or takes them again: see `InCharge`. */
+  readonly withdraw?: ((isWithdrawn: boolean) => void) | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */
   readonly reach?: ((point: Point) => void) | undefined;

@@ -84,6 +84,8 @@ export interface MemberStatus {
   readonly behindMs: number | null;
   /** The time for which it has been waiting for its disk. 0 if it is not. */
   readonly savingMs?: number;
+  /** The checks of `/readyz` that fail, such as `disk` or `quorum`. Absent if it can serve. */
+  readonly notReady?: readonly string[] | undefined;
   readonly peers: readonly PeerStatus[];
   /** The learners and observers that it is in contact with. They have no vote. */
   readonly learners?: readonly LearnerStatus[];

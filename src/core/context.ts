@@ -5,6 +5,7 @@ import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { Settings } from '../settings.ts';
 import { Lifetime } from '../timing/lifetime.ts';
+import { DiskWatch } from './disk-watch.ts';
 import { Distance } from './flow/distance.ts';
 import type { Life } from './life.ts';
 
@@ -25,6 +26,7 @@ export interface MemberContext extends Ports {
   /** The settings, with timeouts adapted to the distance of the other members. */
   readonly settings: Settings;
   readonly distance: Distance;
+  readonly disk: Pick<DiskWatch, 'waitingMs'>;
   readonly wallClock: () => number;
   /** Whether this is an observer: see `PassOn`. It never votes, and takes no writes. */
   readonly isObserver: boolean;
@@ -48,8 +50,11 @@ export function newContext(
   const { member, members } = ports.store.identity;
   const isObserver = ports.passOn !== undefined;
   const distance = new Distance(members.length, rules.isFar, settings);
+  const disk = new DiskWatch(ports.clock);
   return {
     ...ports,
+    store: disk.watch(ports.store),
+    disk,
     wallClock: ports.wallClock ?? Date.now,
     isObserver,
     self: member,

@@ -15,7 +15,6 @@ import { serveChanges, serveRetiring, serveTrace } from '../nats/tools.ts';
 import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
 import { Pulse } from '../nats-libraries/pulse.ts';
-import { healthOf } from '../observe/health.ts';
 import { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
 import type { Clock, Store } from '../ports.ts';
@@ -38,6 +37,7 @@ import { VERSION } from '../version.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
 import type { SteleNode } from './stele-node.ts';
+import { Subscriptions } from './subscriptions.ts';
 
 /** How long to wait for the service to stop before the member drains, and for the other parts afterwards. */
 const END_MS = 450;
@@ -125,15 +125,11 @@ export async function assemble(
   const passOn = createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken });
   const reads = isObserver
     ? { passOn }
-    : { readRouting: { passOn, takeReads: (takes: boolean): void => service.takeReads(takes) } };
-  const writes = { inCharge: false, ofRegion: false };
-  const takeWrites = (change: Partial<typeof writes>): void => {
-    const { inCharge, ofRegion } = Object.assign(writes, change);
-    service.takeWrites(inCharge || ofRegion);
-  };
-  const takeRegionWrites = (ofRegion: boolean) => takeWrites({ ofRegion });
+    : { readRouting: { passOn, takeReads: (takes: boolean): void => subscriptions.set('takesReads', takes) } };
+  const takeRegionWrites = (takes: boolean): void => subscriptions.set('takesRegionWrites', takes);
+  const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...reads };
-  const member = new Epochs(settings, { newTransport, takeRegionWrites, ...ports });
+  const member = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(asError(error).message, runbook);
@@ -204,7 +200,16 @@ export async function assemble(
     onFailure,
     onRefused: (error) => member.current.abort(error),
   });
-  endings.push(() => service.stop());
+  const subscriptions = new Subscriptions(service, () =>
+    // A connection that is closing ends the member anyway.
+    nats.connection.isClosed() || nats.connection.isDraining()
+      ? undefined
+      : serveRetiring(tools, (rule, done) => member.retire(rule, done)),
+  );
+  endings.push(
+    () => service.stop(),
+    () => subscriptions.set('takesRules', false),
+  );
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {
     if (state !== 'joining' && state !== 'serving') streamLifetime.end();
@@ -214,7 +219,7 @@ export async function assemble(
     service.open();
     endings.push(serveChanges(tools, id, (epoch, change) => member.change(epoch, change)));
     if (isObserver) return;
-    endings.push(serveRetiring(tools, (rule, done) => member.retire(rule, done)));
+    subscriptions.set('takesRules', true);
     const onStored = (name: string, sequence: number) => {
       keeper.onStored(name, sequence);
       eraser.onStored(name, sequence);
@@ -225,7 +230,7 @@ export async function assemble(
     streamLifetime.run(keeper.run());
     streamLifetime.run(eraser.run());
   });
-  member.listeners.on('charge', ({ takesWrites }) => takeWrites({ inCharge: takesWrites }));
+  member.listeners.on('charge', ({ takesWrites }) => subscriptions.set('isInCharge', takesWrites));
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   const { fallback } = sqliteDriver();
@@ -242,7 +247,7 @@ export async function assemble(
   member.start();
   return {
     status: () => member.status(),
-    health: () => healthOf(member.status(), member.load(), metrics.nats.isConnected),
+    health: () => member.current.readiness.health(metrics.nats.isConnected),
     metrics: () => metrics.text(),
     subscribe: (listener) => member.subscribe(listener),
     drain: () => {

@@ -37,6 +37,7 @@ import { Retirer } from '../retire/retirer.ts';
 import { RuleLog } from '../retire/rule-log.ts';
 import { changedSettings, type Settings } from '../settings.ts';
 import { Journals } from './journals.ts';
+import { Readiness } from './readiness.ts';
 import { Router } from './router.ts';
 
 /**
@@ -50,6 +51,7 @@ export class Member {
    */
   readonly done: Promise<boolean>;
   readonly requests: Requests;
+  readonly readiness: Readiness;
 
   readonly #context: MemberContext;
   readonly #listeners: Listeners;
@@ -91,7 +93,10 @@ export class Member {
     const inOrder = ports.store.identity.members;
     const peers = new Peers(context, (epoch, by) => this.#reconfiguration.onMoved(epoch, by));
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
-    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, () => this.#regions.review());
+    this.readiness = new Readiness(context, peers, presence);
+    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, this.readiness, () =>
+      this.#regions.review(),
+    );
 
     const decisions = new DecisionCache(settings.decisionsBytesMax);
     const learner = new Learner(context, decisions);
@@ -195,6 +200,7 @@ export class Member {
   }
 
   status(): MemberStatus {
+    const notReady = this.readiness.failing;
     return statusOf(this.#context.store, {
       state: this.state,
       takesWrites: this.#inCharge.takesWrites,
@@ -203,7 +209,8 @@ export class Member {
       settings: this.#changedSettings,
       clash: this.#presence.clash,
       behindMs: this.#journals.catchUp.behindMs,
-      savingMs: Math.round(this.#acceptor.savingMs),
+      savingMs: Math.round(this.#context.disk.waitingMs),
+      ...(notReady.length > 0 && { notReady }),
       peers: this.#peers.statuses(),
       learners: this.#presence.nonVoters,
       ...this.#retirement(),
@@ -239,7 +246,8 @@ export class Member {
 
   /** Returns the amount of work that is queued in this member. */
   load(): Load {
-    const { waiting, savingMs } = this.#acceptor;
+    const { waiting } = this.#acceptor;
+    const savingMs = this.#context.disk.waitingMs;
     const { pending, recalls } = this.requests;
     const { behind } = this.#journals.catchUp;
     return { pendingBytes: pending.bytes, acceptorWaiting: waiting, savingMs, recalls, behind };
@@ -314,6 +322,7 @@ export class Member {
       this.#floorRaiser.onCharge(event.takesWrites);
     }
     this.#listeners.emit(event);
+    if (isServing && this.#context.isObserver) this.readiness.watchAsObserver();
     if (!isServing || this.#context.isObserver) return;
     this.#reader.start();
     this.#inCharge.start();

@@ -1,8 +1,6 @@
 import { DISK_SILENT_MS, type MemberStatus } from '../contract/status.ts';
 import type { Behind } from '../follow/catch-up.ts';
 import type { Store } from '../ports.ts';
-import { NO_EPOCH } from '../protocol/epochs.ts';
-import { majority } from '../protocol/quorum.ts';
 
 /** The fields of the status that are not in the store. */
 type Condition = Omit<MemberStatus, keyof Store['identity'] | 'registers' | 'commits'>;
@@ -13,7 +11,7 @@ export interface Load {
   readonly pendingBytes: number;
   /** Requests that wait at the acceptor. */
   readonly acceptorWaiting: number;
-  /** The time for which the acceptor has waited for the disk. 0 if it does not. */
+  /** The time for which the member has waited for the disk. 0 if it does not. */
   readonly savingMs: number;
   /** The number of requests whose decision was in memory, and of those whose was not. */
   readonly recalls: { readonly hit: number; readonly miss: number };
@@ -49,17 +47,17 @@ export interface Health {
 /** The time after which a disk that does not answer is a reason to restart the process. */
 const SAVING_MS_MAX = 30_000;
 
-export function healthOf(
-  { epoch, state, peers, clash }: MemberStatus,
-  { savingMs }: Load,
-  isConnected: boolean,
-): Health {
-  const isNonVoter = epoch === NO_EPOCH;
-  const itself = isNonVoter ? 0 : 1;
-  const up = itself + peers.filter((peer) => peer.up).length;
-  const members = itself + peers.length;
-  // An observer asks one member for registers that it does not know.
-  const needed = isNonVoter ? 1 : majority(members);
+/** The facts that decide whether a member can serve. */
+export interface Vitals extends Pick<MemberStatus, 'state' | 'clash'>, Pick<Load, 'savingMs'> {
+  readonly isConnected: boolean;
+  /** The number of members that it hears, itself included if it votes, and the number of all. */
+  readonly heard: number;
+  readonly members: number;
+  readonly hearsEnough: boolean;
+}
+
+/** Says whether a member can serve. `/readyz`, its status and its subscriptions all follow `ready`. */
+export function healthOf({ state, clash, savingMs, isConnected, heard, members, hearsEnough }: Vitals): Health {
   const disk = savingMs === 0 ? 'idle' : `saving for ${Math.round(savingMs)} ms`;
   return {
     live: [
@@ -70,7 +68,7 @@ export function healthOf(
       { name: 'state', isOk: state === 'serving', found: state },
       { name: 'disk', isOk: savingMs < DISK_SILENT_MS, found: disk },
       { name: 'nats', isOk: isConnected, found: isConnected ? 'connected' : 'not connected' },
-      { name: 'quorum', isOk: up >= needed, found: `${up} of ${members} members heard` },
+      { name: 'quorum', isOk: hearsEnough, found: `${heard} of ${members} members heard` },
       { name: 'prefix', isOk: clash === null, found: clash ?? 'used by this cluster only' },
     ],
   };

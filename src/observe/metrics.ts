@@ -157,7 +157,12 @@ function ofLoad({ pending }: MemberStatus, load: Load, settings: Settings): Metr
     metric('gauge', 'stele_behind_registers', 'Registers that a peer has and the member has not.', [
       ...load.behind.map(({ member: peer, registers }): MetricSample => [{ peer }, registers]),
     ]),
-    metric('gauge', 'stele_saving_seconds', 'Time that the commit under way has taken so far.', load.savingMs / 1_000),
+    metric(
+      'gauge',
+      'stele_saving_seconds',
+      'Time that the oldest commit or read under way has taken so far.',
+      load.savingMs / 1_000,
+    ),
   ];
 }
 

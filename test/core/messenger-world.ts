@@ -70,7 +70,7 @@ export function world({
     }
   }
   const acceptor = new Asked(context, learner);
-  const inCharge = new Hearing(context, members, peers);
+  const inCharge = new Hearing(context, members, peers, { canServe: true });
   const journal = new JournalPages(context, acceptor);
   const reconfiguration = undefined as unknown as Reconfiguration;
   const messenger = new Messenger(context, peers, acceptor);

@@ -41,6 +41,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   settings: z.record(z.string(), WHOLE).default({}),
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
+  notReady: z.array(z.string()).optional(),
   learners: z.array(z.object({ member: z.string(), storeId: z.string() })).default([]),
   retirement: z
     .object({

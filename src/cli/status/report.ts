@@ -113,6 +113,10 @@ function clashAmong(answers: readonly ServiceStatus[]): string | null {
   return witness === undefined ? null : `${witness.member} says: ${witness.clash}`;
 }
 
+function readinessNotes({ state, notReady }: Answer): string[] {
+  return state === 'serving' && notReady !== undefined ? ['not ready'] : [];
+}
+
 function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number): MemberRow {
   const { member, members, storeId, state, takesWrites, incarnation, registers, pending, peers, savingMs = 0 } = status;
   const isNonVoter = status.epoch === NO_EPOCH;
@@ -125,6 +129,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     ...(takesWrites ? [chargeNote(status)] : []),
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
+    ...readinessNotes(status),
     ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
   ];

@@ -35,10 +35,6 @@ export class Acceptor implements AcceptorWork {
   #sealing: Promise<void> | undefined;
   /** Whether the store is entering another epoch, in which a new acceptor votes. */
   #hasStoppedVoting = false;
-  /** The time since which a batch has been waiting for the disk. */
-  #savingSinceMs: number | undefined;
-  /** The time since which the seal has been waiting for the disk. */
-  #sealingSinceMs: number | undefined;
 
   /** @param onRetired called when the store has applied more rules of retirement. */
   constructor(context: MemberContext, learner: Learner, onRetired: () => void = () => undefined) {
@@ -109,10 +105,8 @@ export class Acceptor implements AcceptorWork {
     await this.take([]);
     if (this.#context.store.isSealed) return;
     this.#context.reach?.('sealing: votes ended');
-    this.#sealingSinceMs = this.#context.clock.now();
     await this.#context.store.seal();
     this.#context.reach?.('sealing: saved');
-    this.#sealingSinceMs = undefined;
   }
 
   /** Stops voting, because the store is about to enter another epoch. A save in progress still completes first. */
@@ -144,12 +138,6 @@ export class Acceptor implements AcceptorWork {
     return this.#inbox.requests;
   }
 
-  /** How long this member has waited for its disk; 0 if it does not. */
-  get savingMs(): number {
-    const nowMs = this.#context.clock.now();
-    return nowMs - Math.min(this.#savingSinceMs ?? nowMs, this.#sealingSinceMs ?? nowMs);
-  }
-
   get hasUrgentJobs(): boolean {
     return this.#inbox.hasUrgentJobs;
   }
@@ -159,7 +147,7 @@ export class Acceptor implements AcceptorWork {
   }
 
   applyAndSave(): void {
-    const { store, settings, clock } = this.#context;
+    const { store, settings } = this.#context;
     const jobs = this.#inbox.takeBatch(settings.batchRegistersMax);
     const names = this.#floor === undefined ? [...namesIn(jobs), this.#floorRegister] : namesIn(jobs);
     const known = store.find(names);
@@ -167,21 +155,15 @@ export class Acceptor implements AcceptorWork {
       this.#decide(jobs, known);
       return;
     }
-    this.#savingSinceMs = clock.now();
-    store.load(names).then((states) => {
-      this.#savingSinceMs = undefined;
-      this.#decide(jobs, states);
-    }, this.#fail);
+    store.load(names).then((states) => this.#decide(jobs, states), this.#fail);
   }
 
   #save(batch: Batch): void {
     const { store, clock, emit } = this.#context;
     const startedMs = clock.now();
     const { entries } = store.retired;
-    this.#savingSinceMs = startedMs;
     store.save(batch.ready.save).then(() => {
       this.#context.tracing?.onSaved(batch.ready.save);
-      this.#savingSinceMs = undefined;
       // What a sealed store adopts can look like a vote on an opening in the same batch.
       const openings = this.#isSealed ? [] : batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);

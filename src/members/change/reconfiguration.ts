@@ -111,7 +111,7 @@ export class Reconfiguration implements ReconfigurationWork {
     if (life.state !== 'serving') {
       return `Member ${self} is ${life.state}, and cannot change the members. ${nothing} Ask another one, or wait until it serves.`;
     }
-    if (this.#parts.acceptor.savingMs >= DISK_SILENT_MS) {
+    if (this.#context.disk.waitingMs >= DISK_SILENT_MS) {
       return `The disk of ${self} does not answer, so it cannot change the members. ${nothing} Ask another one.`;
     }
     if (number !== epoch.number) {

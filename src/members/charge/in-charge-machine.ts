@@ -26,7 +26,7 @@ export type InChargeEvent =
   | { type: 'AHEAD_GONE' }
   /** A member ahead in the succession takes the writes again. */
   | { type: 'AHEAD_BACK' }
-  /** This member hears no majority, and another member takes the writes. */
+  /** This member cannot serve, and another member takes the writes. */
   | { type: 'CUT_OFF' }
   /** This member copies from a later epoch, or is a returning home that would be slower than its stand-in. */
   | { type: 'STAND_ASIDE' }
@@ -85,7 +85,7 @@ export const inChargeMachine = setup({
       on: { CUT_OFF: 'cutOff', STAND_ASIDE: 'standingAside', HAND_OVER: 'handingOver' },
     },
     cutOff: {
-      description: 'The member hears no majority, and leaves the writes to a member that does.',
+      description: 'The member cannot serve, and leaves all requests to members that can.',
       entry: enter('cutOff'),
       on: { NEEDED: [...TAKE_PART], STAND_ASIDE: 'standingAside' },
     },

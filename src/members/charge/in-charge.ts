@@ -33,9 +33,9 @@ const PATIENCE_HALF_LIFE_MS = 10_000;
  * takes the writes when every member ahead is gone. So the second member watches the home, and the third watches the
  * second.
  *
- * A member that hears no majority reports itself as gone, so that one with a majority stands in. It keeps taking
- * writes until it learns of such a member: if nobody took them, NATS would tell clients that nothing was started,
- * while an earlier attempt of the same write may still win.
+ * A member that cannot serve (see `healthOf`) reports itself as gone, so that another one stands in. It withdraws from
+ * all requests once it learns of such a member, and no sooner: if nobody took the writes, NATS would tell clients that
+ * nothing was started, while an earlier attempt of the same write may still win.
  *
  * A member also reports itself as gone while it stands aside: see `setLeftBehind` and `setReturning`.
  */
@@ -43,6 +43,7 @@ export class InCharge {
   readonly child: Child<InChargeEvent>;
   readonly #context: MemberContext;
   readonly #peers: Hearing;
+  readonly #readiness: { readonly canServe: boolean };
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
   /** Resolves once this member has left the writes to others. */
@@ -52,7 +53,7 @@ export class InCharge {
   readonly #questions: OpenRequests;
   /** The state of the machine, which alone sets it. */
   #state: InChargeState = 'joining';
-  /** The last time at which a member with a majority answered that it takes the writes. */
+  /** The last time at which a member that can serve answered that it takes the writes. */
   #takenElsewhereMs = Number.NEGATIVE_INFINITY;
   /** The time since which this member has been copying from a later epoch. */
   #leftBehindMs: number | undefined;
@@ -63,9 +64,16 @@ export class InCharge {
    * @param succession see `protocol/round-zero.ts`.
    * @param onChange called when the machine has entered a state.
    */
-  constructor(context: MemberContext, succession: readonly MemberId[], peers: Hearing, onChange?: () => void) {
+  constructor(
+    context: MemberContext,
+    succession: readonly MemberId[],
+    peers: Hearing,
+    readiness: { readonly canServe: boolean },
+    onChange?: () => void,
+  ) {
     this.#context = context;
     this.#peers = peers;
+    this.#readiness = readiness;
     const openMax = Math.max(PROBES_MIN, Math.ceil(PROBE_LISTEN_MS / context.settings.probeDelayMs));
     this.#questions = new OpenRequests(openMax);
     const place = succession.indexOf(context.self);
@@ -186,7 +194,7 @@ export class InCharge {
   /** Returns whether this member or one ahead of it takes the writes and can decide them; undefined if unknown. */
   #hasWriter(): boolean | undefined {
     if (this.#state === 'joining') return undefined;
-    if (!this.#isWatching || this.#state === 'standingAside' || !this.#peers.hearsMajority) return false;
+    if (!this.#isWatching || this.#state === 'standingAside' || !this.#readiness.canServe) return false;
     if (this.takesWrites || this.#ahead.some(({ state }) => state === 'up')) return true;
     return undefined;
   }
@@ -201,15 +209,17 @@ export class InCharge {
     this.#cancelNextWatch?.();
     // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
     if (members > 1) this.#cancelNextWatch = lifetime.after(settings.probeDelayMs, () => this.#watchAhead());
+    const { canServe } = this.#readiness;
+    if (!canServe) this.#askWhoTakes();
+    const isWithdrawn = !canServe && this.#isTakenElsewhere();
+    this.#context.withdraw?.(isWithdrawn);
     if (this.#standsAside) {
       this.child.send({ type: 'STAND_ASIDE' });
       for (const ahead of this.#ahead) this.#reset(ahead);
       return;
     }
     if (this.#state === 'standingAside') this.child.send({ type: 'NEEDED' });
-    const { hearsMajority } = this.#peers;
-    if (!hearsMajority) this.#askWhoTakes();
-    if (!hearsMajority && this.#isTakenElsewhere()) this.child.send({ type: 'CUT_OFF' });
+    if (isWithdrawn) this.child.send({ type: 'CUT_OFF' });
     else if (this.#state === 'cutOff') this.child.send({ type: 'NEEDED' });
     const near = this.#ahead.findIndex((ahead) => !this.#isGone(ahead));
     const asked = near < 0 ? this.#ahead : this.#ahead.slice(0, near + 1);

@@ -48,8 +48,11 @@ function alone(self: string, succession: readonly string[] = MEMBERS, transport:
     get hearsMajority() {
       return !cutOff.has(self);
     },
+    get canServe() {
+      return !cutOff.has(self);
+    },
   };
-  const inCharge = new InCharge(context, succession, peers);
+  const inCharge = new InCharge(context, succession, peers, peers);
   const states = live(context, inCharge.child);
   /** Who has been asked since this was last called. */
   const asked = () => kit.asked.splice(0).map(({ to }) => to);

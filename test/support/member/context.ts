@@ -76,6 +76,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
     rules: { ...RULES, ...around.rules },
     settings: { ...DEFAULT_SETTINGS, ...around.settings },
     distance: new Distance(members.length, RULES.isFar, DEFAULT_SETTINGS),
+    disk: { waitingMs: 0 },
     transport,
     store: Object.assign(memory, around.store),
     clock: around.clock ?? clock,

@@ -3,7 +3,7 @@ import { sleep, until } from '../clients/sleep.ts';
 import { type ServiceRun, simulateService } from '../run.ts';
 import type { Scene } from '../scenes.ts';
 import type { ServiceWorld } from '../service-world.ts';
-import { WATCHED_WITHIN_MS } from './operation-judge.ts';
+import { type Terms, WATCHED_WITHIN_MS } from './operation-judge.ts';
 import {
   CUT_MS,
   crash,
@@ -23,7 +23,7 @@ import { startTraffic, type Traffic } from './traffic.ts';
  * then run again for each of them.
  */
 
-export const IS_ANNOUNCED = 'a won write is announced';
+const IS_ANNOUNCED = 'a won write is announced';
 const ENDS_WITHIN_MS = 3_000;
 /** The bound while an operator moves the writes, which pauses them even without a fault. */
 const MOVING_MS = 8_000;
@@ -86,8 +86,8 @@ function survey(occasion: Occasion, report: (faults: readonly SingleFault[]) => 
 
 function sceneOf(occasion: Occasion, fault: SingleFault): Scene {
   return async (world, client) => {
-    const { regions, recorder } = world;
-    while (world.clients.length < (regions === undefined ? 2 : 3)) await world.addClient();
+    const { recorder } = world;
+    while (world.clients.length < 3) await world.addClient();
     // The members first learn of each other's regions, and compare their journals.
     await sleep(2_500);
     const traffic = await startTraffic(world, OPERATIONS_PER_SECOND, fault.isHiddenFromMembers ? ['>'] : ['>', 'a.*']);
@@ -100,21 +100,28 @@ function sceneOf(occasion: Occasion, fault: SingleFault): Scene {
     if (!(await until(() => struckMs !== undefined, 5_000))) recorder.flag('the fault strikes', fault.name);
     world.nats.delaysOf = undefined;
     if (fault.name === NO_FAULT) await world.heal();
-    const isSteady = occasion === 'in steady traffic';
-    const outage = { fromMs: struckMs ?? 0, toMs: (struckMs ?? 0) + CUT_MS };
-    const isIsolated = (name: string) =>
-      fault.isolates !== undefined && regions?.of(name) === regions?.of(fault.isolates);
-    const judged = traffic.clients.flatMap(({ operations }) => operations);
-    await traffic.judge({
-      endsWithinMs: fault.endsWithinMs ?? (isSteady ? ENDS_WITHIN_MS : MOVING_MS),
-      watchedWithinMs: WATCHED_WITHIN_MS,
-      outagesOf: (name, duty) => (duty === 'operation' && isIsolated(name) ? [outage] : []),
-    });
-    const unannounced = () => judged.filter(({ name, hasWon }) => hasWon && !world.nats.announcements.has(name));
-    await until(() => unannounced().length === 0, WATCHED_WITHIN_MS);
-    for (const { name } of unannounced()) recorder.flag(IS_ANNOUNCED, 'no member did', name);
-    if (fault.name === NO_FAULT && isSteady) await judgeCalm(world, traffic);
+    await judge(world, traffic, termsOf(world, occasion, fault, struckMs));
+    if (fault.name === NO_FAULT && occasion === 'in steady traffic') await judgeCalm(world, traffic);
   };
+}
+
+function termsOf({ regions }: ServiceWorld, occasion: Occasion, fault: SingleFault, struckMs = 0): Terms {
+  const isIsolated = (name: string) =>
+    fault.isolates !== undefined && regions?.of(name) === regions?.of(fault.isolates);
+  const outage = { fromMs: struckMs, toMs: struckMs + CUT_MS };
+  return {
+    endsWithinMs: fault.endsWithinMs ?? (occasion === 'in steady traffic' ? ENDS_WITHIN_MS : MOVING_MS),
+    watchedWithinMs: WATCHED_WITHIN_MS,
+    outagesOf: (name, duty) => (duty === 'operation' && isIsolated(name) ? [outage] : []),
+  };
+}
+
+async function judge({ nats, recorder }: ServiceWorld, traffic: Traffic, terms: Terms): Promise<void> {
+  const begun = traffic.clients.flatMap(({ operations }) => operations);
+  await traffic.judge(terms);
+  const unannounced = () => begun.filter(({ name, hasWon }) => hasWon && !nats.announcements.has(name));
+  await until(() => unannounced().length === 0, WATCHED_WITHIN_MS);
+  for (const { name } of unannounced()) recorder.flag(IS_ANNOUNCED, 'no member did', name);
 }
 
 async function judgeCalm({ nats, recorder }: ServiceWorld, { clients }: Traffic): Promise<void> {
