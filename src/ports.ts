@@ -7,7 +7,7 @@ import type { Ballot, MemberId } from './protocol/ballot.ts';
 import type { Epoch } from './protocol/epochs.ts';
 import type { FloorReport } from './protocol/floor.ts';
 import type { Credentials, Hello, PeerRecord, Refusal } from './protocol/membership.ts';
-import type { Opened, Opening, Reply, Request, Write } from './protocol/messages.ts';
+import type { Decide, Opened, Opening, Reply, Request, Write } from './protocol/messages.ts';
 import type { RegionReport } from './protocol/passing.ts';
 import type { Change, Decision, Proposal, RegisterState } from './protocol/register.ts';
 import type { Retired } from './protocol/retirement.ts';
@@ -279,6 +279,18 @@ export interface ReadRouting {
   readonly passOn: PassOn;
 }
 
+/** Hears how a member learns of decisions, and publishes those that may not have been announced: see `Announcer`. */
+export interface Announcing {
+  /** This member got them chosen. Call it before anybody else is told. */
+  onChosen(decides: readonly Decide[]): void;
+  /** The member that got them chosen has said so. */
+  onTold(decides: readonly Decide[]): void;
+  /** This member has read, copied or counted them. */
+  onFound(decides: readonly Decide[]): void;
+  /** This member is about to answer `won`. */
+  onWon(name: string, decision: Decision): void;
+}
+
 export interface Ports {
   readonly transport: Transport;
   readonly store: Store;
@@ -294,6 +306,7 @@ export interface Ports {
   readonly takeRegionWrites?: ((takes: boolean) => void) | undefined;
   /** Leaves all requests of clients to other members, or takes them again: see `InCharge`. */
   readonly withdraw?: ((isWithdrawn: boolean) => void) | undefined;
+  readonly announcer?: Announcing | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */
   readonly reach?: ((point: Point) => void) | undefined;

@@ -1,10 +1,13 @@
-import type { Ballot, MemberId } from '../protocol/ballot.ts';
+import { type Ballot, type MemberId, sameBallot } from '../protocol/ballot.ts';
 import { HeldOpenings, type Learned, type OpeningLearner } from '../protocol/learner.ts';
 import type { Decide, Opened, Opening, Reply } from '../protocol/messages.ts';
 import { type Decision, isOfEpochs } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
 import type { Tasks } from './proposer/tasks.ts';
+
+/** Far more openings than are ever in flight. */
+const COUNTED_MAX = 128;
 
 /** The parts of a member that wait for decisions. */
 export interface Awaiting {
@@ -24,6 +27,8 @@ export class Learner {
   readonly #context: MemberContext;
   readonly #decisions: DecisionCache;
   readonly #openings: OpeningLearner;
+  /** The openings whose votes this member has counted, until their sender reports them as chosen. */
+  readonly #counted: (Pick<Opening, 'ballot' | 'number'> & Pick<Learned, 'decides'>)[] = [];
   #awaiting: Awaiting | undefined;
 
   constructor(context: MemberContext, decisions: DecisionCache) {
@@ -67,13 +72,23 @@ export class Learner {
 
   /** Learns from the sender of an opening which of its earlier openings were chosen. */
   onChosenNotice(opening: Opening): void {
-    for (const number of opening.chosen)
-      this.#onChosen(opening.ballot, number, this.#openings.onChosen(opening, number));
+    for (const number of opening.chosen) {
+      const learned = this.#openings.onChosen(opening, number);
+      const at = this.#counted.findIndex((one) => one.number === number && sameBallot(one.ballot, opening.ballot));
+      const [counted] = at < 0 ? [] : this.#counted.splice(at, 1);
+      this.#context.announcer?.onTold(learned.decides.length > 0 ? learned.decides : (counted?.decides ?? []));
+      this.#onChosen(opening.ballot, number, learned);
+    }
   }
 
   /** Counts the saved vote of a member, which may be this one, on an opening that carries writes of this member. */
   onVote(ballot: Ballot, from: MemberId, opened: Opened): void {
-    this.#onChosen(ballot, opened.number, this.#openings.onVote({ ballot }, from, opened, this.#context.members));
+    const { number } = opened;
+    const learned = this.#openings.onVote({ ballot }, from, opened, this.#context.members);
+    const { decides } = learned;
+    if (decides.length > 0 && this.#counted.push({ ballot, number, decides }) > COUNTED_MAX) this.#counted.shift();
+    this.#context.announcer?.onFound(decides);
+    this.#onChosen(ballot, number, learned);
   }
 
   #onChosen(ballot: Ballot, number: number, learned: Learned): void {

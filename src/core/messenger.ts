@@ -140,7 +140,7 @@ export class Messenger {
     this.#context.transport.tell({ type: 'open', sender: this.#context.credentials(), opening, awaited: [] });
   }
 
-  /** Announces decisions to all members, this member's own acceptor included. */
+  /** Reports decisions to all members, this member's own acceptor included. */
   broadcastDecided(decides: readonly Decide[]): void {
     this.#context.transport.tell({ type: 'requests', sender: this.#context.credentials(), requests: decides });
     this.recordDecided(decides);
@@ -148,6 +148,7 @@ export class Messenger {
 
   /** Records decisions at this member's own acceptor only. */
   recordDecided(decides: readonly Decide[]): void {
+    this.#context.announcer?.onFound(decides);
     this.#acceptor.ask({ from: this.#context.self, requests: decides, respond: () => undefined });
   }
 }

@@ -86,7 +86,7 @@ export class Requests {
       this.#finish(bytes);
       if (result.type === 'moved') return done(undefined);
       if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result));
-      const answer = this.#outcomeOf(proposal, result.decision);
+      const answer = this.#outcomeOf(name, proposal, result.decision);
       if (answer.outcome === 'lost') this.#decisions.add(name, result.decision);
       done(answer);
     });
@@ -173,12 +173,14 @@ export class Requests {
 
   #knownOutcome(name: string, proposal: Proposal): WriteResult | undefined {
     const decision = this.#knownDecision(name);
-    return decision && this.#outcomeOf(proposal, decision);
+    return decision && this.#outcomeOf(name, proposal, decision);
   }
 
   /** Returns the outcome of a write, given the decision. */
-  #outcomeOf(proposal: Proposal, decision: Decision): WriteResult {
-    return { outcome: this.#context.rules.outcomeOf(proposal, decision), decision };
+  #outcomeOf(name: string, proposal: Proposal, decision: Decision): WriteResult {
+    const outcome = this.#context.rules.outcomeOf(proposal, decision);
+    if (outcome === 'won') this.#context.announcer?.onWon(name, decision);
+    return { outcome, decision };
   }
 
   /** Returns the outcome of a write that timed out, or met a rule of retirement. */

@@ -5,6 +5,7 @@ import { createOpIds } from '../contract/op-ids.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
+import { Announcer } from '../core/announcer/announcer.ts';
 import { sharedNow } from '../formats/trace.ts';
 import { connectionClosed, deadConnection, problemWithLasting, silentServer } from '../nats/connection.ts';
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
@@ -123,12 +124,23 @@ export async function assemble(
   endings.push(closeTransport);
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken });
-  const reads = isObserver
+  const announcer: Announcer = new Announcer({
+    store,
+    clock,
+    random: machine.random,
+    publish: (name, decision, stamp) => stream.publisher({ type: 'decided', name, decision }, stamp),
+    status: () => member.status(),
+    isSpread: () => member.current.isSpread,
+  });
+  const ofRole = isObserver
     ? { passOn }
-    : { readRouting: { passOn, takeReads: (takes: boolean): void => subscriptions.set('takesReads', takes) } };
+    : {
+        announcer,
+        readRouting: { passOn, takeReads: (takes: boolean): void => subscriptions.set('takesReads', takes) },
+      };
   const takeRegionWrites = (takes: boolean): void => subscriptions.set('takesRegionWrites', takes);
   const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
-  const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...reads };
+  const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
   const member = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
@@ -153,7 +165,6 @@ export async function assemble(
     onTrouble: (what) => member.report(what, runbookOf('stream-refuses')),
     isDenied: () => denials.isOfStream,
   });
-  member.subscribe(stream.publisher);
   const streamLifetime = new Lifetime(clock, onBroken);
   const keeper = new StreamKeeper({
     store,
@@ -179,6 +190,7 @@ export async function assemble(
   endings.push(
     followStatus(nats.connection, ({ type }) => {
       if (type !== 'reconnect') return;
+      announcer.onReconnect();
       keeper.onReconnect();
       eraser.forget();
     }),
@@ -227,6 +239,7 @@ export async function assemble(
     endings.push(
       stream.serve({ onStored, check: (request) => keeper.check(request), erasure: () => eraser.erasure() }),
     );
+    streamLifetime.run(announcer.run(streamLifetime));
     streamLifetime.run(keeper.run());
     streamLifetime.run(eraser.run());
   });

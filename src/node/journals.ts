@@ -50,6 +50,7 @@ export class Journals {
     const up = () => peers.up();
     const sourceOf = (replica: Replica) => this.#peerSource(replica, isNonVoter);
     const take = (decides: readonly Decide[]) => {
+      context.announcer?.onFound(decides);
       learner.learn(decides);
       return acceptor.take(decides);
     };

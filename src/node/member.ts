@@ -195,6 +195,11 @@ export class Member {
     return this.#journals.readWindow;
   }
 
+  /** Whether the members are known to be in several regions. */
+  get isSpread(): boolean {
+    return this.#regions.isSpread;
+  }
+
   get state(): MemberState {
     return this.#life.state;
   }

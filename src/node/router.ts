@@ -105,7 +105,8 @@ export class Router {
   #onRequests(from: MemberId, requests: readonly Request[], respond: Respond): void {
     const { acceptor, learner } = this.#parts;
     const decides = requests.filter((request) => request.type === 'decide');
-    if (decides.length > 0) learner.learn(decides);
+    this.#context.announcer?.onTold(decides);
+    learner.learn(decides);
     acceptor.ask({
       from,
       requests,

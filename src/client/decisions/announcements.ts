@@ -1,3 +1,4 @@
+import { parseStamp, STAMP_HEADER, type Stamp } from '../../contract/announcement-stamp.ts';
 import { RefusedError } from '../../contract/errors.ts';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
 import { listen } from '../../nats-libraries/guarded-callbacks.ts';
@@ -28,6 +29,11 @@ export function decidedIn(message: Message, nameIn: Watched['nameIn'], decode: W
   if (ballot === '') return undefined;
   const bytes = new Uint8Array(data);
   return { name: nameIn(subject), value: decode(bytes), bytes, ballot, winner: headers?.get(OP_ID_HEADER) ?? '' };
+}
+
+/** Reads the stamp of an announcement. Earlier releases send none, nor do members that fill the stream. */
+export function stampIn(message: Message): Stamp | undefined {
+  return parseStamp(headersIn(message)?.get(STAMP_HEADER) ?? '');
 }
 
 /** Returns the headers of a message. The NATS library parses them on access, and throws if they are malformed. */

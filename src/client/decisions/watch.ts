@@ -1,3 +1,5 @@
+import { REPEATED } from '../../contract/announcement-stamp.ts';
+import { RecentNames } from '../../contract/recent-names.ts';
 import { after, attempt } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
@@ -5,9 +7,10 @@ import { subscriptionOver } from '../loops.ts';
 import type { WatchOptions } from '../options.ts';
 import type { WatchedDecision, WatchGap, WatchItem } from '../outcomes.ts';
 import type { Watch } from '../subscriptions.ts';
-import { decidedIn, subscribe, type Watched } from './announcements.ts';
+import { decidedIn, stampIn, subscribe, type Watched } from './announcements.ts';
 import { ConnectionWatch } from './connection-watch.ts';
 import { withGapsIfTested } from './earlier-loops.ts';
+import { LossDetector } from './loss-detector.ts';
 
 /** A queue for one loop. A gap replaces the items without room. The loop ends, or throws, after the last item. */
 class Mailbox {
@@ -85,6 +88,8 @@ class Mailbox {
 /** The limits of the queue, unless the caller sets `queueMax`. */
 const QUEUE_MAX = 10_000;
 const QUEUE_BYTES_MAX = 33_554_432;
+/** A decision that a second member announces within this many others is not yielded again. */
+const YIELDED_NAMES = 4_096;
 
 /** Subscribes at once, and keeps the decisions for the loop. */
 export function startWatch(
@@ -99,15 +104,26 @@ export function startWatch(
     queueMax ?? QUEUE_MAX,
     queueMax === undefined ? QUEUE_BYTES_MAX : Number.POSITIVE_INFINITY,
   );
+  const losses = new LossDetector(nameIn(subject));
+  const yielded = new RecentNames(YIELDED_NAMES);
+  const putGap = (fromMs: number) => {
+    losses.onGap();
+    mailbox.put(gapOf(Math.max(startedMs, fromMs), Date.now()));
+  };
   const subscription = subscribe(connection, subject, {
     onMessage: (message) => {
       const decided = decidedIn(message, nameIn, decode);
-      if (decided !== undefined) mailbox.put({ type: 'decided', ...decided, opId: decided.winner });
+      if (decided === undefined) return;
+      const stamp = stampIn(message);
+      const lostForMs = stamp && losses.lostForMs(decided.name, stamp);
+      if (lostForMs !== undefined) putGap(Date.now() - Math.ceil(lostForMs));
+      const isNew = stamp === undefined || (stamp.number !== REPEATED && yielded.add(decided.name));
+      if (isNew) mailbox.put({ type: 'decided', ...decided, opId: decided.winner });
     },
     onRefused: (error) => end({ error }),
   });
   const unfollow = ConnectionWatch.of(connection).follow({
-    onBack: (downSinceMs = startedMs) => mailbox.put(gapOf(Math.max(startedMs, downSinceMs), Date.now())),
+    onBack: (downSinceMs = startedMs) => putGap(downSinceMs),
     onClosed: (error) => end({ error }),
   });
   const endAbort = onAbort(signal, () => end({ error: signal?.reason }));

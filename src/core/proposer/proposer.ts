@@ -231,18 +231,19 @@ export class Proposer {
 
   /**
    * Handles the outcomes of a batch, one for each task.
-   * @param isAnnounced whether the other members learn of the chosen writes by the number of their opening.
+   * @param isWhole whether the other members learn of the chosen writes by the number of their opening.
    */
-  #onOutcomes(tasks: ReadonlyMap<string, Task>, outcomes: readonly Round[], isAnnounced: boolean): void {
-    const { emit } = this.#context;
+  #onOutcomes(tasks: ReadonlyMap<string, Task>, outcomes: readonly Round[], isWhole: boolean): void {
+    const { emit, announcer } = this.#context;
     const chosen: Decide[] = [];
     const found: Decide[] = [];
     for (const outcome of outcomes) {
       if (outcome.phase !== 'chosen') continue;
       (outcome.isCounted ? chosen : found).push({ type: 'decide', name: outcome.name, decision: outcome.decision });
     }
+    announcer?.onChosen(chosen);
     this.#learner.learn(chosen);
-    if (chosen.length > 0 && !isAnnounced) this.#messenger.broadcastDecided(chosen);
+    if (chosen.length > 0 && !isWhole) this.#messenger.broadcastDecided(chosen);
     for (const { name, decision } of chosen) if (!isOfSystem(name)) emit({ type: 'decided', name, decision });
     this.#learner.learn(found);
     if (found.length > 0) this.#messenger.recordDecided(found);

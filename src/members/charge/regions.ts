@@ -28,6 +28,8 @@ interface Answer extends RegionReport {
 export class Regions implements Openers {
   /** Whether this member takes its region's writes, or would if it were not in charge. */
   takesWrites = false;
+  /** Whether a member that has answered lately is in another region. */
+  isSpread = false;
   readonly #context: MemberContext;
   readonly #parts: RegionsParts;
   readonly #answers = new Map<MemberId, Answer>();
@@ -93,7 +95,8 @@ export class Regions implements Openers {
     if (lifetime.hasEnded) return;
     const answers = [...this.#answers.values()];
     const opener = store.identity.members.find((member) => this.#answers.get(member)?.isOpening);
-    this.#opener = isSpread(this.#region, answers) ? opener : undefined;
+    this.isSpread = isSpread(this.#region, answers);
+    this.#opener = this.isSpread ? opener : undefined;
     this.#take(this.#parts.inCharge.isAvailable && rules.takesRegion(this.#region, answers, members));
   }
 
