@@ -1,6 +1,7 @@
 import { subjectsOf } from '../../../src/contract/subjects.ts';
 import { sleep } from './clients/sleep.ts';
 import type { MemberHost } from './member-host.ts';
+import type { Outage } from './operations/operation-judge.ts';
 import type { ServiceWorld } from './service-world.ts';
 
 /** Strikes, and undoes what it did after `durationMs`. `member` is mostly the one that takes the writes. */
@@ -27,6 +28,11 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'crash of a member': (_, member, durationMs) => takeAway([member], 'kill', durationMs),
   'drain of a member': (_, member, durationMs) => takeAway([member], 'drain', durationMs),
   'frozen member': (_, member, durationMs) => takeAway([member], 'freeze', durationMs),
+  'hung disk': async (_, { disk }, durationMs) => {
+    disk.hangs = () => true;
+    await sleep(2 * durationMs);
+    disk.release();
+  },
   'crash of a majority': (world, _, durationMs) => takeAway(majorityOf(world), 'kill', 2 * durationMs),
   'frozen majority': (world, _, durationMs) => takeAway(majorityOf(world), 'freeze', 2 * durationMs),
   'crash of all members': ({ members }, _, durationMs) => takeAway(members, 'kill', durationMs),
@@ -71,15 +77,40 @@ const REGION_FAULTS: Readonly<Record<string, Fault>> = {
   'lost region': (world, member, durationMs) => cutOff(world, member, 2, 2 * durationMs),
 };
 
-/** Brings faults that overlap, for a time. Resolves once the last one is undone. */
-export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise<void> {
+/** The faults that leave every client a healthy majority, as long as they come alone. */
+const TOLERATED: ReadonlySet<string> = new Set([
+  'crash of a member',
+  'drain of a member',
+  'hung disk',
+  'member that another one does not hear',
+  'lost link between regions',
+  'reconnect',
+  'change of the home',
+]);
+
+/** A fault, and the time for which it lasted. */
+export interface Struck extends Outage {
+  readonly name: string;
+}
+
+/** Returns the times in which some client may have had no healthy majority. */
+export function outagesIn(faults: readonly Struck[]): Outage[] {
+  return faults.flatMap(({ name, fromMs, toMs }, at) => {
+    const othersEndMs = Math.max(...faults.slice(0, at).map((earlier) => earlier.toMs));
+    if (!TOLERATED.has(name)) return { fromMs, toMs };
+    return othersEndMs > fromMs ? { fromMs, toMs: Math.min(toMs, othersEndMs) } : [];
+  });
+}
+
+/** Brings faults that overlap, for a time. Resolves with all of them, in order, once the last one is undone. */
+export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise<Struck[]> {
   const { dice, members, timeline } = world;
   const endMs = timeline.nowMs + lastsMs;
   const meanMs = dice.pick([800, 2_000, 4_000]);
   // A run with a few kinds of faults gets deeper into each than one with all of them.
   const kinds = dice.shuffle(Object.entries(FAULTS)).slice(0, 2 + dice.below(6));
   if (world.regions !== undefined) kinds.push(...Object.entries(REGION_FAULTS));
-  const struck: unknown[] = [];
+  const struck: Promise<Struck>[] = [];
   world.nats.lateShare = dice.pick([0, 0.05, 0.3]);
   for (await sleep(dice.wait(meanMs)); timeline.nowMs < endMs; await sleep(dice.wait(meanMs))) {
     const [name, fault] = dice.pick(kinds);
@@ -87,7 +118,8 @@ export async function bringFaults(world: ServiceWorld, lastsMs: number): Promise
     const durationMs = 100 * 70 ** dice.next();
     world.count(name);
     world.note(`FAULT ${name} (${member.name}, ${Math.round(durationMs)} ms)`);
-    struck.push(fault(world, member, durationMs));
+    const fromMs = timeline.nowMs;
+    struck.push(Promise.resolve(fault(world, member, durationMs)).then(() => ({ name, fromMs, toMs: timeline.nowMs })));
   }
-  await Promise.all(struck);
+  return await Promise.all(struck);
 }

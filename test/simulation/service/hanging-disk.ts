@@ -28,7 +28,9 @@ export class HangingDisk {
       Reflect.set(store, call, (...args: unknown[]) => {
         const run = () => Reflect.apply(real, store, args);
         if (!this.hangs?.(call)) return run();
-        return new Promise((resolve) => this.#held.push(() => process.enter(() => resolve(run()))));
+        // `close` flushes as its last call, which would be refused later.
+        const flushed: unknown = call === 'flushPeers' ? run() : undefined;
+        return new Promise((resolve) => this.#held.push(() => process.enter(() => resolve(flushed ?? run()))));
       });
     }
   }

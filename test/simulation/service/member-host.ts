@@ -45,7 +45,7 @@ export class MemberHost {
     if (this.#process?.isAlive) return;
     const process = this.#world.spawn(this.name);
     this.#process = process;
-    const store = openUnjudged(this.#disk, process);
+    const store = openUnjudged(this.#disk, process, this.#world.wayMs);
     this.disk.attach(store, process);
     process.enter(() => {
       this.#run(store, { ...this.#world.settings, ...changed })

@@ -5,7 +5,9 @@ import { judge } from './clients/judge.ts';
 import { recordDecisions } from './clients/load.ts';
 import { retireAllAlong } from './clients/operator.ts';
 import { settleAll } from './clients/settle.ts';
-import { bringFaults } from './faults.ts';
+import { bringFaults, outagesIn } from './faults.ts';
+import { WATCHED_WITHIN_MS } from './operations/operation-judge.ts';
+import { startTraffic } from './operations/traffic.ts';
 import { SCENES, type Scene } from './scenes.ts';
 import { type ClientHost, ServiceWorld, type Tampering } from './service-world.ts';
 import { withVirtualGlobals } from './virtual-process.ts';
@@ -28,6 +30,9 @@ const FAULTY_MS = 12_000;
 const RUN_MAX_MS = 600_000;
 /** The longest pause of a client between two operations. */
 const PAUSE_MAX_MS = 150;
+const STEADY_PER_SECOND = 4;
+/** The bound for each steady operation, from its start or from the end of the last outage. */
+const ENDS_WITHIN_MS = 10_000;
 
 /** Applications and plain clients work through random faults, and with an even seed an operator retires names while readers follow the stream. One of the scenes follows. */
 const underFaults: Scene = async (world, client) => {
@@ -44,8 +49,10 @@ const underFaults: Scene = async (world, client) => {
     world.addReaders(client);
     working.push(client.process.call(operate));
   }
-  await bringFaults(world, FAULTY_MS);
+  const traffic = await startTraffic(world, STEADY_PER_SECOND, ['>']);
+  const outages = outagesIn(await bringFaults(world, FAULTY_MS));
   await world.heal();
+  await traffic.judge({ endsWithinMs: ENDS_WITHIN_MS, watchedWithinMs: WATCHED_WITHIN_MS, outagesOf: () => outages });
   isOver = true;
   await Promise.all(working);
   const [name, scene] = world.dice.pick(Object.entries(SCENES));

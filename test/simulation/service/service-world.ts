@@ -47,6 +47,8 @@ export class ServiceWorld {
   readonly dice: Dice;
   readonly settings: Settings;
   readonly nats: SimulatedNats;
+  /** The longest time that a message takes from one process to another, without faults. */
+  readonly wayMs: number;
   readonly regions: Regions | undefined;
   readonly members: readonly MemberHost[];
   readonly registers: Registers;
@@ -81,6 +83,7 @@ export class ServiceWorld {
       count: (fault) => this.count(fault),
       route: route && ((subject, subscribers) => route(subject, subscribers, this)),
     });
+    this.wayMs = 2 * this.nats.delayMaxMs + (this.regions?.wayMs ?? 0);
     const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, dice.chance(0.2) ? 5 : 3);
     this.members = names.map((name) => new MemberHost(this, name, names));
     this.registers = new Registers(`t${String(runs).padStart(7, '0')}`, dice.fork());

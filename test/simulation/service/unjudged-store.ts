@@ -18,8 +18,11 @@ export interface StoreProcess {
 /** With this much jitter a commit takes up to 5 ms. */
 const JITTER_MS = 45;
 
-/** Opens a simulated store outside of a `World`, in a new incarnation. No judge watches it, and no commit fails. */
-export function openUnjudged(disk: Disk, process: StoreProcess): SimulatedStore {
+/**
+ * Opens a simulated store outside of a `World`, in a new incarnation. No judge watches it, and no commit fails.
+ * @param wayMs the time to its peers. Its pages grow with that, or nobody could read them as fast as they are written.
+ */
+export function openUnjudged(disk: Disk, process: StoreProcess, wayMs = 0): SimulatedStore {
   const { timeline, dice } = process;
   const nothing = () => undefined;
   const life = {
@@ -36,7 +39,7 @@ export function openUnjudged(disk: Disk, process: StoreProcess): SimulatedStore 
     conduct: { onLoad: () => nothing, onSaved: nothing, onPeerSaved: nothing },
     faults: NO_FAULTS,
     tampering: {},
-    options: { jitterMs: JITTER_MS, wayMs: [0, 0] },
+    options: { jitterMs: JITTER_MS, wayMs: [wayMs, wayMs] },
     trace: { note: nothing },
     count: nothing,
     onPeerSaved: nothing,

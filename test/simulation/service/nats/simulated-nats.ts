@@ -102,6 +102,10 @@ export class SimulatedNats {
     if (this.#clients.delete(socket)) socket.reset();
   }
 
+  get delayMaxMs(): number {
+    return this.#options.delayMaxMs;
+  }
+
   delayMs(): number {
     return this.#options.dice.between(0.05, this.#options.delayMaxMs);
   }
