@@ -1,6 +1,7 @@
 import { inspect } from 'node:util';
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { parseStamp } from '../../src/contract/announcement-stamp.ts';
 import {
   BadInputError,
   type Connection,
@@ -24,15 +25,18 @@ beforeEach(async () => {
 afterEach(() => world.close());
 
 /** Publishes a decision as a member does, on the watcher's own connection, so after it has subscribed. */
-function decide(name: string, value: string | Uint8Array = '"alice"'): void {
-  createDecisionPublisher({ connection: world.client })({
-    type: 'decided',
-    name,
-    decision: {
-      ballot: { round: 2, member: 'n3', incarnation: 5 },
-      proposal: { opId: 'op-1', value: typeof value === 'string' ? new TextEncoder().encode(value) : value },
+function decide(name: string, value: string | Uint8Array = '"alice"', stamp?: string): void {
+  createDecisionPublisher({ connection: world.client })(
+    {
+      type: 'decided',
+      name,
+      decision: {
+        ballot: { round: 2, member: 'n3', incarnation: 5 },
+        proposal: { opId: 'op-1', value: typeof value === 'string' ? new TextEncoder().encode(value) : value },
+      },
     },
-  });
+    parseStamp(stamp ?? ''),
+  );
 }
 
 /** The names that come, and `gap` for each gap. */
@@ -52,6 +56,21 @@ const caught = (promise: Promise<unknown>) =>
   );
 
 describe('watch', () => {
+  test.each([
+    ['a skipped number', 'a.*', ['a.1: s 7', 'a.3: s 9'], ['a.1', 'gap', 'a.3']],
+    ['numbers of other families and series', '>', ['a.1: s 1', 'a.1.x: s 5', 'a.2: t 9'], ['a.1', 'a.1.x', 'a.2']],
+    ['numbers that its pattern leaves out', '*.z', ['b.z: s 1', 'b.y: s 2', 'b.z: s 3'], ['b.z']],
+    ['a suspected loss, once', 'a.*', ['a.1: s 1 0', 'a.2: s 2 0'], ['gap', 'a.1', 'a.2']],
+    ['a loss from before its start', 'a.*', ['a.1: s 1 3600000'], ['a.1']],
+    ['a decision that only carries a stamp', 'a.*', ['a.1: s 0 0'], ['gap']],
+    ['a decision that two members announce', 'a.*', ['a.1: s 1', 'a.1: t 1'], ['a.1']],
+  ])('reads in the stamps %s', async (_, pattern, announcements, expected) => {
+    const watch = registers.watch(pattern, {});
+    for (const [name = '', stamp] of announcements.map((one) => one.split(': '))) decide(name, '1', stamp);
+    decide('a.z');
+    expect(await names(watch, expected.length + 1)).toEqual([...expected, 'a.z']);
+  });
+
   test('shows decisions with value, bytes, ballot and operation id', async () => {
     const watch = registers.watch('orders.17');
     decide('orders.17', '{"owner":"alice"}');

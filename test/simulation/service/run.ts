@@ -52,8 +52,8 @@ const underFaults: Scene = async (world, client) => {
   const traffic = await startTraffic(world, STEADY_PER_SECOND, ['>']);
   const outages = outagesIn(await bringFaults(world, FAULTY_MS));
   await world.heal();
-  await traffic.judge({ endsWithinMs: ENDS_WITHIN_MS, watchedWithinMs: WATCHED_WITHIN_MS, outagesOf: () => outages });
   isOver = true;
+  await traffic.judge({ endsWithinMs: ENDS_WITHIN_MS, watchedWithinMs: WATCHED_WITHIN_MS, outagesOf: () => outages });
   await Promise.all(working);
   const [name, scene] = world.dice.pick(Object.entries(SCENES));
   world.note(`SCENE ${name}`);

@@ -53,8 +53,13 @@ export interface QuietRun extends ServiceRun {
 }
 
 /** Runs one seed without a fault, and then with each single fault whose name matches. */
-export async function* quietRuns(seed: number, hasRegions: boolean, only = /./): AsyncGenerator<QuietRun> {
-  for (const occasion of Object.keys(OCCASIONS) as Occasion[]) {
+export async function* quietRuns(
+  seed: number,
+  hasRegions: boolean,
+  only = /./,
+  occasions = Object.keys(OCCASIONS) as Occasion[],
+): AsyncGenerator<QuietRun> {
+  for (const occasion of occasions) {
     const run = async (fault: SingleFault): Promise<QuietRun> => ({
       ...(await simulateService(seed, { scene: sceneOf(occasion, fault), hasRegions, isQuiet: true })),
       name: `${fault.name} ${occasion}`,

@@ -1,0 +1,129 @@
+import { describe, expect, test } from 'vitest';
+import { REPEATED, type Stamp } from '../../src/contract/announcement-stamp.ts';
+import { Announcer, type AnnouncerParts } from '../../src/core/announcer/announcer.ts';
+import type { Decide } from '../../src/protocol/messages.ts';
+import { contextOf } from '../support/member/context.ts';
+import { accepted } from '../support/paxos.ts';
+
+type Status = ReturnType<AnnouncerParts['status']>;
+
+const decide = (name: string, value = 'v', ballot = '0/n1/1'): Decide => ({
+  type: 'decide',
+  name,
+  decision: accepted(ballot, value),
+});
+
+/** The announcer of n2, a second after its start. */
+async function world(first: Partial<Status> = {}) {
+  const { context, clock, store } = contextOf({ self: 'n2' });
+  const status: Status = { epoch: 0, behindMs: 0, peers: [], ...first };
+  const stamps: Stamp[] = [];
+  const published: string[] = [];
+  const announcer = new Announcer({
+    ...context,
+    status: () => status,
+    isSpread: () => status.region !== undefined,
+    publish: (name, _, stamp) => {
+      stamps.push(stamp);
+      published.push(stamp.number === REPEATED ? `loss on ${name}` : name);
+    },
+  });
+  void announcer.run(context.lifetime);
+  /** Changes the status, lets time pass, and returns what was published since the last call. */
+  const during = async (durationMs: number, change: Partial<Status> = {}) => {
+    Object.assign(status, change);
+    await clock.pass(durationMs);
+    return published.splice(0);
+  };
+  await during(1_000);
+  return { announcer, during, stamps, store };
+}
+
+test('chosen values are announced at once, and numbered within their family', async () => {
+  const { announcer, during, stamps } = await world();
+  announcer.onChosen(['a.1', 'b.1', '_retired.1', 'a.2', 'a.2.x'].map((name) => decide(name)));
+  expect(await during(0)).toEqual(['a.1', 'b.1', 'a.2', 'a.2.x']);
+  expect(stamps).toMatchObject([1, 1, 2, 1].map((number) => ({ number, suspectedMs: undefined })));
+});
+
+describe('a found decision', () => {
+  test('is announced once, unless its proposer tells of it before or soon after', async () => {
+    const { announcer, during } = await world();
+    announcer.onTold([decide('before')]);
+    announcer.onFound(['before', 'soon', 'never', 'never'].map((name) => decide(name)));
+    await during(1_000);
+    announcer.onTold([decide('soon')]);
+    expect(await during(10_000)).toEqual(['never']);
+  });
+
+  test('beyond the budget becomes a reported loss', async () => {
+    const { announcer, during } = await world();
+    announcer.onFound(['a.1', 'a.2', 'a.3', 'a.4'].map((name) => decide(name, 'x'.repeat(65_536))));
+    expect(await during(10_000)).toEqual(['a.1', 'a.2', 'loss on a.4']);
+  });
+
+  test('is neither announced nor repeated once its name is retired', async () => {
+    const { announcer, during, store } = await world({ region: 'west' });
+    announcer.onTold([decide('a.1')]);
+    announcer.onFound([decide('a.2')]);
+    Object.assign(store.retired, { covers: () => true });
+    expect(await during(10_000, { notReady: ['quorum'] })).toEqual([]);
+  });
+});
+
+describe('a backlog is not announced', () => {
+  test.each([undefined, 'west'])('after a start, in region %s', async (region) => {
+    const { announcer, during } = await world({ behindMs: null, region });
+    announcer.onFound([decide('a.1')]);
+    expect(await during(10_000, { behindMs: 0 })).toEqual([]);
+  });
+
+  test('after a reconnect', async () => {
+    const { announcer, during } = await world();
+    announcer.onReconnect();
+    announcer.onFound([decide('a.1')]);
+    expect(await during(10_000)).toEqual([]);
+  });
+
+  test('after its region was cut off, where a loss is reported during the cut and after it', async () => {
+    const { announcer, during } = await world({ region: 'west' });
+    announcer.onTold([decide('a.1')]);
+    expect(await during(6_000, { notReady: ['quorum'] })).toEqual(['loss on a.1', 'loss on a.1']);
+    announcer.onFound(['a.2', 'a.3', 'a.3.paid'].map((name) => decide(name)));
+    expect(await during(20_000, { notReady: undefined })).toEqual(['loss on a.3.paid', 'loss on a.3']);
+  });
+});
+
+describe('a write that is answered won', () => {
+  test('is announced first, even from a backlog, and not again for a retry', async () => {
+    const { announcer, during } = await world({ behindMs: null });
+    announcer.onFound([decide('a')]);
+    announcer.onWon('a', decide('a').decision);
+    expect(await during(0)).toEqual(['a']);
+    announcer.onWon('a', decide('a').decision);
+    expect(await during(10_000)).toEqual([]);
+  });
+
+  test('is announced again if its announcement may have been lost with the connection', async () => {
+    const { announcer, during } = await world();
+    const own = decide('a', 'v', '1/n2/1');
+    announcer.onChosen([own]);
+    announcer.onReconnect();
+    announcer.onWon('a', own.decision);
+    expect(await during(0)).toEqual(['a', 'a']);
+  });
+
+  test('in another region is announced if its opener stays silent', async () => {
+    const { announcer, during } = await world({ region: 'west', behindMs: null });
+    for (const name of ['a', 'b']) announcer.onWon(name, decide(name).decision);
+    announcer.onTold([decide('a')]);
+    expect(await during(10_000)).toEqual(['b']);
+  });
+});
+
+test('in regions, the restart of a member shows in later stamps', async () => {
+  const { announcer, during, stamps } = await world({ region: 'west' });
+  await during(1_000, { peers: [{ member: 'n1', up: true, incarnation: 2, silentMs: 0 }] });
+  announcer.onChosen([decide('a')]);
+  expect(stamps).toMatchObject([{ suspectedMs: 500 }]);
+});
