@@ -11,7 +11,7 @@ export type MemberState = 'joining' | 'serving' | 'draining' | 'stopped' | 'fail
 export type NotRetired<One> = Exclude<One, { readonly type: 'retired' } | { readonly phase: 'retired' }>;
 
 /**
- * Everything that a member reports about itself. Logs, metrics and published decisions are listeners of it. The bytes
+ * Everything that a member reports about itself. Logs and metrics are listeners of it. The bytes
  * of values are the member's own: do not change them.
  */
 export type MemberEvent =

@@ -106,7 +106,8 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
 
   /**
    * Yields new decisions, usually once each. Old ones come again when the members fill a stream of decisions. After a
-   * lost connection or in a slow loop some can be missing, which an item of type `gap` reports. Test `type` first.
+   * lost connection, across a cut link or in a slow loop some can be missing, which an item of type `gap` reports.
+   * Test `type` first.
    * @param pattern a name, with `*` for one token and `>` at the end for all that follow. All registers by default.
    * @throws BadInputError for an invalid pattern. The loop throws a RefusedError if NATS forbids it or the connection
    * is closed.
