@@ -211,6 +211,29 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     expect(await streamed('north', 'orders.cut.>', 3)).toEqual(REGIONS.map((region) => `orders.cut.${region}`).sort());
   });
 
+  test.each([
+    { cut: 'its link to the home', to: 'east', expected: /^(orders\.watched\.2\.east|gap)$/ },
+    { cut: 'both its links', to: undefined, expected: /^gap$/ },
+  ] as const)('a watcher in the west learns of a lone write in the east, without $cut', async ({ to, expected }) => {
+    await until(HOME_IN_EAST);
+    const watch = createRegisters(await nats.connect('watcher', serverIn('west'))).watch('orders.watched.>', {});
+    undo.add(() => watch.stop());
+    const items: string[] = [];
+    void (async () => {
+      for await (const item of watch) items.push(item.type === 'gap' ? 'gap' : item.name);
+    })();
+    const isHeard = async () => {
+      await expectWon('east', newName('watched'));
+      return items.some((item) => item !== 'gap');
+    };
+    await expect.poll(isHeard).toBe(true);
+    items.length = 0;
+    for (const wire of gateways.between('west', to)) wire.cut();
+    undo.add(() => gateways.heal());
+    await expectWon('east', `orders.watched.2.${to ?? 'all'}`);
+    await expect.poll(() => items).toContainEqual(expect.stringMatching(expected));
+  });
+
   test('with the region of the home and the stream lost, the two others write', async () => {
     await members.end('east', 'SIGKILL');
     for (const server of gateways.serversIn('east')) await nats.servers[server]?.kill();
