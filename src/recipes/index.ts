@@ -1,10 +1,11 @@
 export { type Claim, claim } from './claim.ts';
 export { commit, type Fate, fateOf } from './commit.ts';
-export { type IdempotentEndpointOptions, idempotentEndpoint } from './http/endpoint.ts';
-export { expressIdempotency } from './http/express.ts';
+export { drainIdempotency } from './http/drain.ts';
 export { fastifyIdempotency } from './http/fastify/plugin.ts';
-export { honoIdempotency } from './http/hono.ts';
-export { type IdempotentListenerOptions, idempotentListener } from './http/listener.ts';
+export { type IdempotentEndpointOptions, idempotentEndpoint } from './http/fetch/endpoint.ts';
+export { honoIdempotency } from './http/fetch/hono.ts';
+export { expressIdempotency } from './http/node/express.ts';
+export { type IdempotentListenerOptions, idempotentListener } from './http/node/listener.ts';
 export type { HttpIdempotencyOptions } from './http/options.ts';
 export { type HttpProblem, problemOf } from './http/problems.ts';
 export type { HttpResponse } from './http/responses.ts';

@@ -7,10 +7,13 @@ import {
   isBytes,
 } from '../idempotent/fingerprint.ts';
 
-/** The body of a request: its bytes, or what a parser has made of them. */
-export type Body = { readonly bytes: Uint8Array; readonly type: string | undefined } | { readonly parsed: unknown };
+/** The body of a request: its bytes, or what a parser has made of them, with the bytes if they are still known. */
+export type Body =
+  | { readonly bytes: Uint8Array; readonly type: string | undefined }
+  | { readonly parsed: unknown; readonly raw?: Uint8Array | undefined };
 
 const UTF8 = new TextEncoder();
+const DECODER = new TextDecoder();
 /** Each part costs a hash. In a form with more, the rest counts with its boundaries. */
 const PARTS_MAX = 10_000;
 const BOUNDARY = /^multipart\/.*;\s*boundary=(?:"([^"]+)"|([^\s;]+))/i;
@@ -18,12 +21,12 @@ const BOUNDARY = /^multipart\/.*;\s*boundary=(?:"([^"]+)"|([^\s;]+))/i;
 /** Returns the fingerprints of a body. The first is that of its bytes, as far as they are known. */
 export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
   if ('parsed' in body) {
-    const { parsed } = body;
-    if (typeof parsed === 'string') return { fingerprint: await fingerprintOfUtf8(parsed) };
-    const alias = await fingerprintOf(parsed).catch((error: unknown) => Promise.reject(bodyIsGone(error)));
-    if (isBytes(parsed) || hasFiles(parsed)) return { fingerprint: alias };
-    // Most clients send JSON in this form, so the key is also recognized by a copy that reads the bytes.
-    return { fingerprint: await fingerprintOfUtf8(JSON.stringify(parsed)), alias };
+    try {
+      return await fingerprintsOfParsed(body.parsed, body.raw);
+    } catch (error) {
+      if (body.raw === undefined) throw bodyIsGone(error);
+      return { fingerprint: await fingerprintOf(body.raw) };
+    }
   }
   const fingerprint = await fingerprintOf(body.bytes);
   const [, quoted, boundary = quoted] = BOUNDARY.exec(body.type ?? '') ?? [];
@@ -31,6 +34,16 @@ export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
   // A client draws a new boundary each time that it sends a form.
   const parts = split(body.bytes, UTF8.encode(`--${boundary}`));
   return { fingerprint, alias: await fingerprintOfTexts(await eachFingerprint(parts)) };
+}
+
+async function fingerprintsOfParsed(parsed: unknown, bytes: Uint8Array | undefined): Promise<Fingerprints> {
+  if (typeof parsed === 'string') return { fingerprint: await fingerprintOfUtf8(parsed) };
+  const alias = await fingerprintOf(parsed);
+  if (isBytes(parsed) || hasFiles(parsed)) return { fingerprint: alias };
+  // Most clients send JSON in this form, so the key is also recognized by a copy that reads the bytes.
+  const json = JSON.stringify(parsed);
+  const raw = bytes === undefined || DECODER.decode(bytes) === json ? undefined : await fingerprintOf(bytes);
+  return { fingerprint: await fingerprintOfUtf8(json), alias, raw };
 }
 
 /** Returns whether a value has parts whose content `JSON.stringify` leaves out. */

@@ -3,33 +3,39 @@ import { call } from '../idempotent/call.ts';
 import type { KeyedRequest } from '../idempotent/chains.ts';
 import { type Fingerprints, fingerprintOf, fingerprintOfTexts } from '../idempotent/fingerprint.ts';
 import { badOption, type IdempotentRun } from '../idempotent/options.ts';
-import { type Body, fingerprintsOf } from './bodies.ts';
+import { warnIfUnset } from '../warnings.ts';
+import { Attempt } from './attempt.ts';
+import { fingerprintsOf } from './bodies.ts';
+import { track } from './drain.ts';
+import type { Exchange } from './exchange.ts';
+import { forwardLiteralKey, keyMeantBy, literalKeyIn } from './keys.ts';
 import { type HttpIdempotencyOptions, parseHttpOptions } from './options.ts';
-import { BodyLost, forFramework, NO_KEY, problemOf, responseTo } from './problems.ts';
-import { type HeaderPairs, type HttpResponse, overlaid } from './responses.ts';
+import {
+  Abandoned,
+  BodyTooLarge,
+  forFramework,
+  NO_KEY,
+  problemOf,
+  responseFor,
+  responseTo,
+  SEVERAL_KEYS,
+} from './problems.ts';
+import type { Answer, HeaderPairs } from './responses.ts';
+import { holdsKey, setRun } from './runs.ts';
 import { bytesOf, replayOf } from './stored.ts';
 
-/** One request, as the layer of a framework presents it. */
-export interface Exchange<Args extends unknown[]> {
-  readonly method: string;
-  /** A whole URL, or its path and query. */
-  readonly url: string;
-  /** The header `Idempotency-Key`. */
-  readonly keyHeader: string | undefined;
-  /** The headers that earlier middleware has set for the response. They belong to this request, and are not kept. */
-  readonly presetHeaders: HeaderPairs;
-  /** Returns the arguments for a function of the options. */
-  args(): Args;
-  /** Reads a body that nobody has read, and leaves it readable. @throws BodyTooLarge */
-  buffer(bytesMax: number): Promise<void>;
-  /** Returns the body, after `buffer`. */
-  body(): Body | Promise<Body>;
-  /** Runs the handler, and returns its response without sending it. */
-  run(run: IdempotentRun): Promise<HttpResponse>;
-}
-
-/** Frees the key of a response that is not to be kept. */
+/** Frees the key of an outcome that is not to be kept. */
 class Release extends Error {}
+
+/** The state of one request. */
+interface Visit<Args extends unknown[]> {
+  readonly exchange: Exchange<Args>;
+  /** Answers the client before the work on its key is done. */
+  readonly answerEarly: (outcome: Promise<Answer>) => void;
+  /** The headers of earlier middleware, as they were when the handler began. */
+  preset?: HeaderPairs;
+  outcome?: Promise<Answer>;
+}
 
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS', 'TRACE'];
 
@@ -45,82 +51,129 @@ export class Guard<Args extends unknown[]> {
     this.#options = parseHttpOptions(options, passesByDefault);
   }
 
+  /** Returns whether requests with this method just run. */
+  passes(method = ''): boolean {
+    return this.#options.passSafeMethods && SAFE_METHODS.includes(method);
+  }
+
   /**
    * Returns the response to send. Undefined if the request is to run as it would without the middleware.
    * @throws an error for the framework's error handler.
    */
-  async answer(exchange: Exchange<Args>): Promise<HttpResponse | undefined> {
-    const { settings, passSafeMethods, onUnavailable } = this.#options;
-    if (passSafeMethods && SAFE_METHODS.includes(exchange.method)) return undefined;
+  async answer(exchange: Exchange<Args>): Promise<Answer | undefined> {
+    const { settings, onUnavailable } = this.#options;
+    if (this.passes(exchange.method)) return undefined;
+    let visit: Visit<Args> | undefined;
     try {
-      return await this.#answer(exchange);
+      return await new Promise<Answer | undefined>((resolve, reject) => {
+        visit = { exchange, answerEarly: resolve };
+        this.#answer(visit).then(resolve, reject);
+      });
     } catch (error) {
       const problem = problemOf(error, settings);
       if (problem === undefined) throw forFramework(error);
       if (problem.status === 503)
         void (async () => onUnavailable?.(error, ...exchange.args()))().catch(() => undefined);
-      return withPreset(exchange, responseTo(problem));
+      return responseTo(problem, visit?.preset ?? exchange.presetHeaders());
+    } finally {
+      exchange.resume?.();
     }
   }
 
-  async #answer(exchange: Exchange<Args>): Promise<HttpResponse | undefined> {
-    const { callerOf, keyOf, isKeyOptional, bodyBytesMax } = this.#options;
-    if (keyOf === undefined && isKeyOptional && !keyIn(exchange.keyHeader)) return undefined;
-    await exchange.buffer(bodyBytesMax);
-    const key = keyOf === undefined ? keyIn(exchange.keyHeader) : await keyOf(...exchange.args());
+  async #answer(visit: Visit<Args>): Promise<Answer | undefined> {
+    const { settings, keyOf, isKeyOptional, bodyBytesMax, passesLargeBodies } = this.#options;
+    if (keyOf === undefined && isKeyOptional && !literalKeyIn(visit.exchange.keyHeader)) return undefined;
+    try {
+      await visit.exchange.buffer(bodyBytesMax);
+    } catch (error) {
+      if (!(error instanceof BodyTooLarge && passesLargeBodies)) throw error;
+    }
+    const untrack = track(this.#registers, this, settings.waitMs + settings.leaseMsMax);
+    try {
+      return await this.#identifyAndAnswer(visit);
+    } finally {
+      untrack();
+    }
+  }
+
+  async #identifyAndAnswer(visit: Visit<Args>): Promise<Answer | undefined> {
+    const { settings, callerOf, keyOf, isKeyOptional } = this.#options;
+    const { exchange } = visit;
+    const key = keyOf === undefined ? literalKeyIn(exchange.keyHeader) : await keyOf(...exchange.args());
     if (!key && isKeyOptional) return undefined;
     const caller = await callerOf(...exchange.args());
-    if (!key) return withPreset(exchange, responseTo(NO_KEY));
+    if (!key) return responseTo(NO_KEY, exchange.presetHeaders());
     if (typeof key !== 'string') throw badOption('keyOf', 'a function that returns a string');
     if (typeof caller !== 'string') throw badOption('callerOf', 'a function that returns the caller as a string');
-    return await this.#runOrReplay(exchange, { caller, key, ...(await this.#fingerprintsOf(exchange)) });
+    warnIfUnset('The result of callerOf', caller, 'All such callers share their keys and responses.');
+    // A request that meets the middleware a second time would wait for itself.
+    if (holdsKey(exchange.identities, { settings, caller, key })) return undefined;
+    const request = { caller, key, ...(await this.#fingerprintsOf(exchange)) };
+    const meant = keyOf === undefined ? keyMeantBy(exchange.keyHeader ?? '', exchange.rawHeaders) : key;
+    const hasKey = meant === key || (await forwardLiteralKey(this.#registers, settings, request, meant));
+    return hasKey ? await this.#runOrReplay(visit, request) : responseTo(SEVERAL_KEYS, exchange.presetHeaders());
   }
 
-  async #runOrReplay(exchange: Exchange<Args>, request: KeyedRequest): Promise<HttpResponse> {
-    const { settings, isReleasing } = this.#options;
-    let own: HttpResponse | undefined;
-    const handler = async (run: IdempotentRun) => {
-      own = await exchange.run(run);
-      if (isReleasing(own)) throw new Release();
-      return bytesOf(own, exchange.presetHeaders, this.#options.isReplayed);
+  async #runOrReplay(visit: Visit<Args>, request: KeyedRequest): Promise<Answer | undefined> {
+    const { settings } = this.#options;
+    let letGo: (() => void) | undefined;
+    const handler = (run: IdempotentRun) => {
+      letGo = setRun(visit.exchange.identities, run, { settings, caller: request.caller, key: request.key });
+      return this.#run(visit, run);
     };
-    const releases = (error: unknown) =>
-      error instanceof Release || error instanceof BodyLost || (!own && isReleasing(responseFor(error)));
+    const releases = (error: unknown) => error instanceof Release || error instanceof Abandoned;
     try {
       const { result, isReplay } = await call(this.#registers, settings, { ...request, handler, releases });
-      return own === undefined || isReplay ? replayOf(result, exchange.presetHeaders) : own;
+      if (isReplay) return replayOf(result, visit.preset ?? visit.exchange.presetHeaders());
     } catch (error) {
-      if (error instanceof Release && own !== undefined) return own;
-      throw error;
+      if (!(error instanceof Release)) throw error;
+    } finally {
+      letGo?.();
     }
+    return await visit.outcome;
+  }
+
+  /** Runs the handler, and returns what to store. @throws Release once a handler whose key is to be freed has ended. */
+  async #run(visit: Visit<Args>, run: IdempotentRun): Promise<Uint8Array> {
+    const { settings, isReleasing, isReplayed } = this.#options;
+    const { exchange } = visit;
+    if (exchange.isAnswered()) throw new Abandoned();
+    const attempt = new Attempt();
+    visit.preset = exchange.presetHeaders();
+    const outcome = exchange.run(run, attempt);
+    visit.outcome = outcome;
+    const own = await outcome.catch((error: unknown) => {
+      if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
+      throw error;
+    });
+    if (own !== undefined && !own.isUnrouted && !isReleasing(own)) return bytesOf(own, visit.preset, isReplayed);
+    // Most handlers end at once, so their clients find the key free. Others may be waiting for their response to leave.
+    const timer = setTimeout(() => visit.answerEarly(outcome), 0);
+    await attempt.ended();
+    clearTimeout(timer);
+    throw new Release();
   }
 
   async #fingerprintsOf(exchange: Exchange<Args>): Promise<Fingerprints> {
     const { payloadOf } = this.#options;
     const { method, url } = exchange;
-    const { pathname, search } = new URL(url.startsWith('/') ? `http://host${url}` : url, 'http://host');
-    const { fingerprint, alias }: Fingerprints =
+    const target = targetIn(url);
+    const { fingerprint, alias, raw }: Fingerprints =
       payloadOf === undefined
         ? await fingerprintsOf(await exchange.body())
         : { fingerprint: await fingerprintOf(await payloadOf(...exchange.args())) };
-    const ofRequest = (ofBody: string) => fingerprintOfTexts([method, pathname + search, ofBody]);
-    return { fingerprint: await ofRequest(fingerprint), alias: alias && (await ofRequest(alias)) };
+    const ofRequest = (ofBody: string) => fingerprintOfTexts([method, target, ofBody]);
+    return {
+      fingerprint: await ofRequest(fingerprint),
+      alias: alias && (await ofRequest(alias)),
+      raw: raw && (await ofRequest(raw)),
+    };
   }
 }
 
-/** Reads the header. The IETF draft puts a key in quotes, and most clients do not; both forms mean the same key. */
-function keyIn(header: string | undefined): string | undefined {
-  const quoted = /^"((?:[^"\\]|\\["\\])*)"$/.exec(header ?? '')?.[1];
-  return quoted?.replaceAll(/\\(.)/g, '$1') ?? header;
-}
-
-function withPreset({ presetHeaders }: Pick<Exchange<[]>, 'presetHeaders'>, response: HttpResponse): HttpResponse {
-  return { ...response, headers: overlaid(presetHeaders, response.headers) };
-}
-
-/** Returns an empty response with the status that frameworks give to an error. */
-function responseFor(error: unknown): HttpResponse {
-  const { status, statusCode } = Object(forFramework(error));
-  const found = [status, statusCode].find((code) => Number.isInteger(code) && code >= 400 && code <= 599);
-  return { status: found ?? 500, statusText: '', headers: [], body: new Uint8Array() };
+/** Returns the path and the query in their normal form, which most paths have already. */
+function targetIn(url: string): string {
+  if (/^\/[\w/-]*$/.test(url)) return url;
+  const { pathname, search } = new URL(url.startsWith('/') ? `http://host${url}` : url, 'http://host');
+  return pathname + search;
 }

@@ -20,7 +20,10 @@ export interface HttpIdempotencyOptions<Args extends unknown[]> extends Idempote
   readonly releaseOn?: readonly (number | `${number}xx`)[] | ((response: HttpResponse) => boolean) | undefined;
   /** The headers that are kept and replayed, beside `Content-Type` and `Content-Encoding`. All by default. */
   readonly replayHeaders?: readonly string[] | ((name: string) => boolean) | undefined;
-  /** The most bytes that are read of a body. A larger one gets 413. 100 MiB by default. */
+  /**
+   * The most bytes that are read of a body. A larger one gets 413. The default is 100 MiB, and lets a larger body pass
+   * if `payloadOf` does without it.
+   */
   readonly bodyBytesMax?: number | undefined;
   /** Gets the cause of each 503, for your log. Its errors are ignored. */
   readonly onUnavailable?: ((error: unknown, ...request: Args) => unknown) | undefined;
@@ -60,6 +63,7 @@ export function parseHttpOptions<Args extends unknown[]>(
     isKeyOptional,
     passSafeMethods,
     bodyBytesMax,
+    passesLargeBodies: payloadOf !== undefined && options.bodyBytesMax === undefined,
     ...tests,
   };
 }

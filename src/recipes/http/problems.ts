@@ -2,7 +2,7 @@ import { RefusedError, SteleError } from '../../index.ts';
 import { InProgressError, KeyReusedError, ResultNotKeptError } from '../idempotent/errors.ts';
 import type { IdempotencySettings } from '../idempotent/options.ts';
 import { retirementIn } from '../retired.ts';
-import type { Answer } from './responses.ts';
+import { type Answer, type HeaderPairs, type HttpResponse, overlaid } from './responses.ts';
 
 /** An error as in RFC 9457. Its sentence is for the client, so it tells nothing about the registers. */
 export interface HttpProblem {
@@ -15,6 +15,11 @@ export const NO_KEY: HttpProblem = {
   status: 400,
   title: 'Bad Request',
   detail: 'This request needs an idempotency key, such as the header Idempotency-Key.',
+};
+export const SEVERAL_KEYS: HttpProblem = {
+  status: 400,
+  title: 'Bad Request',
+  detail: 'This request has several idempotency keys. Send the header Idempotency-Key once.',
 };
 const IN_PROGRESS: HttpProblem = {
   status: 409,
@@ -50,8 +55,8 @@ export class BodyTooLarge extends Error {
   }
 }
 
-/** Ends a request whose client has left before the handler could get its body. */
-export class BodyLost extends Error {
+/** Ends a request before its handler begins: its client has left with the body, or has been answered already. */
+export class Abandoned extends Error {
   constructor() {
     super('The connection ended too early. The request was not carried out.');
   }
@@ -67,7 +72,7 @@ export class BodyLost extends Error {
  */
 export function problemOf(error: unknown, settings?: IdempotencySettings): HttpProblem | undefined {
   if (error instanceof BodyTooLarge) return { status: 413, title: 'Content Too Large', detail: error.message };
-  if (error instanceof BodyLost) return { status: 400, title: 'Bad Request', detail: error.message };
+  if (error instanceof Abandoned) return { status: 400, title: 'Bad Request', detail: error.message };
   const retired = retirementIn(error)?.register;
   if (retired !== undefined) {
     const isKey =
@@ -81,16 +86,23 @@ export function problemOf(error: unknown, settings?: IdempotencySettings): HttpP
   return isUnavailable ? UNAVAILABLE : undefined;
 }
 
-export function responseTo(problem: HttpProblem): Answer {
+export function responseTo(problem: HttpProblem, preset: HeaderPairs): Answer {
   const headers: [string, string][] = [['content-type', 'application/problem+json']];
   if (problem === IN_PROGRESS || problem === UNAVAILABLE) headers.push(['retry-after', '1']);
   return {
     status: problem.status,
     statusText: '',
-    headers,
+    headers: overlaid(preset, headers),
     body: new TextEncoder().encode(JSON.stringify(problem)),
     form: 'text',
   };
+}
+
+/** Returns an empty response with the status that frameworks give to an error. */
+export function responseFor(error: unknown): HttpResponse {
+  const { status, statusCode } = Object(forFramework(error));
+  const found = [status, statusCode].find((code) => Number.isInteger(code) && code >= 400 && code <= 599);
+  return { status: found ?? 500, statusText: '', headers: [], body: new Uint8Array() };
 }
 
 /** Returns an error to hand to a framework. Those answer with an error's `status`, but a refusal is not the client's fault. */

@@ -9,9 +9,11 @@ export interface HttpResponse {
   readonly body: Uint8Array;
 }
 
-/** A response, with what Fastify's hooks need to know of it. */
+/** A response, with what the guard and the adapters tell each other about it. */
 export interface Answer extends HttpResponse {
-  /** How the body was sent. `raw` is through the response of Node, past the hooks. */
+  /** Whether it is the 404 for a path without a route, which another copy of the service may have. */
+  readonly isUnrouted?: boolean;
+  /** How a handler of Fastify sent the body. `raw` is through the response of Node, past the hooks. */
   readonly form?: 'none' | 'text' | 'bytes' | 'stream' | 'raw' | undefined;
   /** In a replay, the cookies that come from the register. */
   readonly storedCookies?: readonly string[];
@@ -54,7 +56,13 @@ export async function readResponse(response: Response): Promise<HttpResponse> {
   }
   const { status, statusText, url } = response;
   const headers = [...response.headers];
-  return portable({ status, statusText, headers, body: new Uint8Array(await response.arrayBuffer()) }, Boolean(url));
+  const read = portable(
+    { status, statusText, headers, body: new Uint8Array(await response.arrayBuffer()) },
+    Boolean(url),
+  );
+  // The service's own wish to close its connection stays, though it is never stored.
+  if (!url && headerIn(headers, 'connection') === 'close') read.headers.push(['connection', 'close']);
+  return read;
 }
 
 export function toResponse({ status, statusText, headers, body }: HttpResponse): Response {

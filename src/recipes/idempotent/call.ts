@@ -104,10 +104,10 @@ class KeyedCall {
   }
 
   async #claim(number: number): Promise<Step> {
-    const { fingerprint, alias } = this.#request;
+    const { fingerprint, alias, raw } = this.#request;
     const { leaseMs, leaseMsMax } = this.#settings;
     const lease = { startedMs: Date.now(), leaseMs: leaseMsMax, termMs: leaseMsMax > leaseMs ? leaseMs : undefined };
-    const claim = { type: 'claim', attempt: this.#attempt + 1, fingerprint, alias, ...lease } as const;
+    const claim = { type: 'claim', attempt: this.#attempt + 1, fingerprint, alias, raw, ...lease } as const;
     const opId = crypto.randomUUID();
     this.#claimedMs = performance.now();
     try {

@@ -14,16 +14,20 @@ async function hashOf(data: Uint8Array | string): Promise<string> {
   return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** The fingerprints of a request. Two requests are the same if they agree in either. */
+/** The fingerprints of a request. Two requests are the same if they agree in any. */
 export interface Fingerprints {
   /** The only one that releases before 0.3.0 compare. */
   readonly fingerprint: string;
   /** Leaves out what may differ in a retry, such as the boundary of a form. */
   readonly alias?: string | undefined;
+  /** That of the bytes which a parser has read, if they differ from its result. A validator may have changed that. */
+  readonly raw?: string | undefined;
 }
 
 export function isSameRequest(one: Fingerprints, other: Fingerprints): boolean {
-  return one.fingerprint === other.fingerprint || (one.alias !== undefined && one.alias === other.alias);
+  return (['fingerprint', 'alias', 'raw'] as const).some(
+    (name) => one[name] !== undefined && one[name] === other[name],
+  );
 }
 
 /**

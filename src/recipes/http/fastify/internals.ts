@@ -1,10 +1,11 @@
 import { BadInputError } from '../../../index.ts';
-import type { NodeResponse } from '../node-response.ts';
+import type { NodeResponse } from '../node/response.ts';
 import type { Reply } from './reply.ts';
 
 /*
  * This file has all that the plugin knows beyond the public interfaces of Fastify and @fastify/cookie. Those offer no
- * way to run before an `onSend` hook that was added earlier, or to read a cookie before such a hook has written it.
+ * way to run before an `onSend` hook that was added earlier, to read a cookie before such a hook has written it, or to
+ * serialize a result after a timeout.
  */
 
 /** Fastify's record of a route. It reads the handler and the hooks from here for each request. */
@@ -27,6 +28,7 @@ function readerOf<Value>(description: string): (object: object) => Value | undef
 }
 
 const contextIn = readerOf<RouteContext>('fastify.context');
+const serializerIn = readerOf<unknown>('fastify.reply.serializer');
 const cookiesIn = readerOf<Map<string, { name: string; value: string; opts: unknown }>>('fastify.reply.setCookies');
 
 /** @throws BadInputError under a version of Fastify that keeps its routes in another way. */
@@ -41,14 +43,20 @@ export function pendingCookiesOf(reply: Reply): unknown[] {
   return 'setCookie' in reply ? [...(cookiesIn(reply)?.values() ?? [])] : [];
 }
 
-/** Moves the pending cookies into the headers, except for those of earlier middleware. */
-export function flushCookies(reply: Reply, earlier: readonly unknown[]): void {
+/** Removes the pending cookies, except for those of earlier middleware, and returns them as headers. */
+export function takeCookies(reply: Reply, earlier: readonly unknown[]): string[] {
   const pending = 'setCookie' in reply ? cookiesIn(reply) : undefined;
-  for (const [key, cookie] of pending ?? []) {
-    if (earlier.includes(cookie)) continue;
-    const added = reply.server.serializeCookie?.(cookie.name, cookie.value, cookie.opts);
-    const all = [reply.getHeaders()['set-cookie'] ?? [], added].flat();
-    reply.removeHeader('set-cookie').header('set-cookie', all);
+  return [...(pending ?? [])].flatMap(([key, cookie]) => {
+    if (earlier.includes(cookie)) return [];
     pending?.delete(key);
-  }
+    return reply.server.serializeCookie?.(cookie.name, cookie.value, cookie.opts) ?? [];
+  });
+}
+
+/** Returns a new reply to a request, with the decorations and the serializer of the present one. */
+export function spareReply(request: object, reply: Reply, raw: NodeResponse): Reply {
+  const spare = new (routeOf(request).Reply)(raw, request, reply.log);
+  const decorations = Object.entries(reply).filter(([name]) => name !== 'raw' && name !== 'send');
+  Object.assign(spare, Object.fromEntries(decorations));
+  return spare.serializer(serializerIn(reply) ?? null);
 }

@@ -1,4 +1,4 @@
-import { pairsOf } from '../node-response.ts';
+import { pairsOf } from '../node/response.ts';
 import { type Answer, cookieNameOf, cookiesIn, type HeaderPairs } from '../responses.ts';
 import { payloadOf, type Reply, setHead } from './reply.ts';
 

@@ -1,5 +1,5 @@
 import { isBytes, tagOf } from '../../idempotent/fingerprint.ts';
-import { type NodeResponse, pairsOf, valuesOf } from '../node-response.ts';
+import { type NodeResponse, pairsOf, valuesOf } from '../node/response.ts';
 import { type Answer, type HeaderPairs, joinBytes, overlaid, readResponse } from '../responses.ts';
 
 /** The part of a `FastifyReply` that the plugin uses. */
@@ -7,12 +7,13 @@ export interface Reply {
   readonly raw: NodeResponse;
   readonly statusCode: number;
   readonly sent: boolean;
-  readonly log: unknown;
+  readonly log: { error(details: object, message: string): void };
   readonly server: { serializeCookie?(name: string, value: string, options: unknown): string };
   code(status: number): Reply;
   getHeaders: NodeResponse['getHeaders'];
   header(name: string, value: unknown): Reply;
   removeHeader(name: string): Reply;
+  serializer(serialize: unknown): Reply;
   hijack(): Reply;
   send(payload?: unknown): Reply;
 }
@@ -42,6 +43,13 @@ export function payloadOf({ body, form }: Answer): unknown {
   if (form === 'text') return bytes.toString();
   if (form === 'stream') return process.getBuiltinModule('node:stream').Readable.from([bytes], { objectMode: false });
   return form === 'bytes' || body.length > 0 ? bytes : null;
+}
+
+/** Adds cookies. `reply.header` alone would hide those that were set on the response of Node. */
+export function addCookies(reply: Reply, cookies: readonly string[]): void {
+  if (cookies.length === 0) return;
+  const all = [reply.getHeaders()['set-cookie'] ?? [], cookies].flat();
+  reply.removeHeader('set-cookie').header('set-cookie', all);
 }
 
 /** Gives a reply this status, and exactly these headers. */

@@ -1,11 +1,12 @@
-import type { Registers } from '../../index.ts';
-import type { IdempotentRun } from '../idempotent/options.ts';
-import { type Body, bodyIsGone } from './bodies.ts';
-import { copyOf, isUnread, peekAtRequest } from './fetch-request.ts';
-import { Guard } from './guard.ts';
-import { assertFunction, type HttpIdempotencyOptions } from './options.ts';
-import { readResponse, toResponse } from './responses.ts';
-import { keylessRun } from './runs.ts';
+import type { Registers } from '../../../index.ts';
+import type { IdempotentRun } from '../../idempotent/options.ts';
+import { type Body, bodyIsGone } from '../bodies.ts';
+import { Guard } from '../guard.ts';
+import { Layers } from '../layers.ts';
+import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
+import { readResponse, toResponse } from '../responses.ts';
+import { ensureRun } from '../runs.ts';
+import { copyOf, copyWithoutBody, identityOf, isUnread, peekAtRequest } from './request.ts';
 
 /** Each function gets a copy of the request, and the further arguments of the endpoint. */
 export interface IdempotentEndpointOptions<Rest extends unknown[] = []>
@@ -37,19 +38,26 @@ export function idempotentEndpoint<Rest extends unknown[] = []>(
   const guard = new Guard<[Request, ...Rest]>(registers, options, false);
   assertFunction('handler', handler);
   return async (request, ...rest) => {
+    const identity = identityOf(request);
     let body: Body | undefined;
+    let copy = () => (isUnread(request) ? copyOf(request) : request);
     const answer = await guard.answer({
+      identities: [identity],
       method: request.method,
       url: request.url,
       keyHeader: request.headers.get('Idempotency-Key') ?? undefined,
-      presetHeaders: [],
-      args: () => [isUnread(request) ? copyOf(request) : request, ...rest],
+      presetHeaders: () => [],
+      isAnswered: () => false,
+      args: () => [copy(), ...rest],
       async buffer(bytesMax) {
-        body = await peekAtRequest(request, bytesMax);
+        body = await peekAtRequest(request, bytesMax).catch((error: unknown) => {
+          copy = () => copyWithoutBody(request, error);
+          throw error;
+        });
       },
       body: () => body ?? Promise.reject(bodyIsGone()),
-      run: async (run) => await readResponse(await handler(request, run, ...rest)),
+      run: async (run) => await readResponse(await new Layers([identity]).enter(() => handler(request, run, ...rest))),
     });
-    return answer === undefined ? await handler(request, keylessRun(), ...rest) : toResponse(answer);
+    return answer === undefined ? await handler(request, ensureRun(identity), ...rest) : toResponse(answer);
   };
 }

@@ -1,8 +1,10 @@
-import { bodyIsGone } from './bodies.ts';
+import { bodyIsGone } from '../bodies.ts';
 
 /** The object in which body parsers leave their results. `file` and `files` are those of multer and express-fileupload. */
 export interface Parsed {
   readonly body?: unknown;
+  /** The bytes that the parser has read, where NestJS and others keep them. */
+  readonly rawBody?: unknown;
   readonly file?: unknown;
   readonly files?: unknown;
 }

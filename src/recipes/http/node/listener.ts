@@ -1,11 +1,11 @@
-import type { Registers } from '../../index.ts';
-import type { IdempotentRun } from '../idempotent/options.ts';
-import { Guard } from './guard.ts';
-import type { NodeRequest } from './node-request.ts';
-import type { NodeResponse } from './node-response.ts';
-import { serve } from './node-serve.ts';
-import { assertFunction, type HttpIdempotencyOptions } from './options.ts';
-import { keylessRun } from './runs.ts';
+import type { Registers } from '../../../index.ts';
+import type { IdempotentRun } from '../../idempotent/options.ts';
+import { Guard } from '../guard.ts';
+import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
+import { ensureRun } from '../runs.ts';
+import { NodePassage } from './passage.ts';
+import type { NodeRequest } from './request.ts';
+import type { NodeResponse } from './response.ts';
 
 export interface IdempotentListenerOptions<Request, Response>
   extends HttpIdempotencyOptions<[request: Request, response: Response]> {
@@ -34,11 +34,12 @@ export function idempotentListener<
   const listen = async (request: Request, response: Response) => {
     let handling: Promise<unknown> | undefined;
     const handle = async (run: IdempotentRun) => await handler(request, response, run);
-    const isAnswered = await serve(guard, [request, response], (run, fail) => {
+    const isAnswered = await new NodePassage(request, response).serve(guard, (attempt, run) => {
       handling = handle(run);
-      handling.catch(fail);
+      handling.catch((error: unknown) => attempt.fail(error));
+      attempt.watch(handling);
     });
-    if (!isAnswered) await handle(keylessRun());
+    if (!isAnswered) await handle(ensureRun(request));
     // A handler can still fail after the end of its response.
     else await handling;
   };

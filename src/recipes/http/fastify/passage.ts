@@ -1,0 +1,179 @@
+import { type Attempt, isGivingUp } from '../attempt.ts';
+import type { Guard } from '../guard.ts';
+import { Capture } from '../node/capture.ts';
+import { closingIfUnread, exchangeOf } from '../node/request.ts';
+import { pairsOf, send } from '../node/response.ts';
+import type { Answer } from '../responses.ts';
+import { ensureRun } from '../runs.ts';
+import { type Handler, HandlerRun } from './handler-run.ts';
+import type { FastifyRequestLike } from './plugin.ts';
+import { takeTappedBody } from './raw-body.ts';
+import { finishReplay } from './replays.ts';
+import { type Done, payloadOf, type Reply, setHead } from './reply.ts';
+
+/**
+ * One request on its way through the hooks. The handler's response waits before all `onSend` hooks until it is stored.
+ * That of a hook or a timeout goes on at once.
+ */
+export class FastifyPassage<Request extends FastifyRequestLike> {
+  readonly #request: Request;
+  readonly #reply: Reply;
+  /** `open`: the client waits. `interrupted`: somebody else answers it. `over`: the guard has decided. */
+  #state: 'open' | 'interrupted' | 'over' = 'open';
+  #run: HandlerRun | undefined;
+  #capture: Capture | undefined;
+  /** Continues the response that waits. */
+  #proceed: Done | undefined;
+  /** The guard's answer, on its way to the first hook. */
+  #ready: Answer | undefined;
+  /** A replay, on its way through the earlier hooks. */
+  #replay: Answer | undefined;
+
+  constructor(request: Request, reply: Reply) {
+    this.#request = request;
+    this.#reply = reply;
+  }
+
+  /** Takes the place of the handler. Fastify waits for a reply that is returned, and does not send it again. */
+  async serve(guard: Guard<[Request]>, handler: Handler): Promise<unknown> {
+    const [request, reply] = [this.#request, this.#reply];
+    const exchange = exchangeOf<[Request]>(request.raw, {
+      identities: [request, request.raw],
+      url: request.originalUrl,
+      parsed: { body: request.body, rawBody: takeTappedBody(request.raw) },
+      presetHeaders: () => pairsOf(reply.getHeaders()),
+      isAnswered: () => this.#state !== 'open' || reply.sent,
+      args: () => [request],
+      run: (_, attempt) => this.#start(handler, attempt),
+    });
+    let answer: Answer | undefined;
+    try {
+      answer = await guard.answer(exchange);
+    } catch (error) {
+      this.#fail(error);
+      return reply;
+    }
+    if (!this.#letGo()) return reply;
+    if (answer === undefined) {
+      ensureRun(request, request.raw);
+      const result = handler(request, reply);
+      return result === undefined ? reply : result;
+    }
+    this.#send(answer);
+    return reply;
+  }
+
+  /** Runs before all other `onError` hooks. The errors that the handler throws come here only after the guard. */
+  onError(reply: Reply, error: unknown, done: Done): void {
+    const isTimeout = Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
+    const isOfSerializer = this.#state === 'open' && this.#run?.sentStatus !== undefined && !isTimeout;
+    const isSpare = this.#run?.isSpare(reply);
+    if (isOfSerializer || isSpare) this.#run?.attempt.fail(error);
+    if (isSpare || this.#isWritingRaw) return;
+    this.#interrupt();
+    this.#replay = undefined;
+    done();
+  }
+
+  /** Runs before all other `onSend` hooks. */
+  onSend(reply: Reply, payload: unknown, done: Done): void {
+    const run = this.#run;
+    if (run?.isSpare(reply)) run.attempt.respond(run.read(reply, payload));
+    else if (this.#ready !== undefined) done(null, this.#apply(this.#ready));
+    else if (this.#isWritingRaw) return;
+    else if (this.#state === 'open' && run?.attempt.hasOutcome === false) this.#attribute(run, payload, done);
+    else {
+      this.#interrupt();
+      done();
+    }
+  }
+
+  /** Runs after the `onSend` hooks of earlier middleware. Returns another payload, or undefined. */
+  afterEarlierHooks(): unknown {
+    const replay = this.#replay;
+    this.#replay = undefined;
+    return replay && finishReplay(this.#reply, replay, this.#request.headers.cookie?.toString());
+  }
+
+  /** Whether the handler has begun the response of Node, so that nobody else can answer. */
+  get #isWritingRaw(): boolean {
+    return this.#state === 'open' && this.#capture?.hasBegun === true;
+  }
+
+  #start(handler: Handler, attempt: Attempt): Promise<Answer> {
+    const run = new HandlerRun(this.#request, this.#reply, attempt);
+    const { raw } = this.#reply;
+    this.#run = run;
+    this.#capture = new Capture(raw, {
+      isHandler: () => run.usesRaw,
+      onEnd: (response, isOwn) => {
+        if ((isOwn || !isGivingUp(response.status)) && !attempt.hasOutcome)
+          return attempt.respond({ ...response, form: 'raw' });
+        this.#interrupt();
+        send(raw, response);
+      },
+    });
+    run.start(handler);
+    return attempt.outcome;
+  }
+
+  /** Decides whose a response is. The handler may also send through a function that a hook has bound to the reply. */
+  #attribute(run: HandlerRun, payload: unknown, done: Done): void {
+    const reply = this.#reply;
+    if (reply.statusCode !== run.sentStatus && isGivingUp(reply.statusCode)) {
+      this.#interrupt();
+      done();
+    } else if (run.sentStatus !== undefined || !run.attempt.isRunning) {
+      this.#proceed = done;
+      run.attempt.respond(run.read(reply, payload));
+    } else {
+      this.#interrupt();
+      const reading = run.read(reply, payload);
+      run.fallBackOn(reading);
+      reading.then((response) => done(null, this.#apply(response))).catch(done);
+    }
+  }
+
+  #interrupt(): void {
+    if (this.#state !== 'open') return;
+    this.#state = 'interrupted';
+    this.#capture?.restore();
+    if (this.#run?.attempt.hasOutcome === false) this.#run.moveToSpare();
+  }
+
+  /** Ends the hold on the response. Returns whether the client is still to be answered. */
+  #letGo(): boolean {
+    if (this.#state !== 'open') return false;
+    this.#state = 'over';
+    this.#capture?.restore();
+    return this.#run !== undefined || !this.#reply.sent;
+  }
+
+  #send(answer: Answer): void {
+    const reply = this.#reply;
+    if (answer.form === 'raw' || reply.sent) send(reply.hijack().raw, answer);
+    else if (this.#proceed !== undefined) this.#proceed(null, this.#apply(answer));
+    else {
+      this.#ready = closingIfUnread(this.#request.raw, answer);
+      reply.code(answer.status).send();
+    }
+  }
+
+  /** @throws the error, if Fastify's error handler can still answer it. */
+  #fail(error: unknown): void {
+    const reply = this.#reply;
+    const isOpen = this.#letGo();
+    if (isOpen && this.#proceed !== undefined) reply.code(500);
+    if (isOpen && !reply.sent) throw error;
+    reply.log.error({ err: error }, 'The request failed after its reply was taken over.');
+    if (isOpen) reply.raw.destroy();
+  }
+
+  /** Gives the reply the head of a response, and returns its payload. */
+  #apply(answer: Answer): unknown {
+    this.#ready = undefined;
+    if (answer.storedCookies !== undefined) this.#replay = answer;
+    setHead(this.#reply, answer.status, answer.headers);
+    return payloadOf(answer);
+  }
+}

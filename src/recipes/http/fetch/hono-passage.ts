@@ -1,0 +1,143 @@
+import type { Attempt } from '../attempt.ts';
+import { divert } from '../divert.ts';
+import { type Layers, OUTSIDE } from '../layers.ts';
+import { type Answer, type HeaderPairs, readResponse, toResponse } from '../responses.ts';
+import type { HonoContext } from './hono.ts';
+
+type Next = () => Promise<void>;
+type Handler = (context: object, next: Next) => unknown;
+
+/** What a `Context` has beyond `HonoContext`, which a test double may lack. */
+export interface FullContext extends HonoContext {
+  readonly req: HonoContext['req'] & {
+    readonly routeIndex?: number;
+    readonly matchedRoutes?: readonly { method: string; path: string; handler: Handler }[];
+  };
+  readonly env?: { readonly incoming?: { readonly rawHeaders?: string[] } };
+  readonly finalized?: boolean;
+  status?(status: number): void;
+  header?(name: string, value: string, options: { append: true }): void;
+}
+
+/** The outcome of a handler that has returned nothing. Hono reports that by itself. */
+export class NoResponse extends Error {}
+
+const MEMBERS = ['res', 'error', 'finalized', 'status', 'header', 'newResponse', 'body', 'text', 'json', 'html'];
+const passages = new WeakMap<object, HonoPassage>();
+const wrappers = new WeakSet<Handler>();
+
+/**
+ * One run of the handlers after the middleware. Hono drops a response once the context has one. So if a layer answers
+ * while later ones still run, those go on with a spare context, whose response only the register gets.
+ */
+export class HonoPassage {
+  readonly #context: FullContext;
+  readonly #attempt: Attempt;
+  readonly #layers: Layers;
+  readonly #newResponse: FullContext['newResponse'];
+  /** The layers that have not returned. */
+  readonly #open = new Set<number>();
+  /** The head as the handler left it, once somebody else has touched it. */
+  #handlersHead: { readonly status: number; readonly headers: HeaderPairs } | undefined;
+  #spare: FullContext | undefined;
+  /** The latest layer that has answered without waiting for those after it. */
+  #interrupter = OUTSIDE;
+
+  constructor(context: FullContext, attempt: Attempt, layers: Layers) {
+    this.#context = context;
+    this.#attempt = attempt;
+    this.#layers = layers;
+    this.#newResponse = context.newResponse.bind(context);
+  }
+
+  /** Returns the handler's response. Calls `onAnswered` first if the client has got another one. */
+  async run(next: Next, onAnswered: () => void): Promise<Answer> {
+    const context = this.#context;
+    const ownIndex = context.req.routeIndex;
+    passages.set(context, this);
+    wrapLaterMiddleware(context.req);
+    divert(context, MEMBERS, (access) => this.#targetOf(access));
+    await this.enter(next);
+    if (this.#spare !== undefined) onAnswered();
+    await this.#attempt.ended();
+    const source = this.#spare ?? context;
+    if (source.error !== undefined) throw source.error;
+    if (source.finalized === false) throw new NoResponse();
+    const response = await readResponse(source.res);
+    if (this.#spare !== undefined) {
+      const isMissing = ([name]: HeaderPairs[number]) => !source.res.headers.has(name);
+      response.headers.push(...(this.#handlersHead?.headers.filter(isMissing) ?? []));
+    } else if (context.error === undefined) setResponse(context, response); // A timeout must not find its body used.
+    return response.status === 404 && !isRouted(context.req, ownIndex) ? { ...response, isUnrouted: true } : response;
+  }
+
+  enter(next: Next): Promise<void> {
+    const running = this.#layers.enter(async (layer) => {
+      this.#open.add(layer);
+      try {
+        return await next();
+      } finally {
+        this.#open.delete(layer);
+      }
+    });
+    this.#attempt.watch(running);
+    return running;
+  }
+
+  #targetOf(access: 'use' | 'assign'): FullContext | undefined {
+    const { current } = this.#layers;
+    const isEarly = current < Math.max(...this.#open);
+    if (this.#spare === undefined) this.#handlersHead = isEarly ? (this.#handlersHead ?? this.#head()) : undefined;
+    if (isEarly && access === 'assign') {
+      this.#interrupter = Math.max(this.#interrupter, current);
+      this.#spare ??= this.#newSpare();
+    }
+    return current > this.#interrupter ? this.#spare : undefined;
+  }
+
+  #head() {
+    const { status, headers } = this.#newResponse(null);
+    return { status, headers: [...headers] };
+  }
+
+  #newSpare(): FullContext {
+    const spare: FullContext = Reflect.construct(this.#context.constructor, [this.#context.req.raw]);
+    const { status, headers } = this.#handlersHead ?? this.#head();
+    if (status !== 200) spare.status?.(status);
+    for (const [name, value] of headers) spare.header?.(name, value, { append: true });
+    return spare;
+  }
+}
+
+export function setResponse(context: HonoContext, response: Answer): void {
+  // Hono would merge the headers of the response that it has into the new one.
+  context.res = undefined;
+  context.res = toResponse(response);
+}
+
+/** Returns whether the request ended in a route, and not in middleware or a catch-all. */
+function isRouted({ matchedRoutes, routeIndex = 0 }: FullContext['req'], ownIndex?: number): boolean {
+  const last = matchedRoutes?.[routeIndex];
+  if (last === undefined) return true;
+  if (last.path.includes('*')) return last.method !== 'ALL' && routeIndex !== ownIndex;
+  return last.method !== 'ALL' || last.handler.length < 2;
+}
+
+/**
+ * Lets each later middleware start a layer when it calls `next`, so that a timeout among them is not taken for the
+ * handler. The list that Hono runs is behind the only symbol of its request. Without it, they all are one layer.
+ */
+function wrapLaterMiddleware(request: FullContext['req']): void {
+  const [symbol] = Object.getOwnPropertySymbols(Object.getPrototypeOf(request));
+  const matches: unknown = symbol && Reflect.get(request, symbol)?.[0];
+  if (!Array.isArray(matches)) return;
+  for (const [entry] of matches.slice((request.routeIndex ?? 0) + 1) as [[Handler]][]) {
+    const [handler] = entry;
+    if (handler.length < 2 || wrappers.has(handler)) continue;
+    entry[0] = (context, next) => {
+      const passage = passages.get(context);
+      return handler(context, passage === undefined ? next : () => passage.enter(next));
+    };
+    wrappers.add(entry[0]);
+  }
+}

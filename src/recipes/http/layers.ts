@@ -1,0 +1,57 @@
+/*
+ * All middleware shares one response with the handler. Only the async context tells who is using it: the timer of a
+ * timeout fires in the context of the middleware that set it.
+ */
+
+const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks');
+/** Sockets and timers keep their context for long, so it holds numbers and no request. */
+const context = hooks && new hooks.AsyncLocalStorage<{ readonly request: number; readonly layer: number }>();
+const requests = new WeakMap<object, number>();
+let lastNumber = 0;
+
+/** Stands for earlier middleware, and for callbacks that have lost their context. */
+export const OUTSIDE = 0;
+
+/** Returns whether the running code is in a layer of this request. */
+export function isInLayerOf(identity: object): boolean {
+  return requests.has(identity) && context?.getStore()?.request === requests.get(identity);
+}
+
+/** The functions that a request enters after the idempotency middleware. Later ones have higher numbers. */
+export class Layers {
+  readonly #request: number;
+  readonly #start = ++lastNumber;
+  #innermost = this.#start;
+
+  /** @param identities the objects that stand for the request. */
+  constructor(identities: readonly object[]) {
+    this.#request = identities.map((identity) => requests.get(identity)).find(Boolean) ?? this.#start;
+    for (const identity of identities) requests.set(identity, this.#request);
+  }
+
+  /** The layer that was entered last, which counts as the handler. */
+  get innermost(): number {
+    return this.#innermost;
+  }
+
+  /** The layer whose code is running. In a runtime without async context, all code counts as the handler's. */
+  get current(): number {
+    if (context === undefined) return this.#innermost;
+    const found = context.getStore();
+    return found?.request === this.#request && found.layer > this.#start ? found.layer : OUTSIDE;
+  }
+
+  get isInHandler(): boolean {
+    return this.current >= this.#innermost;
+  }
+
+  enter<Result>(work: (layer: number) => Result): Result {
+    const layer = ++lastNumber;
+    this.#innermost = layer;
+    return this.within(layer, () => work(layer));
+  }
+
+  within<Result>(layer: number, work: () => Result): Result {
+    return context === undefined ? work() : context.run({ request: this.#request, layer }, work);
+  }
+}

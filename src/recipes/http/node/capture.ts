@@ -1,0 +1,122 @@
+import { isGivingUp } from '../attempt.ts';
+import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
+import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, valuesOf } from './response.ts';
+
+type Callback = () => void;
+const FLAGS = ['headersSent', 'writableEnded'] as const;
+
+/** The user of a capture. */
+export interface CaptureListener {
+  /** Returns whether the handler is the one who is writing. */
+  isHandler(): boolean;
+  onHead?(): void;
+  /** @param isOwn whether the handler began the response. */
+  onEnd(response: HttpResponse, isOwn: boolean): void;
+}
+
+/** Collects what is written to a response, and sends nothing until `restore` is called. */
+export class Capture {
+  readonly #response: NodeResponse;
+  readonly #methods: Pick<NodeResponse, 'writeHead' | 'write' | 'end' | 'flushHeaders'>;
+  readonly #listener: CaptureListener;
+  readonly #chunks: Uint8Array[] = [];
+  /** `bypassed`: it was restored before anything was written. */
+  #state: 'new' | 'begun' | 'ended' | 'bypassed' = 'new';
+  #head: Head | undefined;
+  #isOwn = false;
+
+  constructor(response: NodeResponse, listener: CaptureListener) {
+    const { writeHead, write, end, flushHeaders } = response;
+    this.#response = response;
+    this.#methods = { writeHead, write, end, ...(flushHeaders && { flushHeaders }) };
+    this.#listener = listener;
+    const replace =
+      (original: unknown, captured: (args: unknown[]) => unknown) =>
+      (...args: unknown[]) =>
+        this.#state === 'bypassed' ? Reflect.apply(original as Callback, response, args) : captured.call(this, args);
+    Object.assign(response, {
+      writeHead: replace(writeHead, this.#writeHead),
+      write: replace(write, this.#write),
+      end: replace(end, this.#end),
+      flushHeaders: replace(flushHeaders, this.#begin),
+    });
+  }
+
+  get hasBegun(): boolean {
+    return this.#head !== undefined;
+  }
+
+  /** Lets the response be sent. The wrappers of later middleware stay in place if they have not done their work yet. */
+  restore(): void {
+    this.#state = this.hasBegun ? 'ended' : 'bypassed';
+    if (!this.hasBegun) return;
+    Object.assign(this.#response, this.#methods);
+    for (const flag of FLAGS) Reflect.deleteProperty(this.#response, flag);
+  }
+
+  #writeHead([status, ...rest]: unknown[]): NodeResponse {
+    const response = this.#response;
+    if (!(Number(status) >= 200 && Number(status) <= 599)) throw new RangeError(`Invalid status code: ${status}`);
+    response.statusCode = Number(status);
+    if (this.#state !== 'new') return response;
+    if (typeof rest[0] === 'string') response.statusMessage = rest[0];
+    const given = rest.find((one) => typeof one === 'object' && one !== null) ?? {};
+    for (const [name, value] of valuesOf(pairsGiven(given))) response.setHeader(name, value);
+    this.#state = 'begun';
+    this.#head = headOf(response);
+    this.#isOwn = this.#listener.isHandler();
+    // Frameworks look at these before they send a response of their own.
+    Object.defineProperties(response, {
+      headersSent: { configurable: true, value: true },
+      writableEnded: { configurable: true, get: () => this.#state === 'ended' },
+    });
+    this.#listener.onHead?.();
+    return response;
+  }
+
+  /** Calls `writeHead` as Node does, because later middleware wraps it to add headers. */
+  #begin(): void {
+    if (this.#state === 'new') this.#response.writeHead(this.#response.statusCode);
+  }
+
+  /** Returns whether a timeout is writing into the middle of the handler's response. */
+  #isIntruder(): boolean {
+    const { statusCode } = this.#response;
+    return this.#isOwn && statusCode !== this.#head?.status && isGivingUp(statusCode) && !this.#listener.isHandler();
+  }
+
+  #write([chunk, ...rest]: unknown[]): boolean {
+    this.#begin();
+    if (this.#state === 'begun' && !this.#isIntruder()) this.#chunks.push(bytesIn(chunk, rest[0]));
+    void Promise.resolve().then(callbackIn(rest));
+    return true;
+  }
+
+  #end(args: unknown[]): NodeResponse {
+    const response = this.#response;
+    if (this.#state === 'ended' || this.#isIntruder()) return response;
+    const [chunk, encoding] = args;
+    if (chunk && typeof chunk !== 'function') this.#write([chunk, typeof encoding === 'string' ? encoding : undefined]);
+    this.#begin();
+    const callback = callbackIn(args);
+    if (callback !== undefined) response.once('finish', callback);
+    this.#state = 'ended';
+    this.#listener.onEnd({ ...(this.#head ?? headOf(response)), body: joinBytes(this.#chunks) }, this.#isOwn);
+    return response;
+  }
+}
+
+const callbackIn = (args: unknown[]) => args.find((one): one is Callback => typeof one === 'function');
+
+/** Copies a chunk, because a writer may use its buffer again. */
+function bytesIn(chunk: unknown, encoding: unknown): Uint8Array {
+  if (typeof chunk !== 'string') return Buffer.from(chunk as Uint8Array);
+  return Buffer.from(chunk, typeof encoding === 'string' ? (encoding as 'utf8') : undefined);
+}
+
+/** Reads the headers of `writeHead`: an object, a list of pairs, or a list in which names and values alternate. */
+function pairsGiven(given: object): HeaderPairs {
+  if (!Array.isArray(given)) return pairsOf(given as HeaderValues);
+  const list = Array.isArray(given[0]) ? given.flat() : given;
+  return list.flatMap((name, index) => (index % 2 === 0 ? pairsOf({ [name]: list[index + 1] }) : []));
+}

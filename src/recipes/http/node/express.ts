@@ -1,0 +1,145 @@
+import type { Registers } from '../../../index.ts';
+import { tagOf } from '../../idempotent/fingerprint.ts';
+import type { Attempt } from '../attempt.ts';
+import { Guard } from '../guard.ts';
+import type { HttpIdempotencyOptions } from '../options.ts';
+import { ensureRun } from '../runs.ts';
+import { type Next, type RouteCall, type RouteWatcher, watchRoutes } from './express-routes.ts';
+import { NodePassage } from './passage.ts';
+import type { NodeRequest } from './request.ts';
+import type { NodeResponse } from './response.ts';
+
+/**
+ * Returns middleware for Express that runs what follows it once for each `Idempotency-Key`, and replays its response.
+ * @throws BadInputError for an invalid option.
+ * @example
+ * app.post('/payments', expressIdempotency(registers, { scope: 'payments', callerOf }), pay);
+ */
+export function expressIdempotency<
+  Request extends NodeRequest = NodeRequest,
+  Response extends NodeResponse = NodeResponse,
+>(
+  registers: Registers,
+  options: HttpIdempotencyOptions<[request: Request, response: Response]>,
+): (request: NodeRequest, response: NodeResponse, next: Next) => void {
+  const guard = new Guard(registers, options);
+  return (request, response, next) => {
+    const passage = new NodePassage(request as Request, response as Response);
+    let run: ExpressRun | undefined;
+    const serving = passage.serve(guard, (attempt) => {
+      run = new ExpressRun(request, passage, attempt, next);
+      next();
+    });
+    const onServed = (isAnswered: boolean) => {
+      if (isAnswered) return run?.end();
+      ensureRun(request);
+      next();
+    };
+    serving.then(onServed, (error: unknown) => (run === undefined ? next(error) : run.endWith(error)));
+  };
+}
+
+/** Leaves other thenables alone: a query builder runs its query at each `then`. */
+const isPromise = (value: unknown): value is Promise<unknown> => tagOf(value) === 'Promise';
+const isError = (given: unknown) => Boolean(given) && given !== 'route' && given !== 'router';
+
+/**
+ * Follows a request through the functions of its routes. It holds their errors back until the guard has dealt with the
+ * key, because the page of an error handler would otherwise be taken for the handler's response.
+ */
+class ExpressRun implements RouteWatcher {
+  readonly #request: { next?: Next };
+  readonly #passage: Pick<NodePassage, 'layers' | 'isRouted' | 'isInterrupted'>;
+  readonly #attempt: Attempt;
+  /** The run of an earlier idempotency middleware with another scope. */
+  readonly #outer: ExpressRun | undefined;
+  /** Leads to the error handlers, from the place where the handler has failed. */
+  #onward: Next;
+  /** Passes on the errors that came after the outcome. Undefined once the guard has answered. */
+  #late: (() => void)[] | undefined = [];
+  #routerNext: Next | undefined;
+  /** Whether an error of the handler is on its way to an error handler of the same route. */
+  #isRecovering = false;
+
+  constructor(
+    request: NodeRequest & { next?: Next },
+    passage: Pick<NodePassage, 'layers' | 'isRouted' | 'isInterrupted'>,
+    attempt: Attempt,
+    next: Next,
+  ) {
+    this.#request = request;
+    this.#passage = passage;
+    this.#attempt = attempt;
+    this.#onward = next;
+    this.#outer = watchRoutes(request, this) as ExpressRun | undefined;
+    passage.isRouted = false;
+  }
+
+  onCall(call: RouteCall): unknown {
+    if (this.#late === undefined || (call.isErrorHandler && !this.#isRecovering)) return call.invoke(call.next);
+    if (!call.isCatchAll) this.#setRouted();
+    this.#watchRouterNext();
+    return this.#passage.layers.enter((layer) => this.#invoke(call, layer));
+  }
+
+  end(): void {
+    const late = this.#late ?? [];
+    this.#late = undefined;
+    for (const pass of late) pass();
+  }
+
+  endWith(error: unknown): void {
+    this.#late = undefined;
+    if (this.#outer === undefined) this.#onward(error);
+    else this.#outer.#fail(error, this.#onward);
+  }
+
+  #invoke(call: RouteCall, layer: number): unknown {
+    const { layers } = this.#passage;
+    let hasFailed = false;
+    const fail = (error: unknown, onward: Next) => {
+      hasFailed = true;
+      // Middleware that fails after it has passed the request on, such as a timeout, is not the handler.
+      const isOwn = layer === layers.innermost;
+      this.#isRecovering = isOwn && !this.#passage.isInterrupted && call.canRecover();
+      if (isOwn && !this.#isRecovering) this.#fail(error, onward);
+      else onward(error);
+    };
+    const next: Next = (given) =>
+      layers.within(layer, () => (isError(given) ? fail(given, call.next) : call.next(given)));
+    try {
+      const result = call.invoke(next);
+      if (!isPromise(result)) return result;
+      this.#attempt.watch(result);
+      // A rejection stays one, because Express 4 and 5 treat it differently. A wrapper may have passed it on already.
+      return result.then(undefined, (error) =>
+        hasFailed ? undefined : new Promise((_, reject) => fail(error, reject)),
+      );
+    } catch (error) {
+      return next(error);
+    }
+  }
+
+  #fail(error: unknown, onward: Next): void {
+    if (this.#late === undefined) onward(error);
+    else if (this.#attempt.hasOutcome) this.#late.push(() => onward(error));
+    else {
+      this.#onward = onward;
+      this.#attempt.fail(error);
+    }
+  }
+
+  #setRouted(): void {
+    this.#passage.isRouted = true;
+    if (this.#outer !== undefined) this.#outer.#setRouted();
+  }
+
+  /** `render`, `sendFile` and `format` report their errors to `request.next`, past the route. */
+  #watchRouterNext(): void {
+    const { next } = this.#request;
+    if (next === undefined || next === this.#routerNext) return;
+    this.#routerNext = (given) =>
+      isError(given) && this.#passage.layers.isInHandler ? this.#fail(given, next) : next(given);
+    this.#request.next = this.#routerNext;
+  }
+}
