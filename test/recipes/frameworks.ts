@@ -33,7 +33,7 @@ export interface Service {
 type Build = (service: Service) => RequestListener | Promise<RequestListener>;
 
 const optionsOf = ({ options }: Service) => ({ scope: 'pay', ...options });
-const callerOf = ({ headers }: { headers: IncomingMessage['headers'] }) => String(headers.user);
+const callerOf = ({ headers }: { headers: IncomingMessage['headers'] }) => String(headers.user ?? 'ann');
 const statusOf = (error: unknown): number => Object(error).status ?? 500;
 const TEXT: [string, string] = ['Content-Type', 'text/plain'];
 
@@ -107,7 +107,7 @@ const onHono: Build = (service) => {
     validator('json', (value) => value),
     recipes.honoIdempotency(service.registers, {
       ...optionsOf(service),
-      callerOf: ({ req }) => `${req.header('User')}`,
+      callerOf: ({ req }) => req.header('User') ?? 'ann',
     }),
     async (context) => {
       const answer = await service.handle(await context.req.text(), recipes.idempotentRunOf(context));

@@ -5,7 +5,7 @@ import { RefusedError } from '../../src/index.ts';
 import * as recipes from '../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
 import { type Answer, FRAMEWORKS, type Framework, type Service } from './frameworks.ts';
-import { clientOf, formOf, LONG } from './http-client.ts';
+import { clientOf } from './http-client.ts';
 
 // What the middleware does in every framework.
 
@@ -76,21 +76,6 @@ describe.each(Object.keys(FRAMEWORKS) as Framework[])('%s', (framework) => {
     const { send } = await start({}, (given) => ({ body: `${given.length}` }));
     for (const isReplay of [false, true])
       expect(await send({ body })).toMatchObject({ body: `${body?.length ?? 0}`, isReplay });
-  });
-
-  test('replays an upload that is sent again, and refuses another file', async () => {
-    const { send } = await start();
-    expect(await send({ body: formOf('one') })).toMatchObject({ status: 201, body: expect.stringContaining('one') });
-    expect(await send({ body: formOf('one') })).toMatchObject({ status: 201, isReplay: true });
-    expect(await send({ body: formOf('two') })).toMatchObject({ status: 422 });
-  });
-
-  test('compresses each response as its request asks', async () => {
-    const { send } = await start({}, () => ({ body: LONG }));
-    for (const encoding of ['gzip', 'identity', 'deflate']) {
-      const { body, headers } = await send({ headers: { 'Accept-Encoding': encoding } });
-      expect([body === LONG, headers.get('Content-Encoding') ?? 'identity']).toEqual([true, encoding]);
-    }
   });
 
   test('gives the runner a response that is too large to keep', async () => {
@@ -188,29 +173,6 @@ describe.each(Object.keys(FRAMEWORKS) as Framework[])('%s', (framework) => {
     expect(await send()).toMatchObject({ status: 500, body: expect.stringContaining('NATS does not permit') });
     vi.spyOn(registers, 'write').mockImplementation(refuse);
     expect(await send({ key: 'other' })).toMatchObject({ status: 500, body: expect.stringMatching(/^handled.*NATS/) });
-  });
-
-  test('runs the retry of an upload that broke off', async () => {
-    const { handle, send } = await start();
-    const headers = { 'Idempotency-Key': 'cart-17', 'Content-Type': 'text/csv', Expect: '100-continue' };
-    const upload = requestOf(send.url, { method: 'POST', headers }).on('error', () => undefined);
-    await once(upload, 'continue');
-    upload.write('half', () => upload.destroy());
-    await new Promise((resolve) => upload.once('close', resolve));
-    expect(await send({ body: 'half and the rest' })).toMatchObject({ status: 201, isReplay: false });
-    expect(handle).toHaveBeenCalledTimes(1);
-  });
-
-  test('keeps the response for a client that has left', async () => {
-    const leaving = new AbortController();
-    const { handle, send } = await start({}, async (body) => {
-      leaving.abort();
-      await send({ key: '' });
-      return { body };
-    });
-    await expect(send({ signal: leaving.signal })).rejects.toThrow(/abort/);
-    expect(await send()).toMatchObject({ status: 201, body: '{"amount":20}', isReplay: true });
-    expect(handle).toHaveBeenCalledTimes(1);
   });
 });
 

@@ -1,0 +1,21 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { type Releases, startReleases } from './releases.ts';
+import { KITS, scenarioOf } from './scenario.ts';
+import { violationIn } from './trial.ts';
+
+// `npm run test:middleware -- --seed <n> --minutes 0` plays one of these alone.
+const SEEDS = Array.from({ length: 200 }, (_, index) => index + 1);
+
+let releases: Releases;
+beforeAll(async () => {
+  releases = await startReleases();
+});
+afterAll(() => releases?.stop());
+
+test.each(Object.keys(KITS))('the four properties hold in generated services on %s', async (framework) => {
+  for (const seed of SEEDS) {
+    const scenario = scenarioOf(seed);
+    if (scenario.framework !== framework) continue;
+    expect(await violationIn(scenario, releases.present), `seed ${seed}: ${JSON.stringify(scenario)}`).toBeUndefined();
+  }
+});

@@ -1,0 +1,101 @@
+import { AsyncResource } from 'node:async_hooks';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import express from 'express';
+import { bodyOf, connectParts } from './connect-parts.ts';
+import { type Copy, type Ending, fail, type Kit, named, stackOf } from './kit.ts';
+
+export type End = (
+  response: express.Response,
+  receipt: string,
+  more: { next: express.NextFunction; copy: Copy },
+) => unknown;
+
+/** Calls back in a context of its own, as a pool of connections does. */
+const pool = new AsyncResource('pool');
+
+export const NODE_ENDINGS: Record<string, Ending<End>> = {
+  end: { end: (response, receipt) => response.end(receipt) },
+  'writeHead and write': {
+    end: (response, receipt) =>
+      response.writeHead(202, { 'X-Own': '2' }).write('6f6e65', 'hex', () => response.end(receipt)),
+  },
+  flushHeaders: {
+    end(response) {
+      response.flushHeaders();
+      response.end(`${response.headersSent}`);
+    },
+  },
+  'unless answered': { end: (response, receipt) => response.headersSent || response.end(receipt) },
+  pipe: { end: (response, receipt) => Readable.from([receipt, '!']).pipe(response) },
+  pipeline: { needsClient: true, end: (response, receipt) => pipeline(Readable.from([receipt, '!']), response) },
+  'from a pool': {
+    needsClient: true,
+    end: (response, receipt) => pool.runInAsyncScope(() => setImmediate(() => response.end(receipt))),
+  },
+  'from a pool, awaited': {
+    needsClient: true,
+    end: (response, receipt) => pool.runInAsyncScope(() => response.end(receipt)),
+  },
+  'a 404': { end: (response) => response.writeHead(404).end('no such cart') },
+  'a 503': { end: (response) => response.writeHead(503).end('no bank') },
+  '502, and more work': {
+    lingers: true,
+    end: (response, _, { copy }) => Promise.all([response.writeHead(502).end('no bank'), copy.linger()]),
+  },
+  'status and throw': { error: 500, end: (response) => Object.assign(response, { statusCode: 402 }) && fail() },
+};
+
+/** Sets a part of the head before the work, and ends after it. */
+export async function handle(
+  copy: Copy,
+  end: End,
+  ...[request, response, next]: Parameters<express.RequestHandler>
+): Promise<void> {
+  response.statusCode = 201;
+  response.setHeader('Content-Type', 'text/plain');
+  response.appendHeader('Set-Cookie', 'cart=paid');
+  response.appendHeader('Link', '<receipt>');
+  response.removeHeader('X-Default');
+  await end(response, await copy.work(bodyOf(request)), { next, copy });
+}
+
+export function answerError(error: unknown, _: unknown, response: express.Response): void {
+  if (response.headersSent) return;
+  response.statusCode = Object(error).status ?? (response.statusCode >= 400 ? response.statusCode : 500);
+  response.end(`handled: ${error}`);
+}
+
+const parts = connectParts(express);
+
+type Listener = (request: express.Request, response: express.Response) => unknown;
+
+/** Runs middleware and then a listener, as a service without a framework does. */
+function chained([first, ...rest]: express.RequestHandler[], last: Listener): Listener {
+  if (first === undefined) return last;
+  const others = chained(rest, last);
+  return (request, response) =>
+    new Promise((resolve) => {
+      first(request, response, (error) =>
+        resolve(error ? answerError(error, request, response) : others(request, response)),
+      );
+    });
+}
+
+export const nodeKit: Kit = {
+  parts,
+  endings: NODE_ENDINGS,
+  mounts: ['once', 'twice'],
+  hasHttp2: true,
+  build(copy) {
+    const { stele, scenario } = copy;
+    const [before, after] = stackOf(parts, copy);
+    const { end } = named(NODE_ENDINGS, scenario.ending);
+    const handler = chained(after.flat(), (request, response) => handle(copy, end, request, response, fail));
+    const guarded = (inner: Listener): Listener =>
+      stele?.recipes.idempotentListener(stele.registers, { ...stele.options, onError: answerError }, inner) ??
+      ((request, response) =>
+        Promise.resolve(inner(request, response)).catch((error) => answerError(error, request, response)));
+    return chained(before.flat(), guarded(scenario.mount === 'twice' ? guarded(handler) : handler)) as never;
+  },
+};

@@ -1,0 +1,187 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Bank } from './bank.ts';
+import { type Received, type Sent, type Server, serve } from './client.ts';
+import { differences } from './differences.ts';
+import { type Copy, named, type Release } from './kits/kit.ts';
+import { endingOf, KITS, type Scenario } from './scenario.ts';
+import { timeOutAfter } from './timers.ts';
+
+/** The four properties of IDEMPOTENCY.md. */
+type Property = 'first' | 'replay' | 'once' | 'other';
+
+class Violation extends Error {}
+
+function check(property: Property, holds: boolean, what: string): void {
+  if (!holds) throw new Violation(`${property}: ${what}`);
+}
+
+const isReplay = ({ headers }: Received) => 'idempotent-replayed' in headers;
+const RELEASES = { never: {}, 'on errors': { releaseOnError: true }, 'on 5xx': { releaseOn: ['5xx'] } } as const;
+
+/**
+ * Plays a scenario, and returns the first violation of a property. The judge is the same application without stele.
+ * @param patienceMs the time for a result to be stored. A whole scenario may take ten seconds more.
+ */
+export async function violationIn(
+  scenario: Scenario,
+  release: Release,
+  patienceMs = 20_000,
+): Promise<string | undefined> {
+  const trial = new Trial(scenario, release, patienceMs);
+  const ending = new AbortController();
+  try {
+    const hanging = sleep(patienceMs + 10_000, 'first: a request gets no answer', { signal: ending.signal });
+    return await Promise.race([trial.play().then(() => undefined), hanging]);
+  } catch (error) {
+    return error instanceof Violation ? error.message : `first: ${error}`;
+  } finally {
+    ending.abort();
+    trial.close();
+  }
+}
+
+class Trial {
+  readonly #scenario: Scenario;
+  readonly #stele: NonNullable<Copy['stele']>;
+  readonly #patienceMs: number;
+  readonly #bank = new Bank();
+  readonly #servers: Server[] = [];
+  #bare!: Server;
+  #guarded!: Server;
+
+  constructor(scenario: Scenario, release: Release, patienceMs: number) {
+    const options = { scope: `pay-${crypto.randomUUID()}`, callerOf: () => 'firm', waitMs: 0, leaseMs: 120_000 };
+    this.#scenario = scenario;
+    this.#stele = { ...release, options: { ...options, ...RELEASES[scenario.releases] } };
+    this.#patienceMs = patienceMs;
+  }
+
+  async play(): Promise<void> {
+    this.#bare = await this.#start({ stele: undefined }, new Bank().openAll());
+    this.#guarded = await this.#start({});
+    if (await this.#isRefused()) return;
+    await this.#firstRequest();
+    this.#bank.mayRespond.open();
+    await this.#retries();
+    const { registers, options } = this.#stele;
+    for await (const { name } of registers.list(`${options.scope}.>`)) {
+      const stored = new TextDecoder().decode(await registers.readBytes(name));
+      check('replay', !stored.includes('visitor-') && !stored.includes('"visitor'), `a register holds ${stored}`);
+    }
+  }
+
+  close(): void {
+    for (const server of this.#servers) server.close();
+  }
+
+  async #start(copy: Partial<Copy>, { work, linger } = this.#bank): Promise<Server> {
+    const scenario = this.#scenario;
+    const whole = { scenario, stele: this.#stele, hasTimeout: false, path: '/pay', work, linger, ...copy };
+    const server = await serve(await KITS[scenario.framework].build(whole), scenario);
+    this.#servers.push(server);
+    return server;
+  }
+
+  /** Returns whether stele says that it cannot see the body, which it may only if earlier middleware hides it. */
+  async #isRefused(): Promise<boolean> {
+    const { before, framework } = this.#scenario;
+    if (!before.some((name) => named(KITS[framework].parts, name).hidesBody)) return false;
+    const bank = new Bank().openAll();
+    const options = { ...this.#stele.options, scope: `${this.#stele.options.scope}-probe` };
+    const { body } = await (await this.#start({ stele: { ...this.#stele, options } }, bank)).send({ visitor: 1 });
+    return body.includes('payloadOf') && bank.runs === 0;
+  }
+
+  async #firstRequest(): Promise<void> {
+    const { story } = this.#scenario;
+    if (story === 'times out') return await this.#timeOut();
+    if (story === 'breaks off') await this.#breakOff();
+    if (story === 'finds no route') await this.#askOlderCopy();
+    const { answer, leave } = await this.#begin();
+    if (story === 'leaves') await leave();
+    if (story === 'leaves' || story === 'overlaps') await this.#expectHeld();
+    this.#bank.mayRespond.open();
+    if (story !== 'leaves') await this.#compare('first', await answer, { visitor: 1 });
+  }
+
+  /** Sends a request until the handler begins. A request that came to nothing may hold the key for a moment. */
+  async #begin(): Promise<ReturnType<Server['open']>> {
+    for (const endMs = performance.now() + this.#patienceMs; ; await sleep(10)) {
+      const opened = this.#guarded.open({ visitor: 1 });
+      const early = await Promise.race([this.#bank.begun.opened, opened.answer]);
+      if (early === undefined) return opened;
+      const mayWait = early.status === 409 && !isReplay(early) && performance.now() < endMs;
+      check('first', mayWait, `the handler did not run, and the client got ${early.status} ${early.body}`);
+    }
+  }
+
+  async #timeOut(): Promise<void> {
+    const stuck = new Bank();
+    const bare = await this.#start({ stele: undefined, hasTimeout: true }, stuck);
+    const hasty = await this.#start({ hasTimeout: true });
+    const [got, expected] = [hasty.send({ visitor: 2 }), bare.send({ visitor: 2 })];
+    await timeOutAfter(() => Promise.all([stuck.begun.opened, Promise.race([this.#bank.begun.opened, got])]));
+    this.#expectSame('first', await got, await expected);
+    await this.#expectHeld();
+  }
+
+  async #breakOff(): Promise<void> {
+    const { arrived, leave } = this.#guarded.open({ visitor: 2, isHalf: true });
+    await arrived;
+    await sleep(5);
+    await leave();
+    // A wrong claim gets the time to be written. On a busy machine it may go unnoticed, but nothing fails.
+    await sleep(20);
+  }
+
+  async #askOlderCopy(): Promise<void> {
+    const [older, bare] = [await this.#start({ path: '/old' }), await this.#start({ path: '/old', stele: undefined })];
+    this.#expectSame('first', await older.send({ visitor: 2 }), await bare.send({ visitor: 2 }));
+  }
+
+  async #expectHeld(): Promise<void> {
+    const { status } = await this.#guarded.send({ visitor: 3 });
+    check(
+      'once',
+      status === 409 && this.#bank.runs === 1,
+      `a retry during the lease got ${status}, after ${this.#bank.runs} runs`,
+    );
+  }
+
+  async #retries(): Promise<void> {
+    const { releases } = this.#scenario;
+    const { error, lingers } = endingOf(this.#scenario);
+    const status = error ?? (await this.#bare.send({ visitor: 4 })).status;
+    const isFreed = releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && error !== undefined;
+    if (isFreed && lingers) await this.#expectHeld();
+    this.#bank.mayEnd.open();
+    if (error !== undefined && !isFreed) await this.#expectHeld();
+    else for (const visitor of isFreed ? [4] : [4, 5]) await this.#retry({ visitor }, isFreed);
+    if (isFreed) return;
+    const other = await this.#guarded.send({ visitor: 6, amount: 9_000 });
+    check('other', other.status === 422 && this.#bank.runs === 1, `another request got ${other.status} ${other.body}`);
+  }
+
+  async #retry(sent: Sent, isFreed: boolean): Promise<void> {
+    let got = await this.#guarded.send(sent);
+    for (const endMs = performance.now() + this.#patienceMs; got.status === 409 && performance.now() < endMs; ) {
+      got = await sleep(10).then(() => this.#guarded.send(sent));
+    }
+    const { runs } = this.#bank;
+    check(
+      'once',
+      runs === (isFreed ? 2 : 1) && isReplay(got) !== isFreed,
+      `a retry got ${got.status}, after ${runs} runs`,
+    );
+    await this.#compare(isFreed ? 'first' : 'replay', got, sent);
+  }
+
+  async #compare(property: Property, got: Received, sent: Sent): Promise<void> {
+    this.#expectSame(property, got, await this.#bare.send(sent));
+  }
+
+  #expectSame(property: Property, got: Received, expected: Received): void {
+    const found = differences(this.#scenario, got, expected);
+    check(property, found.length === 0, found.join('; '));
+  }
+}
