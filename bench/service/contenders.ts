@@ -13,9 +13,11 @@ export const WARM = 'stele-warm';
 export const BURST = 100_000;
 export const ROUTE_IN_FLIGHT = 256;
 export const PLUGIN = 'stele-route';
+export const PLUGIN_BEFORE = 'before-route';
 export const BY_HAND = 'jetstream-route';
 const ROUTES: Record<string, Pick<Contender, 'id' | 'label' | 'note'>> = {
   stele: { id: PLUGIN, label: 'Fastify with the plugin', note: 'a route behind `fastifyIdempotency`' },
+  before: { id: PLUGIN_BEFORE, label: 'Fastify with the earlier plugin', note: 'the same route on the earlier build' },
   'jetstream-durable': {
     id: BY_HAND,
     label: 'Fastify with JetStream KV',
@@ -68,5 +70,6 @@ export function atOnce(stele: Contender): Contender {
 /** The same servers, behind a Fastify route that takes idempotency keys. Only stele and durable JetStream have one. */
 export function behindRoute(contender: Contender): Contender[] {
   const route = ROUTES[contender.id];
-  return route === undefined ? [] : [{ ...contender, ...route, load: { ...contender.load, system: route.id } }];
+  if (route === undefined) return [];
+  return [{ ...contender, ...route, load: { ...contender.load, system: route.id === BY_HAND ? BY_HAND : PLUGIN } }];
 }

@@ -3,7 +3,7 @@ import { GOAL_HEAD, type Goal, goal, goalCells, verdict } from '../harness/repor
 import { figure, table, times } from '../harness/report/markdown.ts';
 import type { Figures } from '../harness/report/peers-report.ts';
 import { clientTable, failureLines, operationTable, ratioTables } from '../harness/report/tables.ts';
-import { BURST, BY_HAND, HEAP_MAX_MIB, PLUGIN, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
+import { BURST, BY_HAND, HEAP_MAX_MIB, PLUGIN, PLUGIN_BEFORE, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
 import { KEEP, type MemorySample } from './expiring.ts';
 
 const MIB_BYTES = 1_048_576;
@@ -26,13 +26,14 @@ const GOALS: readonly Goal[] = [
   goal('first reads', 'read', 1_024, 'jetstream-durable', 3),
   { ...goal('reads of what was read before', 'read', 1_024, 'jetstream-durable', 50), own: WARM },
   { ...goal('first requests to the Fastify plugin', 'create', ROUTE_IN_FLIGHT, BY_HAND, 1.5), own: PLUGIN },
+  { ...goal('first requests to the Fastify plugin', 'create', ROUTE_IN_FLIGHT, PLUGIN_BEFORE, 0.95), own: PLUGIN },
 ];
 
 /** Writes the report in words and tables. */
 export function serviceMarkdown(report: ServiceReport): string {
   const { startedAt, machine, extent, missing, contenders, cells } = report;
   const { seconds, rounds, inFlight } = extent;
-  const routes = contenders.filter(({ id }) => id === PLUGIN || id === BY_HAND);
+  const routes = contenders.filter(({ id }) => [PLUGIN, PLUGIN_BEFORE, BY_HAND].includes(id));
   const readers = contenders.filter((one) => !routes.includes(one));
   const called = readers.filter(({ id }) => id !== WARM);
   const section = (words: string, operation: 'create' | 'read', rows: typeof contenders) =>
