@@ -9,10 +9,15 @@ import { createRegisters } from 'stele';
 import { honoIdempotency, idempotentRunOf } from 'stele/recipes';
 
 const { STELE_NATS = 'nats://127.0.0.1:4222', PORT = 3000, BANK_MS = 3_000, LEASE_MS = 10_000 } = process.env;
-const registers = createRegisters(await connect({ servers: STELE_NATS }));
+const registers = createRegisters(await connect({ servers: STELE_NATS, maxReconnectAttempts: -1 }));
 
 const callerOf = (context: Context) => context.get('user');
-const idempotent = honoIdempotency(registers, { scope: 'payments', leaseMs: Number(LEASE_MS), callerOf });
+const idempotent = honoIdempotency(registers, {
+  scope: 'payments',
+  leaseMs: Number(LEASE_MS),
+  callerOf,
+  onUnavailable: (error) => console.error(error),
+});
 
 const app = new Hono<{ Variables: { user: string } }>();
 app.use(

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
-import { blocksOf, ROOT } from '../docs/page.ts';
+import { blocksOf, ROOT, readPage } from '../docs/page.ts';
 import { createProject, type Project } from './project.ts';
 
 const PAGE = 'docs/IDEMPOTENCY.md';
-const [expressService = '', jestTest = '', fastifyService = '', vitestImports = ''] = blocksOf(PAGE, 'js');
+const [expressService = '', jestTest = ''] = blocksOf(PAGE, 'js');
 
 async function projectWith(packages: readonly string[]): Promise<Project> {
   const project = await createProject();
@@ -27,10 +27,9 @@ async function printedBy({ directory }: Project, ...args: string[]): Promise<str
   return stdout + stderr;
 }
 
-test('the Fastify service of IDEMPOTENCY.md passes its test under Vitest, and the page compiles', async () => {
+test('the Fastify example passes its test under Vitest, and IDEMPOTENCY.md compiles', async () => {
   const project = await projectWith(['fastify', 'vitest', 'express', '@types/express', 'hono']);
-  await project.write('service.js', fastifyService);
-  await project.write('service.test.js', vitestImports + jestTest.replaceAll(/^.*require\(.*\n/gm, ''));
+  for (const file of ['service.js', 'service.test.js']) await project.write(file, readPage(`examples/fastify/${file}`));
   expect(await printedBy(project, 'node_modules/vitest/vitest.mjs', 'run')).toMatch(/Tests +1 passed/);
   await project.write('page.ts', blocksOf(PAGE, 'ts').join('\n'));
   expect(project.compile(['page.ts'], { module: ts.ModuleKind.NodeNext })).toEqual([]);
