@@ -1,15 +1,15 @@
 import { fstatSync, ftruncateSync } from 'node:fs';
-import { type FileHandle, open, rm } from 'node:fs/promises';
+import { type FileHandle, open, realpath, rm } from 'node:fs/promises';
 import { readLines } from '../admin/export/lines.ts';
 import { isRule, LINE_BYTES_MAX, type Line, parseLine } from '../admin/export/parse-line.ts';
 import { diskFailure } from '../admin/files/disk-failure.ts';
 import { systemReason } from '../admin/files/system-reason.ts';
-import { giveName } from '../admin/files/whole-file.ts';
+import { giveName, syncNameIfPossible } from '../admin/files/whole-file.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { Retirements } from '../contract/retirement.ts';
 import { exists, sync } from '../store/files.ts';
 import { type JobLock, lockForJob } from '../store/lock/job-lock.ts';
-import { writeAll, writeOut } from './output.ts';
+import { say, writeAll, writeOut } from './output.ts';
 
 /** The beginnings of the lines that an export writes. */
 const LINE_STARTS = ['{"register":', '{"retire":'];
@@ -79,6 +79,21 @@ function addLines({ fd }: FileHandle, path: string, lines: string): void {
   }
 }
 
+/** Puts a complete export on the disk, under its final name. */
+async function save(handle: FileHandle, path: string, file: string): Promise<void> {
+  try {
+    await sync(handle);
+    if (path !== file) {
+      await giveName(path, file);
+      await rm(path, { force: true });
+    }
+    // A later export would continue a draft that a power cut brings back. An earlier one may have died before this sync.
+    await syncNameIfPossible(await realpath(file).catch(() => file), say);
+  } catch (error) {
+    throw diskFailure(file, error, 'It may be missing or incomplete.');
+  }
+}
+
 /** The output of an export. */
 export interface Output extends Written {
   /** The message after an interruption. */
@@ -122,10 +137,7 @@ export async function openOutput(file: string | undefined): Promise<Output> {
       ifInterrupted: `${path} has the registers found so far. Run the same command again to continue.`,
       write: async (lines) => (isStream ? await handle.appendFile(lines) : addLines(handle, path, lines)),
       async finish() {
-        if (!isNew) return;
-        await sync(handle);
-        await giveName(path, file);
-        await rm(path, { force: true });
+        if (!isStream) await save(handle, path, file);
       },
       async close() {
         const isEmpty = isNew && (await handle.stat()).size === 0;

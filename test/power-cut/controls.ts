@@ -1,4 +1,5 @@
 import type { Edit } from '../support/edited-source.ts';
+import { cutCopies } from './copies.ts';
 import {
   cutAfterEveryWord,
   cutEverywhere,
@@ -142,6 +143,16 @@ export const CONTROLS: readonly Control[] = [
       { file: 'store/migrations/migrate.ts', from: "await database.exec('COMMIT');", to: '' },
     ],
     explore: cutMigration,
+  },
+  {
+    name: 'a backup whose name is not synced',
+    edits: [{ file: 'admin/files/whole-file.ts', from: 'await syncName(path);', to: '' }],
+    explore: cutCopies,
+  },
+  {
+    name: 'a continued export that is not synced',
+    edits: [{ file: 'cli/export-output.ts', from: 'if (!isStream) await save(', to: 'if (isNew) await save(' }],
+    explore: cutCopies,
   },
   {
     name: 'a new store whose name is not synced',

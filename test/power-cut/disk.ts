@@ -111,6 +111,13 @@ export class Disk {
     }
   }
 
+  /** Returns the bytes of a file. Undefined if there is none. */
+  read(path: string): Buffer | undefined {
+    const named = this.#liveNames().get(path);
+    const file = typeof named === 'number' ? this.#files.get(named) : undefined;
+    return file && contentOf(file);
+  }
+
   /** Everything that a process would see, to tell whether two disks are alike. */
   *contents(): Generator<string | Buffer> {
     for (const [path, named] of this.#inOrder()) {

@@ -19,6 +19,8 @@ export interface Source {
 
 /** What a process is to do with a store. */
 export interface LifeOrder {
+  /** Makes it write a backup and exports of this many pages, instead of using a store. */
+  readonly copiedPages?: number;
   readonly promises: Promises;
   /** Numbers of the saves to make, none of which was begun before. */
   readonly saves: readonly number[];

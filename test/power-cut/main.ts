@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { CONTROLS, HURRIED, HURRIED_ERASING } from './controls.ts';
+import { cutCopies } from './copies.ts';
 import {
   compacting,
   cutAfterEveryWord,
@@ -31,7 +32,8 @@ or at any byte, or in another order, names of files among it. Each is opened aga
 missing, no incarnation may come back, and no store may refuse to start. Processes are also killed, which loses nothing by
 itself, and then the power is cut; several times over. Two rounds of three use a copy of the source in which the log
 begins again after a few pages. Some stores list their names, retire some and erase them: no other register may be lost,
-and no file may keep what was reported as erased. Some are compacted.
+and no file may keep what was reported as erased. Some are compacted. Backups and exports are cut too: each must have
+all that was reported, and be whole once it has its name.
 
 Examples:
   npm run power-cut -- --minutes 10 --seed 1
@@ -86,6 +88,7 @@ async function runRounds(recorder: Recorder, { minutes, seed }: Flags): Promise<
 
 function waysOf(round: number) {
   const ways = [
+    cutCopies,
     cutEverywhere,
     cutNextStart,
     cutMigration,

@@ -1,6 +1,7 @@
 /** What a process said of itself, in the order of what it did to its files. */
 export type Said =
   | { readonly type: 'made' }
+  | { readonly type: 'copied'; readonly file: string }
   | { readonly type: 'opened'; readonly incarnation: number; readonly commits: number }
   | { readonly type: 'enrolled' | 'compacts' }
   | { readonly type: 'begins' | 'saved'; readonly save: number }

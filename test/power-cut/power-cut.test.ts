@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { need } from '../support/programs.ts';
 import { CONTROLS, HURRIED, HURRIED_ERASING } from './controls.ts';
+import { cutCopies } from './copies.ts';
 import {
   cutEverywhere,
   cutMigration,
@@ -54,6 +55,13 @@ describe.runIf(process.platform === 'linux')('a power cut', { timeout: TIMEOUT_M
     const way = { name: 'compacting', edits, explore: retiring(endInCompaction), saves: 1, seed: 1 };
     expect(await exploreWith(recorder, way, tally)).toBeUndefined();
     expect(tally.kills).toBeGreaterThan(10);
+  });
+
+  test('leaves a backup or an export whole or absent, and whole once it was reported', async () => {
+    const tally = newTally();
+    const way = { name: 'copying', edits: [], explore: cutCopies, saves: 3, seed: 1 };
+    expect(await exploreWith(recorder, way, tally)).toBeUndefined();
+    expect(tally.cuts).toBeGreaterThan(100);
   });
 
   test.each(CONTROLS.map((control) => [control.name, control] as const))('finds out %s', async (_, control) => {

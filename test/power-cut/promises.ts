@@ -35,6 +35,7 @@ export function withSaid(promises: Promises, said: Said): Promises {
       return { ...promises, made: true, incarnation: said.incarnation, commits: said.commits };
     case 'enrolled':
       return { ...promises, enrolled: true };
+    case 'copied':
     case 'compacts':
       return promises;
     case 'begins':

@@ -7,7 +7,7 @@ import { isOfSystem } from '../../protocol/register.ts';
 import type { Guard } from '../../store/restore.ts';
 import { beginning, COMPRESSED } from '../files/byte-lines.ts';
 import { systemReason } from '../files/system-reason.ts';
-import { writeWhole } from '../files/whole-file.ts';
+import { type Tell, writeWhole } from '../files/whole-file.ts';
 import { EntriesOfBackup } from './backup-pages.ts';
 
 /*
@@ -47,6 +47,7 @@ export async function writeBackup(
   pages: AsyncIterable<Pulled>,
   onPage: (page: Pulled, states: number) => void,
   guard?: Guard,
+  tell?: Tell,
 ): Promise<Summary> {
   const write = async (file: FileHandle) => {
     const hash = createHash('sha256');
@@ -74,7 +75,7 @@ export async function writeBackup(
     if (entries.hasAny) await file.write(FIRST_LINE_WITH_RULES, 0, FIRST_LINE.length, 0);
     return summary;
   };
-  return await writeWhole(path, write, guard);
+  return await writeWhole(path, write, guard, tell);
 }
 
 /**

@@ -51,7 +51,7 @@ async function backup(file: string, flags: BackupFlags): Promise<number> {
     const pages = backupPages(memberSource(connection, subjectsOf(flags.prefix), { member: flags.member, epoch: 0 }));
     const progress = new Progress();
     const onPage = ({ next, sender }: Pulled, states: number) => progress.show(states, next.commit / sender.commits);
-    const summary = await writeBackup(file, pages, onPage, orNothing).finally(() => progress.end());
+    const summary = await writeBackup(file, pages, onPage, orNothing, say).finally(() => progress.end());
     const { member, cluster, states, commits } = summary;
     if (flags.json) await printLine(JSON.stringify(summary));
     else

@@ -46,7 +46,7 @@ export function addReportCommand(program: Command): void {
 async function report(file: string, flags: ReportFlags): Promise<number> {
   const { writeWhole } = await import('../../admin/files/whole-file.ts');
   const text = `${JSON.stringify(await collect(flags), undefined, 2)}\n`;
-  await writeWhole(file, (handle) => handle.writeFile(text), orNothing);
+  await writeWhole(file, (handle) => handle.writeFile(text), orNothing, say);
   say(`Wrote ${file}. It has no values and no names of registers. Check it before you send it.`);
   return EXIT.ok;
 }

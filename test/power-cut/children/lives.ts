@@ -2,8 +2,9 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
+import { type CopySource, copy } from '../copy-life.ts';
 import { type LifeOrder, live, type Source } from '../life.ts';
-import { SAID_FILE } from '../operations.ts';
+import { SAID_FILE, type Said } from '../operations.ts';
 
 /** One line of the standard input: a life to live, in a directory, with the module of a copy of the source. */
 export interface Order extends LifeOrder {
@@ -18,10 +19,10 @@ for await (const line of createInterface({ input: process.stdin })) {
   let problem: string | undefined;
   try {
     // One write each, so that its place in the record is when it was said.
-    const source: Source = await import(pathToFileURL(order.source).href);
-    await live(source, join(order.directory, 'data', 'n1'), order, (one) => {
-      writeSync(said, JSON.stringify(one));
-    });
+    const say = (one: Said) => void writeSync(said, JSON.stringify(one));
+    const source: Source & CopySource = await import(pathToFileURL(order.source).href);
+    if (order.copiedPages === undefined) await live(source, join(order.directory, 'data', 'n1'), order, say);
+    else await copy(source, order.directory, order.copiedPages, say);
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? `${error.code}: ` : '';
     problem = `${code}${error instanceof Error ? error.message : String(error)}`;
