@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseLine } from '../../src/admin/export/parse-line.ts';
@@ -121,5 +121,31 @@ test('a time mark has the same form after an export and an import', async () => 
   expect((await run(['export', ...flags])).stdout.trimEnd().split('\n').sort()).toEqual(lines.sort());
   await expect(createRegisters(cluster.connection).read(`old.${padded}`)).rejects.toMatchObject({
     code: 'STELE_RETIRED',
+  });
+});
+
+test('a time mark of another form than the cluster has retires no live name, and opens no retired one', async () => {
+  const cluster = await startCluster({ members: ['n1'] });
+  undo.add(() => cluster.stop());
+  await cluster.ready();
+  const [registers, file] = [createRegisters(cluster.connection), join(await temporaryDirectory(), 'all.jsonl')];
+  const imported = async (...lines: object[]) => {
+    await writeFile(file, lines.map((line) => JSON.stringify(line)).join('\n'));
+    return await run(['import', file, '--nats', cluster.url, '--timeout', '60000']);
+  };
+  const mark = (retire: string, year: number, strict: boolean) => ({ retire, before: `${year}-01-01`, strict });
+  const refusal = (text: string) => ({ code: 2, stderr: expect.stringMatching(`${text}.* Nothing was written`) });
+  const [mixedOf2023, other] = ['01HAbcdefghjkmnpqrstvwxyz0', { retire: 'other' }];
+  await imported(mark('used', 2020, false), mark('unused', 2020, false), mark('strict', 2020, true));
+  await registers.write(`used.${mixedOf2023}`, 'live');
+
+  expect(await imported(other, mark('used', 2025, true))).toMatchObject(refusal(`such as used.${mixedOf2023}`));
+  const live = { register: `unused.${mixedOf2023}`, value: 1 };
+  expect(await imported(other, mark('unused', 2025, true), live)).toMatchObject(refusal('a live register'));
+  expect(await imported(other, mark('strict', 2025, false))).toMatchObject(refusal('could be written again'));
+  expect([await registers.read(`used.${mixedOf2023}`), await registers.read('other')]).toEqual(['live', undefined]);
+  expect(await imported(mark('unused', 2025, true))).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('warning'),
   });
 });

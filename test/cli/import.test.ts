@@ -89,3 +89,15 @@ test('an import that a signal ends says how far it got', async () => {
   const { code, stderr } = await running.ended;
   expect({ code, stderr }).toEqual({ code: 130, stderr: expect.stringMatching(/SIGINT. \d written.*Run it again/) });
 });
+
+test('a line that NATS could not carry is refused by its length, in little memory, and the others are written', async () => {
+  const file = join(await temporaryDirectory(), 'long.jsonl');
+  const value = `[${'{},'.repeat(10_000_000)}1]`;
+  await writeFile(file, `${lineOf('long', value)}{"value":${value},"register":"late"}\n${lineOf('small', '1')}`);
+  const { ended } = start(['import', file, '--nats', world.server.url], { NODE_OPTIONS: '--max-old-space-size=96' });
+  expect(await ended).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/^refused {2}long {2}Line 1 is longer than 4194304 bytes.*\nrefused {2}\(line 2\)/),
+    stderr: expect.stringContaining('1 written, 0 already there, 0 with another value, 2 refused'),
+  });
+});

@@ -1,26 +1,23 @@
-import type { NatsConnection } from 'nats';
 import type { RegisterClient } from '../../client/index.ts';
 import { eachOf } from '../../client/many.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
 import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';
-import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { type Cluster, UNKNOWN_OPTION, wouldBeStrict } from './mark-forms.ts';
+import { isRule, type Line, type LongLine } from './parse-line.ts';
 import { formatRule, markOf } from './rule-lines.ts';
 
 /** The most rules, and the most registers, that a message names. */
 const SHOWN_MAX = 5;
 /** A request that members refuse for its unknown field. The answer shows that NATS permits the subject. */
 const PROBE = '{"probe":true}';
-/** Part of the answer of a member before 0.3.0, which has only the wider form of a time mark. */
-const UNKNOWN_STRICT = 'no option "strict"';
 
-interface ImportTarget {
+interface ImportTarget extends Cluster {
   readonly registers: RegisterClient;
-  readonly connection: NatsConnection;
-  readonly subjects: Subjects;
-  readonly timeoutMs: number;
+  /** Reads the input again. Empty if it can be read only once. */
+  readonly linesOfFile: () => AsyncIterable<Line | LongLine> | readonly Line[];
   /** Whether the rules may erase registers that the cluster has. */
   readonly mayErase: boolean;
   /** The user and the machine, for the record of each rule. */
@@ -33,6 +30,8 @@ interface ImportTarget {
 export class ImportedRules {
   readonly #target: ImportTarget;
   readonly #applied = new Retirements();
+  /** The names whose mark is strict in the applied rules, but not in the cluster. */
+  readonly #widened = new Set<string>();
   readonly #sender: string;
 
   constructor(target: ImportTarget) {
@@ -56,13 +55,14 @@ export class ImportedRules {
    * Checks all rules, and then applies them.
    * @param meaning the consequence of a refusal, as a sentence.
    * @throws RefusedError if NATS does not permit one of them.
-   * @throws BadInputError if they would erase registers without consent.
+   * @throws BadInputError if they would erase registers without consent, or leave retired names open.
    */
   async apply(lines: readonly Retirement[], meaning: string): Promise<void> {
-    const rules = this.#reduced(lines);
-    if (rules.length === 0) return;
+    const asked = this.#reduced(lines);
+    if (asked.length === 0) return;
     const { mayErase } = this.#target;
-    await forAll(rules, ({ name }) => this.#probe(name, meaning));
+    await forAll(asked, ({ name }) => this.#probe(name, meaning));
+    const rules = await this.#asTheyWouldApply(asked, meaning);
     if (!mayErase) await this.#requireNoRegisters(rules, meaning);
     const shown = rules.slice(0, SHOWN_MAX).map((rule) => `\n  ${formatRule(rule).trimEnd()}`);
     this.#target.tell(
@@ -73,7 +73,53 @@ export class ImportedRules {
       const some = rules.filter(({ kind }) => (kind === 'keep') === areKeeps);
       await forAll(some, (rule) => this.#retire(rule));
     }
-    this.#applied.apply(rules);
+    // A register that only the wider form covers is then reported as refused, and not skipped silently.
+    this.#applied.apply(asked);
+  }
+
+  /** Returns the rules with each time mark in the form that this cluster would give it. */
+  async #asTheyWouldApply(asked: readonly Retirement[], meaning: string): Promise<readonly Retirement[]> {
+    const widened = new Set<string>();
+    await forAll(asked, async (rule) => {
+      if (rule.kind !== 'time') return;
+      const isStrict = await wouldBeStrict(this.#target, rule, meaning);
+      if (rule.isStrict && !isStrict) widened.add(rule.name);
+      if (rule.isStrict || !isStrict) return;
+      throw new BadInputError(
+        `The time mark of ${rule.name} is strict in this cluster, but not in the input. A mark cannot change its form, so names that the input retires could be written again, such as ids in mixed case. ${meaning} To accept that, add "strict":true to the lines of that mark. To ignore all rules, use --no-retire.`,
+      );
+    });
+    if (widened.size === 0) return asked;
+    const rules = asked.map((rule) =>
+      rule.kind === 'time' && widened.has(rule.name) ? { ...rule, isStrict: false } : rule,
+    );
+    this.#target.tell(
+      `stele: warning: These time marks are strict in the input, but not in this cluster, where they cover every token of the shape of an id: ${[...widened].slice(0, SHOWN_MAX).join(', ')}.`,
+    );
+    if (!this.#target.mayErase) await this.#requireLiveInput(this.#tableOf(asked), this.#tableOf(rules), meaning);
+    for (const name of widened) this.#widened.add(name);
+    return rules;
+  }
+
+  /** @throws BadInputError if the rules would cover a register of the input that they were not meant to. */
+  async #requireLiveInput(meant: Retirements, actual: Retirements, meaning: string): Promise<void> {
+    for await (const line of this.#target.linesOfFile()) {
+      if (isRule(line) || meant.covers(line.name) || !actual.covers(line.name)) continue;
+      throw new BadInputError(
+        `In this cluster the rules would retire ${line.name}, which the input has as a live register. ${meaning} To retire it for ever, use --yes. To ignore all rules, use --no-retire.`,
+      );
+    }
+  }
+
+  /** Returns all that some rules cover at present. */
+  #tableOf(rules: readonly Retirement[]): Retirements {
+    const table = new Retirements();
+    table.apply(rules);
+    // A keep without a mark makes a new one, which may get either form.
+    const isStrict = (name: string) =>
+      !this.#widened.has(name) && (table.isStrict(name) ?? this.#applied.isStrict(name));
+    table.apply(rules.map((rule) => markAt(rule, Date.now(), isStrict(rule.name))));
+    return table;
   }
 
   /** Asks for a time mark in the form that it had, so that it closes the same names. */
@@ -82,10 +128,8 @@ export class ImportedRules {
     const retire = (form?: object) => this.#target.registers.retire(rule.name, { ...options, ...form });
     if (rule.kind !== 'time') return void (await retire());
     await retire({ strict: rule.isStrict === true }).catch((error: unknown) => {
-      if (!RefusedError.is(error) || !error.message.includes(UNKNOWN_STRICT)) throw error;
-      if (!rule.isStrict) return retire();
-      const what = `The mark of ${rule.name} is strict, and a member runs a release before 0.3.0, which cannot apply it. Upgrade the members, and run the import again.`;
-      throw new RefusedError(409, what, error);
+      if (rule.isStrict || !RefusedError.is(error) || !UNKNOWN_OPTION.test(error.message)) throw error;
+      return retire();
     });
   }
 
@@ -118,11 +162,7 @@ export class ImportedRules {
   async #requireNoRegisters(rules: readonly Retirement[], meaning: string): Promise<void> {
     // A mark that moved during the export covers no more than its `keep`, which is in force already.
     const fresh = rules.filter(({ kind, name }) => kind !== 'time' || !this.#applied.keeps.has(name));
-    const table = new Retirements();
-    table.apply(fresh);
-    // A keep without a mark makes a new one, which may get either form.
-    const isStrict = (name: string) => this.#applied.isStrict(name) ?? table.isStrict(name);
-    table.apply(fresh.map((rule) => markAt(rule, Date.now(), isStrict(rule.name))));
+    const table = this.#tableOf(fresh);
     const covered: string[] = [];
     for await (const name of namesNear(this.#target.registers, fresh)) {
       if (table.covers(name) && covered.push(name) === SHOWN_MAX) break;

@@ -4,7 +4,14 @@ import { BadInputError } from '../../contract/errors.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
 import { beginning, byteLines, COMPRESSED } from '../files/byte-lines.ts';
 import { systemReason } from '../files/system-reason.ts';
-import { type ExportedRegister, LINE_BYTES_MAX, type Line, parseLine } from './parse-line.ts';
+import {
+  type ExportedRegister,
+  LINE_BYTES_MAX,
+  type Line,
+  type LongLine,
+  longLineOf,
+  parseLine,
+} from './parse-line.ts';
 
 /** The first bytes of other kinds of files, in hex, and what to do with them. */
 const KINDS: readonly (readonly [RegExp, string])[] = [
@@ -41,21 +48,41 @@ export async function isReadOnce(file: string): Promise<boolean> {
  * @param bytes the bytes to read. The whole file by default.
  * @throws BadInputError for the first line that is not a register.
  */
-export async function* readLines(
+export function readLines(file: string, meaning: string, bytes = Number.POSITIVE_INFINITY): AsyncGenerator<Line> {
+  return parsedLines(file, meaning, { bytes, lineBytesMax: LINE_BYTES_MAX }, parseLine);
+}
+
+/** The longest line that an import parses with any NATS. Parsing takes ten times its length in memory, or more. */
+export const IMPORTED_LINE_BYTES = 4_194_304;
+
+/** Returns the longest line to import over a NATS. It leaves room for base64, white space and other fields. */
+export function lineBytesMaxFor(payloadBytesMax: number): number {
+  return Math.min(Math.max(IMPORTED_LINE_BYTES, 2 * payloadBytesMax), LINE_BYTES_MAX);
+}
+
+/** Like `readLines`, but neither holds nor parses a line that is longer than a limit. */
+export function readImport(file: string, meaning: string, lineBytesMax: number): AsyncGenerator<Line | LongLine> {
+  return parsedLines(file, meaning, { bytes: Number.POSITIVE_INFINITY, lineBytesMax }, (line, number) =>
+    line.length > lineBytesMax ? longLineOf(line, number, lineBytesMax) : parseLine(line),
+  );
+}
+
+async function* parsedLines<Parsed extends object>(
   file: string,
   meaning: string,
-  bytes = Number.POSITIVE_INFINITY,
-): AsyncGenerator<Line> {
+  { bytes, lineBytesMax }: { readonly bytes: number; readonly lineBytesMax: number },
+  parse: (line: Buffer, number: number) => Parsed | string | undefined,
+): AsyncGenerator<Parsed> {
   if (bytes === 0) return;
   const input = file === '-' ? process.stdin : createReadStream(file, { end: bytes - 1 });
   const name = file === '-' ? 'standard input' : file;
   let number = 0;
   try {
-    for await (const line of byteLines(input, LINE_BYTES_MAX)) {
+    for await (const line of byteLines(input, lineBytesMax)) {
       number += 1;
       const kind = number === 1 ? foreignKindOf(line) : undefined;
       if (kind !== undefined) throw new BadInputError(`${name} ${kind} ${meaning}`);
-      const parsed = parseLine(line);
+      const parsed = parse(line, number);
       if (typeof parsed === 'string')
         throw new BadInputError(`Line ${number} of ${name} is not a register: ${parsed} ${meaning}`);
       if (parsed !== undefined) yield parsed;

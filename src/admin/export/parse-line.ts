@@ -19,7 +19,14 @@ export interface ExportedRegister {
 /** A line of an export. */
 export type Line = ExportedRegister | Retirement;
 
-export function isRule(line: Line): line is Retirement {
+/** A line that is too long to be parsed. */
+export interface LongLine {
+  /** The name of its register, or its place in the input if it does not begin with a name. */
+  readonly name: string;
+  readonly tooLong: string;
+}
+
+export function isRule(line: Line | LongLine): line is Retirement {
   return 'kind' in line;
 }
 
@@ -55,6 +62,21 @@ export function parseLine(line: Buffer): Line | string | undefined {
   const fields = json.value as Fields;
   if ('retire' in fields && !('register' in fields)) return ruleOf(fields, json.text);
   return problemWithSpelling(fields) ?? registerOf(fields, valueText);
+}
+
+/** The bytes at the start of a long line in which its name is looked for. */
+const HEAD_BYTES = 4_096;
+
+/** Describes a line that is longer than a limit, from its beginning. Returns a problem if it is not even an object. */
+export function longLineOf(line: Buffer, number: number, bytesMax: number): LongLine | string {
+  const head = line.toString('utf8', 0, HEAD_BYTES).trimStart();
+  const tooLong = `is longer than ${bytesMax} bytes, the limit for a line with this max_payload of NATS.`;
+  if (!head.startsWith('{')) return head.startsWith('[') ? LIST : `it ${tooLong}`;
+  const [, name = ''] = /^\{\s*"register"\s*:\s*"([^"]*)"/.exec(head) ?? [];
+  return {
+    name: problemWithName(name) === undefined ? name : `(line ${number})`,
+    tooLong: `Line ${number} ${tooLong}`,
+  };
 }
 
 function ruleOf({ retire: name, ...mark }: Fields, text: string): Retirement | string {
@@ -102,9 +124,11 @@ function bytesIn(valueText: string | undefined, base64: unknown): Uint8Array | s
   // Beside a "base64", null stands for an absent value.
   if (valueText !== undefined && valueText !== 'null') return 'it has both "value" and "base64". Delete one.';
   if (typeof base64 !== 'string') return 'its "base64" is not a string. Put it in double quotes.';
+  const bytes = bytesOfBase64(base64);
+  if (bytes !== undefined) return bytes;
   const wrong = firstNotAllowed(base64, /[A-Za-z0-9+/=]/);
   const because = wrong === undefined ? '' : `, because it has ${wrong}`;
-  return bytesOfBase64(base64) ?? `its "base64" is not base64${because}: it takes A-Z a-z 0-9 + /, and = at the end.`;
+  return `its "base64" is not base64${because}: it takes A-Z a-z 0-9 + /, and = at the end.`;
 }
 
 function problemWithId(opId: unknown): string | undefined {

@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
 import type { ImportedRules } from '../../admin/export/imported-rules.ts';
-import type { ExportedRegister } from '../../admin/export/parse-line.ts';
+import type { ExportedRegister, Line, LongLine } from '../../admin/export/parse-line.ts';
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many.ts';
 import { RetiredError, UnavailableError } from '../../contract/errors.ts';
 import type { Retirement } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
+import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
@@ -21,7 +22,8 @@ line, so it is safe to run an import again, after an interruption or at any time
 whole first: if a line is invalid, nothing is written. Standard input is checked line by line.
 
 A line has the fields of a write in a batch (docs/SERVICE.md): "register", "value" or "base64", and
-optionally "opId". The value is stored exactly as it is written: 1.10 stays 1.10.
+optionally "opId". The value is stored exactly as it is written: 1.10 stays 1.10. A line is
+refused unread if it is longer than both 4 MiB and twice the max_payload of NATS.
 
 A line such as {"retire":"ledger","before":"5000"} is a rule of \`stele retire\`. The import first
 retires those names in this cluster, for ever, and skips the registers that they cover. If that
@@ -41,7 +43,8 @@ Examples:
 Exit codes:
   0  every register has the value of its line, written now or before
   1  some have another value
-  2  bad usage or input, or some were refused, or the rules would erase registers
+  2  bad usage or input, or some were refused, or the rules would erase registers, or a time mark
+     is strict in this cluster but not in the input
   3  some are unknown, or NATS cannot be reached or does not permit it: run it again`;
 
 /** The numbers of registers by outcome. */
@@ -72,22 +75,20 @@ const THE_FIRST = 'The lines before it were imported.';
 
 async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { isReadOnce, readLines } = await import('../../admin/export/lines.ts');
+  const { IMPORTED_LINE_BYTES, isReadOnce, lineBytesMaxFor, readImport } = await import('../../admin/export/lines.ts');
   const { isRule } = await import('../../admin/export/parse-line.ts');
   const { ImportedRules } = await import('../../admin/export/imported-rules.ts');
   const isPipe = await isReadOnce(file);
-  let total = 0;
+  let lineBytesMax = IMPORTED_LINE_BYTES;
+  const linesOfFile = () => (isPipe ? [] : readImport(file, NOTHING, lineBytesMax));
+  let checked = await check(linesOfFile());
   /** The rules that are read, but not applied yet. */
   const waiting: Retirement[] = [];
-  for await (const line of isPipe ? [] : readLines(file, NOTHING)) {
-    if (!isRule(line)) total += 1;
-    else if (flags.retire) waiting.push(line);
-  }
   const counts: Counts = { won: 0, there: 0, conflict: 0, refused: 0, unknown: 0 };
   const soFar = () => `${showCounts(counts)} Run it again to continue: written registers stay.`;
-  async function* registersOf(rules: ImportedRules): AsyncGenerator<ExportedRegister> {
+  async function* registersOf(rules: ImportedRules): AsyncGenerator<ExportedRegister | LongLine> {
     let meaning = NOTHING;
-    for await (const line of readLines(file, `${THE_FIRST} Fix the line, then run it again.`)) {
+    for await (const line of readImport(file, `${THE_FIRST} Fix the line, then run it again.`, lineBytesMax)) {
       if (!isRule(line)) {
         if (waiting.length > 0) await rules.apply(waiting.splice(0), meaning);
         meaning = THE_FIRST;
@@ -101,7 +102,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
     for await (const restored of writeExported(registers, rules, registersOf(rules))) {
       count += 1;
       counts[restored.outcome] = (counts[restored.outcome] ?? 0) + 1;
-      progress.show(count, total === 0 ? 0 : count / total);
+      progress.show(count, checked.registers === 0 ? 0 : count / checked.registers);
       if (['won', 'there', 'retired'].includes(restored.outcome)) continue;
       progress.end();
       await printLine(lineOf(restored, flags));
@@ -110,14 +111,39 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
     await rules.apply(waiting, count === 0 ? NOTHING : 'Its registers were imported, but not its last rules.');
   };
   return await withRegisters(flags, async (registers, connection) => {
+    lineBytesMax = lineBytesMaxFor(payloadBytesMaxOf(connection));
+    if (checked.hasLongLines && lineBytesMax > IMPORTED_LINE_BYTES) checked = await check(linesOfFile());
+    for (const rule of flags.retire ? checked.rules : []) waiting.push(rule);
     const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
-    const rules = new ImportedRules({ ...target, mayErase: flags.yes === true, sender: localSender(), tell: say });
+    const rules = new ImportedRules({
+      ...target,
+      linesOfFile,
+      mayErase: flags.yes === true,
+      sender: localSender(),
+      tell: say,
+    });
     await interruptible(soFar, () => importAll(registers, rules)).finally(() => say(`stele: ${showCounts(counts)}`));
     if (flags.json) await printLine(JSON.stringify(counts));
-    if (counts.unknown > 0) return EXIT.unavailable;
-    if (counts.refused > 0) return EXIT.badInput;
-    return counts.conflict > 0 ? EXIT.otherwise : EXIT.ok;
+    return exitCodeFor(counts);
   });
+}
+
+/** Reads a file to its end, so that an invalid line is found before anything is written. */
+async function check(lines: AsyncIterable<Line | LongLine> | readonly Line[]) {
+  const { isRule } = await import('../../admin/export/parse-line.ts');
+  const found = { registers: 0, rules: [] as Retirement[], hasLongLines: false };
+  for await (const line of lines) {
+    if (isRule(line)) found.rules.push(line);
+    else found.registers += 1;
+    found.hasLongLines ||= 'tooLong' in line;
+  }
+  return found;
+}
+
+function exitCodeFor(counts: Counts): number {
+  if (counts.unknown > 0) return EXIT.unavailable;
+  if (counts.refused > 0) return EXIT.badInput;
+  return counts.conflict > 0 ? EXIT.otherwise : EXIT.ok;
 }
 
 function showCounts({ won, there, conflict, refused, retired, unknown }: Counts): string {
@@ -154,12 +180,13 @@ export interface Restored {
 async function* writeExported(
   registers: Registers,
   rules: ImportedRules,
-  exported: AsyncIterable<ExportedRegister>,
+  exported: AsyncIterable<ExportedRegister | LongLine>,
 ): AsyncGenerator<Restored> {
   const writing = new Map<string, Promise<Restored>>();
-  const restore = (register: ExportedRegister): Promise<Restored> => {
+  const restore = (register: ExportedRegister | LongLine): Promise<Restored> => {
     const { name } = register;
     if (rules.covers(name)) return Promise.resolve({ name, outcome: 'retired' });
+    if ('tooLong' in register) return Promise.resolve({ name, outcome: 'refused', why: register.tooLong });
     // If there are several lines for one register, the first one counts.
     const before = writing.get(name)?.catch(() => undefined);
     const restored = Promise.resolve(before).then(() => restoreOne(registers, register));
