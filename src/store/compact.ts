@@ -22,6 +22,8 @@ import { Scrubber } from './sqlite/scrubber.ts';
 
 const LOOK_MS = 20;
 const MEGABYTE = 1_000_000;
+/** The room beyond the used pages: a copy may pack its rows less tightly, and SQLite keeps logs beside both files. */
+const SPARE = { share: 0.02, bytes: MEGABYTE / 2 };
 
 /** The size of all files of a store. */
 export interface Compacted {
@@ -52,8 +54,17 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
   } catch (error) {
     if (!(error instanceof StoreLockedError)) throw compactFailure(error, file);
     throw new StoreLockedError(
-      `${(await holderOf(file)) ?? 'Another process'} has the store ${file} open. Nothing was changed. Stop its member while the others serve; then run this again.`,
+      `${(await holderOf(file)) ?? 'Another process'} has the store ${file} open. Nothing was changed. Stop its member while the others serve, or wait for the command that works on it; then run this again.`,
     );
+  }
+}
+
+/** Its message has the remedy. The runbook's entry for its code is about a full disk. */
+class OtherOwnerError extends StoreFailedError {
+  override readonly name = StoreFailedError.name;
+
+  override get runbook(): undefined {
+    return undefined;
   }
 }
 
@@ -61,7 +72,7 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
 async function requireOwner(file: string): Promise<void> {
   const [{ uid }, user] = [await stat(file), process.geteuid?.()];
   if (user === undefined || user === uid) return;
-  throw new StoreFailedError(
+  throw new OtherOwnerError(
     `${file} belongs to user ${uid}, and this process runs as user ${user}. The member could not open the files that it would write. Nothing was changed. Run it as the owner: sudo -u '#${uid}' stele compact ${dirname(file)}`,
   );
 }
@@ -130,11 +141,13 @@ async function using(path: string, use: (database: Database, scrubber: Scrubber)
   }
 }
 
-async function requireRoom(path: string, bytes: number): Promise<void> {
+async function requireRoom(path: string, usedBytes: number): Promise<void> {
+  const bytes = usedBytes * (1 + SPARE.share) + SPARE.bytes;
   const { freeBytes, totalBytes } = await diskUsageOf(dirname(path));
   // Some file systems report no size at all.
   if (bytes <= freeBytes || totalBytes === 0) return;
-  const [needed, free] = [bytes, freeBytes].map((one) => `${(one / MEGABYTE).toFixed(1)} MB`);
+  const tenths = [Math.ceil((10 * bytes) / MEGABYTE), Math.floor((10 * freeBytes) / MEGABYTE)];
+  const [needed, free] = tenths.map((one) => `${(one / 10).toFixed(1)} MB`);
   throw new StoreFailedError(
     `Compacting ${path} needs ${needed} for a copy of what it holds, but its disk has ${free} free. The store is intact, and its member reuses the free pages. Free some space there, or move the directory to a larger disk; then run this again.`,
   );

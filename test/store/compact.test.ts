@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chownSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { Pace } from '../../src/store/background/pace.ts';
@@ -104,6 +105,35 @@ test('says how much room it needs, and changes nothing without that', async () =
   vi.spyOn(files, 'diskUsageOf').mockResolvedValue({ ...usage, freeBytes: 2_000_000 });
   await expect(compactStore(dataDir)).rejects.toThrow(/needs 9\.\d MB for a copy .* has 2\.0 MB free/);
   expect(contentsOf(dataDir).join() === before.join()).toBe(true);
+});
+
+const isRoot = process.getuid?.() === 0;
+
+test.runIf(isRoot)('succeeds on a real disk with the least room that it accepts', async () => {
+  const [filled, disk] = [await filledStore(), await freshDirectory()];
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=32m', 'tmpfs', disk]);
+  try {
+    cpSync(filled, disk, { recursive: true });
+    const { freeBytes } = await files.diskUsageOf(disk);
+    const compactWith = (bytes: number) => {
+      writeFileSync(join(disk, 'filler'), Buffer.alloc(Math.round(freeBytes - bytes)));
+      return compactStore(disk).then(() => 'compact', String);
+    };
+    let outcome = await compactWith(2_000_000);
+    const asked = 1_000_000 * Number(/needs (\S+) MB/.exec(outcome)?.[1]);
+    for (let bytes = asked - 100_000; bytes <= asked && outcome.includes('needs'); bytes += 10_000)
+      outcome = await compactWith(bytes);
+    expect(outcome).toBe('compact');
+  } finally {
+    execFileSync('umount', ['--lazy', disk]);
+  }
+});
+
+test.runIf(isRoot)('names the owner of a store, and does not link to a full disk', async () => {
+  const dataDir = await freshStore();
+  chownSync(fileOf(dataDir), 65_534, 65_534);
+  const refusal = { code: 'STELE_STORE_FAILED', message: expect.stringContaining('user 65534'), runbook: undefined };
+  await expect(compactStore(dataDir)).rejects.toMatchObject(refusal);
 });
 
 test('leaves no copy if a write fails halfway', async () => {

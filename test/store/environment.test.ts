@@ -257,7 +257,7 @@ describe.runIf(canTrace)('a file system that cannot do what a store needs:', () 
     const { code, message } = await tryIn('try-open', dataDir, failing('fcntl', errno, join(dataDir, 'stele.lock')));
     expect(code).toBe('STELE_STORE_LOCKED');
     expect(message).toMatch(/another container or on another machine.*fuser/);
-    expect(message).not.toContain('running already');
+    expect(message).not.toContain('either this member');
   });
 
   test('the names of directories that are there are put on the disk, which a killed init may have made', async () => {

@@ -94,7 +94,8 @@ test('on a nearly full disk it retires without a count', async () => {
     await registers.writeMany(Array.from({ length: 25_000 }, (_, at) => ({ name: `old.${from + at}`, value: 1 })));
     dry = await stele('retire old --dry-run', '3000');
   }
-  expect(dry).toMatchObject({ code: 3, stderr: said(/index of names/) });
+  expect(dry).toMatchObject({ code: 0, stdout: said(/dry-run: /), stderr: said(/could not count.*index of names/) });
+  expect(dry.stderr).not.toMatch(/request again|Try again/);
   await expect
     .poll(() => stele('retire old --yes', '2000'))
     .toMatchObject({ code: 0, stderr: said(/could not count.*index of names/) });

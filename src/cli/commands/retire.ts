@@ -141,6 +141,9 @@ function checkedRule(name: string, mark: Mark): Retirement {
   );
 }
 
+/** Part of the answer of a member whose disk has no room to list registers. */
+const NO_INDEX = 'cannot write its index of names';
+
 /** Prints the count and the warnings. Retiring goes on without them, because it is the way out of a full disk. */
 async function showPreview(
   registers: RegisterClient,
@@ -154,7 +157,7 @@ async function showPreview(
     for (const warning of preview.warnings ?? []) say(`stele: warning: ${warning}`);
     return preview;
   } catch (error) {
-    const mayGoOn = !flags.dryRun && (flags.yes || process.stdin.isTTY);
+    const mayGoOn = flags.dryRun ? String(error).includes(NO_INDEX) : flags.yes || process.stdin.isTTY;
     if (!mayGoOn || !(RefusedError.is(error) || UnavailableError.is(error))) throw error;
     const isDenied = RefusedError.is(error) && error.status === 403;
     say(

@@ -191,7 +191,10 @@ function cursorFor({ after, limit }: ListRequest, name: string): string {
 }
 
 function withoutIndex(problem: string): Refused {
-  return refused(503, `This member cannot write its index of names (${problem}). Send the same request again.`);
+  return refused(
+    503,
+    `This member cannot write its index of names (${problem}). It lists registers again once its disk has room and works.`,
+  );
 }
 
 const EARLIER_CURSOR = refused(

@@ -99,7 +99,7 @@ export function locked(file: string, holder: string | undefined, cause?: unknown
   return new StoreLockedError(
     holder === undefined
       ? `The store ${file} is locked, and this machine does not show by what. It may be this member in another container or on another machine that shares the directory, another program that reads the file, or a network file system that keeps the lock of a machine that is gone. Nothing was changed. Find it ("fuser ${file}" on each machine, or the file server's list of locks) and stop it, or leave it running; then start again.`
-      : `${holder} has the store ${file} open: this member is running already. Only one process can have a store open. Nothing was changed. Leave the running member as it is, or stop it before you start it again.`,
+      : `${holder} has the store ${file} open: either this member, or a command such as \`stele compact\`. Only one process can have a store open. Nothing was changed. Wait for a command to finish. Leave a running member as it is, or stop it first.`,
     cause,
   );
 }
