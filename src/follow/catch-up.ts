@@ -7,7 +7,7 @@ import type { Cancel, Lifetime } from '../timing/lifetime.ts';
 import { pauseAfter } from '../timing/share.ts';
 import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
-import { followsOf, GoneError, type Source } from './source.ts';
+import { followedBy, followsOf, GoneError, type Source } from './source.ts';
 
 /** The share of its time that a member spends on journals while it is unlikely to be behind. */
 const UNLIKELY_PERCENT = 2;
@@ -123,6 +123,23 @@ export class CatchUp {
     if (wasHurrying) return;
     this.#limitWait?.();
     this.#endPause();
+  }
+
+  /** Moves the position in a journal back to a commit, if it is further. */
+  rewind(replica: Replica, commit: number): void {
+    const { store } = this.#context;
+    const { member, storeId } = replica;
+    const { commit: reached, undecided } = followsOf(store, replica);
+    if (reached <= commit) return;
+    // A step that is under way must not save the old position again.
+    this.#journals.get(member)?.abandon();
+    this.#journals.delete(member);
+    const settled = Math.min(commit, followedBy(store, replica));
+    store.noteFollowed(member, {
+      storeId,
+      commit: settled,
+      ...(settled < commit && { further: { commit, undecided } }),
+    });
   }
 
   /** Takes no steps while the store copies a journal in another way. */

@@ -115,6 +115,11 @@ export class PeerJournal {
     return this.#follower.isCopying;
   }
 
+  /** Saves no further position. */
+  abandon(): void {
+    this.#saved.close();
+  }
+
   /** Returns whether this member most likely lacks a decision, or could not rule that out for a long time. */
   isLikelyBehind(commits: number): boolean {
     const { clock } = this.#context;

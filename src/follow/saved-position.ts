@@ -13,6 +13,7 @@ const UNDECIDED_LISTED_MAX = 256;
 export class SavedPosition {
   readonly #store: Store;
   readonly #replica: Replica;
+  #isClosed = false;
 
   constructor(store: Store, replica: Replica) {
     this.#store = store;
@@ -32,8 +33,13 @@ export class SavedPosition {
     return isListed ? { storeId, commit, undecided } : { storeId, commit: settledCommit, undecided: [] };
   }
 
+  close(): void {
+    this.#isClosed = true;
+  }
+
   /** Saves the position of a follower if it has advanced. */
   save(follower: Follower): void {
+    if (this.#isClosed) return;
     const { storeId, ...further } = this.of(follower);
     const commit = follower.settledCommit;
     const saved = followsOf(this.#store, this.#replica);

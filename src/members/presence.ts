@@ -72,6 +72,8 @@ const STRANGERS_MAX = 64;
 export class PrefixWatch {
   /** The reason why this member must refuse all requests, as a sentence; null if there is none. */
   clash: string | null = null;
+  /** Receives the announcements of other processes that nothing shows to be of another cluster. */
+  onAnnounced: (message: Presence) => void = () => undefined;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #lifetime: Lifetime;
@@ -174,6 +176,7 @@ export class PrefixWatch {
     if (this.#peers.isRival(hello)) this.#noteRival(message);
     const clash = this.#clashWith(message, isAnswer);
     if (clash === undefined) {
+      this.onAnnounced(message);
       if (this.#stage === 'joining') this.#noteCompanion(message);
       this.#look();
       return;

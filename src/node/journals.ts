@@ -7,8 +7,9 @@ import type { QuorumRead } from '../follow/copy.ts';
 import { FloorJournals } from '../follow/floor-journals.ts';
 import { JournalPages } from '../follow/journal-pages.ts';
 import { Link } from '../follow/link.ts';
-import { ListBarrier } from '../follow/lists/list-barrier.ts';
+import { type CountedJournals, ListBarrier } from '../follow/lists/list-barrier.ts';
 import { Lister } from '../follow/lists/lister.ts';
+import { ServingPeers } from '../follow/lists/serving-peers.ts';
 import { ReadWindow } from '../follow/read-window.ts';
 import { withRulesFirst } from '../follow/retired-source.ts';
 import { peerSource, type Source } from '../follow/source.ts';
@@ -73,7 +74,8 @@ export class Journals {
     this.forFloor = new FloorJournals(context, { sourceOf, follows: () => this.catchUp.follows, take, reserve });
     const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
     const follows = () => this.catchUp.follows;
-    const barrier = new ListBarrier(context, { epoch, up, sourceOf, take, read, window, follows });
+    const counted = context.isObserver ? this.#servingJournals(presence) : { up, sourceOf };
+    const barrier = new ListBarrier(context, { epoch, ...counted, take, read, window, follows });
     this.lister = new Lister({ store, clock: context.clock, barrier, read, window });
   }
 
@@ -95,9 +97,23 @@ export class Journals {
     return link;
   };
 
+  /** Returns the journals that count for the lists of an observer: see `ServingPeers`. */
+  #servingJournals(presence: PrefixWatch): CountedJournals {
+    const serving = new ServingPeers(this.#context, (replica, commits) => this.catchUp.rewind(replica, commits));
+    presence.onAnnounced = (message) => serving.hear(message);
+    return {
+      up: () => this.#peers.up(),
+      sessionOf: (member) => serving.sessionOf(member),
+      sourceOf: (replica) => {
+        const session = serving.sessionOf(replica.member);
+        return this.#sourceAt(replica, (sender) => sender.session === session);
+      },
+    };
+  }
+
   /** Returns the journal of a peer. A voter accepts its pages only from the admitted process. */
   #peerSource(replica: Replica, isNonVoter: boolean): Source {
-    // A store without a vote takes no part in admission, so a matching store id suffices.
+    // A store without a vote takes no part in admission. It copies only decisions, which are true in any copy.
     return this.#sourceAt(replica, (sender) => isNonVoter || this.#peers.trusts(sender));
   }
 

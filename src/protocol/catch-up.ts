@@ -50,3 +50,12 @@ export function journalsToList(members: number): number {
 export function countsForList(epoch: number, votesIn: number, choice: Held): boolean {
   return votesIn === epoch && (choice?.accepted ?? null) === null;
 }
+
+/**
+ * Returns whether a reader at a position has seen all of a journal. One that ends before the position was set back, and
+ * may have other commits than those that were read.
+ */
+export function hasReadJournal(position: number, commits: number): 'yes' | 'no' | 'unknown' {
+  if (position < commits) return 'no';
+  return position === commits ? 'yes' : 'unknown';
+}

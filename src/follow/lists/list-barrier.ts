@@ -26,7 +26,13 @@ interface BarrierContext extends FollowerContext {
   readonly lifetime: Lifetime;
 }
 
-interface BarrierParts extends Pick<CatchUpParts, 'up' | 'sourceOf'>, Pick<Target, 'take'> {
+/** The journals of the peers that count towards a majority. */
+export interface CountedJournals extends Pick<CatchUpParts, 'up' | 'sourceOf'> {
+  /** Returns the process of a member, if a source takes the pages of that one process only. */
+  readonly sessionOf?: (member: MemberId) => string | undefined;
+}
+
+interface BarrierParts extends CountedJournals, Pick<Target, 'take'> {
   readonly read: QuorumRead;
   readonly window: ReadWindow;
   /** Returns the epoch whose members this store knows. */
@@ -115,9 +121,9 @@ export class ListBarrier {
     });
   }
 
-  /** An observer outlives epochs, and a pass of one epoch says nothing about another. */
+  /** An observer outlives epochs, and a pass of one epoch or process says nothing about another. */
   #namesOf(replica: Replica, epoch: number): PeerNames {
-    const key = `${epoch} ${replica.storeId}`;
+    const key = `${epoch} ${replica.storeId} ${this.#parts.sessionOf?.(replica.member)}`;
     const known = this.#peers.get(replica.member);
     if (known?.key === key) return known.names;
     const { clock, settings, lifetime } = this.#context;

@@ -1,5 +1,6 @@
 import { JOURNAL_START, type JournalPosition } from '../../formats/journal.ts';
 import type { Follows } from '../../ports.ts';
+import { hasReadJournal } from '../../protocol/catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import { Follower } from '../follower.ts';
 import type { FollowerContext } from '../peer-journal.ts';
@@ -72,7 +73,8 @@ export class PeerNames {
     };
     // One round trip is enough if the journal has not grown.
     if (!(await countsIn(epoch, noting, rules))) return false;
-    if (commits <= this.#position.commit) return true;
+    const isRead = hasReadJournal(this.#position.commit, commits);
+    if (isRead !== 'no') return isRead === 'yes';
     // The catch-up copies the same page from its start. In the same order, both would fetch each value at once.
     const target = { lacking: (names: readonly string[]) => this.#lacking(names.toReversed()), take };
     const follower = new Follower(source, { after: this.#position, target, read, window, rules });

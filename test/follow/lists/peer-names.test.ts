@@ -109,3 +109,9 @@ test('a failure of the store is passed on', async () => {
   store.load = () => Promise.reject(new Error('The disk failed.'));
   await expect(names.readToEnd(0)).rejects.toThrow('The disk failed.');
 });
+
+test('a journal that ends before the position in it does not count', async () => {
+  const { peer, around, names } = await world('a');
+  around.follows = { storeId: peer.replica.storeId, commit: 2, undecided: [] };
+  expect(await names.readToEnd(0)).toBe(false);
+});
