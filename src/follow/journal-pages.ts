@@ -11,6 +11,7 @@ import {
   pulledBytes,
 } from '../formats/journal.ts';
 import type { Respond, Store, Transport } from '../ports.ts';
+import { NO_EPOCH, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
@@ -84,6 +85,7 @@ export class JournalPages {
       ...page,
       ...(entries > 0 && { retirements: entries }),
       ...(skipped !== undefined && { table: tablePageOf(store.retired, skipped, transport.payloadBytesMax) }),
+      ...(pull.withReplicas && page.registers.length === 0 && { replicas: replicasOf(store) }),
     };
   }
 
@@ -160,6 +162,15 @@ export class JournalPages {
     }
     return held;
   }
+}
+
+/** Lists the members that a store knows. A store that is not enrolled may be a stranger's, and is not named. */
+function replicasOf({ identity, peers, enrolled }: Store): Replica[] {
+  const own = { storeId: identity.storeId, enrolled: enrolled && identity.epoch !== NO_EPOCH };
+  return identity.members.map((member) => {
+    const known = member === identity.member ? own : peers.get(member);
+    return { member, storeId: known?.enrolled ? known.storeId : UNKNOWN_STORE };
+  });
 }
 
 /** A page that is being filled. */

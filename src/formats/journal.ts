@@ -4,7 +4,7 @@ import { BadInputError } from '../contract/errors.ts';
 import { assertFrameVersion, FRAME, FrameReader } from '../contract/frame.ts';
 import { NAME_BYTES_MAX, problemWithMemberId, problemWithName, problemWithOpId } from '../contract/names.ts';
 import { formatBallot, parseBallot } from '../protocol/ballot.ts';
-import { NO_EPOCH } from '../protocol/epochs.ts';
+import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import { type Accepted, isOfSystem } from '../protocol/register.ts';
@@ -32,7 +32,8 @@ export function crc32(bytes: Uint8Array): number {
  * The request is JSON: `{"commit":0}` for the start, `"proposals":false` for names only, `"names":[…]` for certain
  * registers wherever they are. Members also send `"bytes"` and `"time"`, which earlier
  * releases ignore. A member that has retired names answers only a request with `"retirements":true`. Tools ask
- * for its rules with `"table"`, which releases before 0.3.0 ignore.
+ * for its rules with `"table"`, which releases before 0.3.0 ignore, and for the stores of its cluster with `"replicas"`,
+ * which releases before 0.5.0 ignore.
  *
  * A page has the byte 01, a CRC-32 of everything after it, the length of a head (2 bytes) and the head as JSON, and
  * the number of registers (2 bytes). Each register has a byte that says whether its proposal is known to be chosen,
@@ -72,6 +73,8 @@ export interface Pull {
   readonly withTime?: boolean | undefined;
   /** Asks for the rules of retirement too, without this many groups: see `Retired.groups`. */
   readonly table?: number | undefined;
+  /** Asks for the stores of the members too: see `Pulled.replicas`. */
+  readonly withReplicas?: boolean | undefined;
   /** Set if the sender would take a retired register for one that was never written, as releases before 0.2.0 do. */
   readonly overlooksRetirement?: true | undefined;
 }
@@ -120,6 +123,8 @@ export interface Pulled {
   readonly retirements?: number | undefined;
   /** Absent unless the pull asked for it. If it is absent nevertheless, read the log instead. */
   readonly table?: TablePage | undefined;
+  /** The members that the sender knows, each with its enrolled store or `UNKNOWN_STORE`. Only empty pages have them. */
+  readonly replicas?: readonly Replica[] | undefined;
   readonly registers: readonly PulledRegister[];
 }
 
@@ -140,6 +145,7 @@ const PULL = POSITION.extend({
   time: z.boolean().optional(),
   retirements: z.boolean().optional(),
   table: WHOLE.optional(),
+  replicas: z.boolean().optional(),
 });
 const HEAD = z.object({
   sender: z.object({
@@ -166,6 +172,7 @@ const HEAD = z.object({
     .optional(),
   retirements: WHOLE.optional(),
   table: z.object({ rules: z.string(), next: WHOLE.optional() }).optional(),
+  replicas: z.array(z.object({ member: TOKEN, storeId: TOKEN })).optional(),
 });
 
 /** The first byte, and the checksum of everything after it. */
@@ -173,7 +180,8 @@ const CHECKED_AT = 5;
 const REGISTER_HEAD_BYTES = 8;
 const NO_VALUE = new Uint8Array(0);
 
-export function encodePull({ after, withProposals, names, bytes, followed, withTime, table }: Pull): Uint8Array {
+export function encodePull(pull: Pull): Uint8Array {
+  const { after, withProposals, names, bytes, followed, withTime, table, withReplicas } = pull;
   const fields = {
     ...after,
     proposals: withProposals,
@@ -183,6 +191,7 @@ export function encodePull({ after, withProposals, names, bytes, followed, withT
     time: withTime,
     retirements: true,
     table,
+    replicas: withReplicas,
   };
   return new TextEncoder().encode(JSON.stringify(fields));
 }
@@ -192,7 +201,7 @@ export function encodePull({ after, withProposals, names, bytes, followed, withT
  * @throws BadInputError unless the payload is a position as JSON.
  */
 export function decodePull(payload: Uint8Array): Pull {
-  const { proposals, names, bytes, followed, time, retirements, table, ...after } = parsed(
+  const { proposals, names, bytes, followed, time, retirements, table, replicas, ...after } = parsed(
     PULL,
     payload,
     'The position in a journal',
@@ -207,6 +216,7 @@ export function decodePull(payload: Uint8Array): Pull {
     followed,
     withTime: time,
     table,
+    withReplicas: replicas,
     overlooksRetirement,
   };
 }
@@ -222,8 +232,8 @@ function partsOf(accepted: Accepted | null) {
   return { ballot: formatBallot(accepted.ballot), ...accepted.proposal };
 }
 
-export function encodePulled({ sender, next, end, retirements, table, registers }: Pulled): Uint8Array {
-  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements, table }));
+export function encodePulled({ sender, next, end, retirements, table, replicas, registers }: Pulled): Uint8Array {
+  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements, table, replicas }));
   const registersAt = CHECKED_AT + 2 + head.length + 2;
   const bytes = new Uint8Array(registers.reduce((sum, register) => sum + pulledBytes(register), registersAt));
   const view = new DataView(bytes.buffer);

@@ -21,6 +21,11 @@ export function every(delayMs: number, callback: () => unknown, onFailure: OnFai
   return () => clearInterval(timer);
 }
 
+/** Waits on the global timer, which a simulation can replace. It keeps the process alive. */
+export function sleep(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs));
+}
+
 /**
  * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
  * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.

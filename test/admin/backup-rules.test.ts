@@ -87,11 +87,15 @@ test('planted mistake: a backup without its rules is refused', async () => {
   await expect(summaryOf(file)).rejects.toThrow('lacks the rules that retire them');
 });
 
-test('a backup of a member without rules is as in earlier releases', async () => {
+test('a backup of a member without rules is as in earlier releases, after an empty first page', async () => {
   const source = sourceOf(await filled(new MemoryStore('n1', MEMBERS)));
   const bytes = await readFile(await fileOf(backupPages(source)), 'latin1');
   expect(bytes).toMatch(/^stele backup 1\n/);
-  expect(bytes).toBe(await readFile(await fileOf(new Follower(source, { withProposals: true }).pages()), 'latin1'));
+  const [pages, journal]: [Pulled[], Pulled[]] = [[], []];
+  for await (const page of backupPages(source)) pages.push(page);
+  for await (const page of new Follower(source, { withProposals: true }).pages()) journal.push(page);
+  expect(pages.slice(1)).toEqual(journal);
+  expect(pages[0]).toMatchObject({ registers: [], replicas: MEMBERS.map((member) => ({ member })) });
 });
 
 test('the rules of any backup apply to all, also one that is only accepted, and one after a gap', async () => {

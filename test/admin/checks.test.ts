@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
-import { type ChangeKind, requireSense } from '../../src/admin/change/checks.ts';
+import { type ChangeKind, mayChange, requireName, requireSense } from '../../src/admin/change/checks.ts';
 import type { Present, Voter } from '../../src/admin/cluster/present.ts';
 import { describe as describePresent } from '../../src/cli/members/present-report.ts';
 import { BadInputError, UnavailableError } from '../../src/contract/errors.ts';
-import { natsServer, run } from '../cli/support.ts';
 
 function present(
   up: readonly string[],
@@ -82,11 +81,34 @@ test('the list shows the home first, who is down, and who learns', () => {
   ]);
 });
 
-test('where no member answers, members and learners are told so (3)', async () => {
-  const { url } = await natsServer();
-  const env = { STELE_NATS: url };
-  const list = await run(['members', 'list'], { env });
-  expect(list).toMatchObject({ code: 3, stdout: '' });
-  expect(list.stderr).toContain('No member answered');
-  expect(await run(['init', '--learner', '--id', 'n4', '--data', '/nowhere/n4'], { env })).toMatchObject({ code: 3 });
+test('the list of a minority does not show that a name is wrong, since it may have missed a change', () => {
+  expect(() => requireName('remove', 'n4', present(['n1'], ['n2', 'n3']))).toThrow(UnavailableError);
+  expect(() => requireName('remove', 'n4', present(['n1', 'n2'], ['n3']))).toThrow(BadInputError);
+  expect(() => requireName('add', 'n4', present(['n1'], ['n2', 'n3']))).not.toThrow();
+});
+
+const withHungDisks = (given: Present, ...hung: string[]): Present => ({
+  ...given,
+  members: given.members.map((one) => (hung.includes(one.member) ? { ...one, savingMs: 600_000 } : one)),
+});
+
+test.each([
+  ['add', 'n2', present(['n1'], [], ['n2']), 'yes', ''],
+  ['add', 'n4', present(['n1', 'n2'], ['n3'], ['n4']), 'yes', ''],
+  ['home', 'n3', present(['n1', 'n2'], ['n3']), 'yes', ''],
+  ['home', 'n2', present(['n1', 'n2'], ['n3']), 'yes', ''],
+  ['replace', 'n2', present(['n1', 'n2'], ['n3'], ['n2']), 'unknown', 'Start n3 first'],
+  ['replace', 'n1', present(['n1'], [], ['n1']), 'unknown', 'Start another member first'],
+  ['remove', 'n3', present(['n1'], ['n2', 'n3']), 'unknown', 'Only 1 of n1, n2, n3 serve'],
+  ['remove', 'n1', present(['n1', 'n2'], ['n3']), 'no', 'Only 1 of n2, n3 would be up'],
+  ['remove', 'n3', withHungDisks(present(['n1', 'n2', 'n3']), 'n3'), 'yes', ''],
+  [
+    'remove',
+    'n1',
+    withHungDisks(present(['n1', 'n2', 'n3']), 'n2', 'n3'),
+    'unknown',
+    'without n2, n3 too few of n2, n3 could serve. Nothing was changed.',
+  ],
+] as const)('the verdict on %s %s rests on the members that answer (%#)', (change, member, given, answer, why) => {
+  expect({ why: '', ...mayChange(change, member, given) }).toEqual({ answer, why: expect.stringContaining(why) });
 });

@@ -32,7 +32,7 @@ function member(id: string, epoch: number, members: string[], journal: string[])
       setTimeout(() => message.respond(page), 10 * epoch);
     },
   });
-  return { ...sender, members, prefix: 'register', state: 'serving' } as unknown as ServiceStatus;
+  return { ...sender, members, prefix: 'register', clash: null, state: 'serving' } as unknown as ServiceStatus;
 }
 
 /** Exports, with one list of answers for each request for the status. The last one lasts. */
@@ -75,4 +75,14 @@ test('an export that meets a change of members waits for the new ones', async ()
   const ended = ['n1', 'n2'].map((id) => member(id, 0, THREE, ['a', '_epoch.1']));
   const next = ['n3', 'n4'].map((id) => member(id, 1, ['n2', 'n3', 'n4'], ['a', '_epoch.1', 'b']));
   expect(await exported(ended, next)).toEqual(['a', 'b']);
+});
+
+test('an old copy does not answer for the store that has reported its status', async () => {
+  const setBack = { ...member('n3', 0, THREE, ['a']), commits: 2 };
+  await expect(exported([member('n2', 0, THREE, ['a']), setBack])).rejects.toThrow(/only 1 could be read/);
+});
+
+test('one member of each of two clusters is no majority', async () => {
+  const n1 = member('n1', 0, THREE, ['a']);
+  await expect(exported([n1, { ...n1, storeId: 'other' }])).rejects.toThrow(/Several clusters/);
 });

@@ -1,9 +1,7 @@
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { describeLoss, lossOf, rewriteMembers } from '../../src/admin/recovery/rewrite.ts';
+import { lossOf } from '../../src/admin/recovery/loss.ts';
+import { describeLoss } from '../../src/cli/members/loss-report.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
-import { restoreStores } from '../../src/store/restore.ts';
-import { temporaryDirectory } from '../cli/support.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 
@@ -74,15 +72,19 @@ test('a majority of an epoch that may have ended lacks what later members decide
   expect(describeLoss(loss)).toContain('later members');
 });
 
-test.each([0, 100])('a rewrite copies all %i registers of a store, also from a commit of many pages', async (count) => {
-  const directory = await temporaryDirectory();
-  const [from, to] = [join(directory, 'n3'), join(directory, 'a1')];
-  const proposal = { opId: 'op', value: new Uint8Array(10_000) };
-  const accepted = { ballot: { round: 2, member: 'n3', incarnation: 1 }, proposal };
-  async function* registers() {
-    yield Array.from({ length: count }, (_, at) => ({ name: `a.${at}`, epoch: 0, accepted, decided: at % 2 === 0 }));
-  }
-  await restoreStores([{ options: { dataDir: from, member: 'n3', members: MEMBERS }, registers: registers() }]);
-  const made = await rewriteMembers({ from: [from], to: [to], cluster: 'new', onProgress: () => undefined });
-  expect(made.registers).toBe(count);
+test('an observer shows that the only member is an old copy, by its position or by its record', () => {
+  const only = left('n1', 5, {});
+  only.identity.members = ['n1'];
+  const isNone = (heard: number, seen: number) =>
+    lossOf([only, withoutVote(left('o1', 9, { n1: [heard, seen] }))]).isNone;
+  expect([isNone(5, 5), isNone(0, 6), isNone(6, 0)]).toEqual([true, false, false]);
+});
+
+test('a store of an earlier epoch is no part of the majority, and its peers may have been replaced', () => {
+  const later = left('n2', 9, {});
+  later.identity.epoch = 1;
+  expect(lossOf([left('n3', 9, { n1: [50, 40] }), later])).toEqual({
+    ...{ isNone: false, mayHaveEnded: false, unseen: 0 },
+    lost: ['n1', 'n3'].map((member) => ({ member, seen: 0, heard: 0 })),
+  });
 });

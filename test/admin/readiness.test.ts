@@ -65,3 +65,10 @@ test('members that cannot compare with a stuck one remove it at the deadline', (
 test('a replacement is refused while too few of the other members are up', () => {
   expect(() => requireSense('replace', 'n3', present([{}, { state: 'down' }, {}], {}))).toThrow('Start n2 first');
 });
+
+test('a learner that hears no member is never ready, however many registers it has', () => {
+  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  const cutOff = present([{}, {}, {}], { behindMs: null, isCutOff: true });
+  expect(readiness.awaited(cutOff, 0)).toBe('waits for n3 to hear a member');
+  expect(() => readiness.awaited(cutOff, TIMEOUT_MS)).toThrow(/hears none of the members.*Nothing was changed/);
+});

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { RecentlySeen } from '../../src/admin/verify/recently-seen.ts';
 import { KEPT_MAX, Tally } from '../../src/admin/verify/tally.ts';
-import { type Answer, verdictOn } from '../../src/admin/verify/verdict.ts';
+import { type Answer, isKept, outcomeOf, verdictOn } from '../../src/admin/verify/verdict.ts';
 import { digestOf } from '../../src/formats/page-digest.ts';
 
 const accepted = (value: string, round: number, opId = 'op') => ({
@@ -25,10 +24,36 @@ test.each([
   ['a majority at two ballots is none', 'A b2 b3', 'contradicted', ['n2', 'n3']],
   ['a majority of round 0 without the home is none', 'A b0 b0', 'contradicted', ['n2', 'n3']],
   ['the decision of an observer counts', 'A A A B', 'differences', []],
+  ['an observer is no part of a quorum', '- - a1 a1', 'undecided', []],
+  ['a register that nobody holds is no finding', '- - -', undefined, []],
+  ['a member with either of two decisions lacks nothing', 'A B -', 'differences', ['n3']],
   ['a vote of a minority is reported', '- a1 -', 'undecided', []],
   ['votes for several proposals are reported', 'a1 b2 c3', 'undecided', []],
 ])('%s', (_, states, finding, lacking) => {
   expect(verdictOn(answersOf(states), 3)).toMatchObject({ finding, lacking });
+});
+
+test.each([
+  ['A a2 -', 'yes'],
+  ['A A', 'yes'],
+  ['- - A', 'no'],
+  ['- - - A', 'no'],
+  ['A - - A', 'no'],
+  ['A b2 c3', 'no'],
+  ['- -', 'no'],
+  ['A -', 'unknown'],
+  ['A', 'unknown'],
+])('with the answers "%s" of three members, whether they have kept a decision is: %s', (states, answer) => {
+  expect(isKept(accepted('a', 1).proposal, answersOf(states), 3)).toBe(answer);
+});
+
+test.each([
+  [0, 0, 0, 'agree'],
+  [0, 0, 1, 'incomplete'],
+  [1, 0, 1, 'differ'],
+  [0, 1, 1, 'differ'],
+])('%i differences, %i lost decisions and %i silent stores give "%s"', (differences, lost, notCompared, outcome) => {
+  expect(outcomeOf({ differences, lost, notCompared })).toBe(outcome);
 });
 
 test('a digest depends on names, operation ids and values, and not on ballots or flags', async () => {
@@ -52,12 +77,4 @@ test('a tally counts a register once, exactly up to its bound, and estimates bey
   expect(tally.count.isEstimate).toBe(true);
   expect(Math.abs(tally.count.count / (3 * KEPT_MAX) - 1)).toBeLessThan(0.02);
   expect(tally.items.length).toBeLessThanOrEqual(KEPT_MAX);
-});
-
-test('names that were just seen are skipped, and earlier ones are forgotten', () => {
-  const seen = new RecentlySeen();
-  const page = (number: number) => Array.from({ length: 4_096 }, (_, at) => `${number}.${at}`);
-  for (let number = 0; number < 40; number += 1) expect(seen.add(page(number))).toHaveLength(4_096);
-  expect(seen.add([...page(30), 'new'])).toEqual(['new']);
-  expect(seen.add(page(0))).toHaveLength(4_096);
 });

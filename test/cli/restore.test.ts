@@ -30,3 +30,8 @@ test.each([
 test('a backup of the store that has replaced another one is accepted', async () => {
   expect(await restoreWith({ storeId: 's2', epoch: 1 })).toMatchObject({ code: 0 });
 });
+
+test('backups that do not show their cluster, as those of earlier releases, are restored with a warning', async () => {
+  const stderr = expect.stringMatching(/Nothing shows that .* are of one cluster/);
+  expect(await restoreWith({ member: 'n2', storeId: 's2' })).toMatchObject({ code: 0, stderr });
+});

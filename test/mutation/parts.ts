@@ -14,6 +14,25 @@ export interface Part {
  */
 export const PARTS: Readonly<Record<string, Part>> = {
   protocol: { tests: ['protocol/*', 'contract/retirement'] },
+  admin: {
+    tests: ['admin/{checks,completeness,kinship,loss,verdict}'],
+    files: {
+      'change/checks.ts': ['mayChange', 'canChange', 'haveDisks'],
+      'export/completeness.ts': ['holdAllDecisions'],
+      'recovery/kinship.ts': [
+        'areOfOneCluster',
+        'knowsAll',
+        'describeDifference',
+        'differenceInEpoch',
+        'differenceInHistory',
+        'isBlank',
+        'shareStore',
+        'storesOf',
+      ],
+      'recovery/loss.ts': ['lossOf'],
+      'verify/verdict.ts': ['verdictOn', 'isKept', 'outcomeOf', 'findingIn', 'versionsIn', 'isChosen'],
+    },
+  },
   core: {
     tests: ['core/**/*'],
     without: ['core/flow/{backlog,batch-*,distance,deadlines}'],
@@ -100,6 +119,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'PeerNames.#moveTo',
         'PeerNames.#lacking',
       ],
+      'lists/serving-peers.ts': ['ServingPeers.hear'],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
       'source.ts': ['heldAt', 'answersAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],

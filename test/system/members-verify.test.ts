@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import type { Listed, Verified } from '../../src/admin/verify/verify.ts';
 import { createRegisters } from '../../src/index.ts';
@@ -90,6 +90,49 @@ test('each register with two decisions is named, votes and gaps are reported, an
   expect(stdout).toContain('docs/RUNBOOK.md#members-hold-different-decisions');
   expect(stdout + JSON.stringify(verified)).not.toMatch(/alice|mallory/);
   expect(await commits()).toEqual(before);
+});
+
+test('a decision that only a minority holds is named as lost, and one that only a minority lacks is not', async () => {
+  const cluster = await clusterWith([
+    { name: 'only-at-n3', at: ['n3'], value: 'x' },
+    { name: 'not-at-n3', at: ['n1', 'n2'], value: 'x' },
+  ]);
+  const lost = { registers: [{ name: 'only-at-n3', versions: [{ members: ['n3'] }] }] };
+  expect(await verify(cluster)).toMatchObject({ code: 7, outcome: 'differ', differences: NONE, lost });
+  expect((await stele(cluster, 'members', 'verify')).stdout).toContain('a majority has lost: 1\n  only-at-n3\n');
+  await cluster.kill('n2');
+  expect(await verify(cluster)).toMatchObject({ code: 3, lost: NONE });
+});
+
+test('after the members are set back, an observer shows what they lost, and its backup restores it', async () => {
+  const cluster = await startCluster({ members: ['n1'] });
+  undo.add(() => cluster.stop());
+  await cluster.ready();
+  const [store, snapshot] = [cluster.dataDir('n1'), cluster.dataDir('snapshot')];
+  const restartAfterCopying = async (from: string, to: string) => {
+    await cluster.kill('n1');
+    await rm(to, { recursive: true, force: true });
+    await cp(from, to, { recursive: true });
+    cluster.start('n1');
+    await cluster.ready();
+  };
+  await stele(cluster, 'init', '--learner', '--id', 'o1', '--data', cluster.dataDir('o1'));
+  cluster.start('o1', undefined, ['--observer']);
+  await restartAfterCopying(store, snapshot);
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
+  const copied = async () => (await cluster.ready(['o1'])).find(({ member }) => member === 'o1')?.registers;
+  await registers.write('lost', 1);
+  await expect.poll(copied).toBe(1);
+  await restartAfterCopying(snapshot, store);
+  // This commit has the number of the lost one.
+  await registers.write('later', 2);
+  await expect.poll(copied).toBe(2);
+
+  expect(await verify(cluster)).toMatchObject({ code: 7, lost: { registers: [{ name: 'lost' }] } });
+  for (const id of ['n1', 'o1']) await stele(cluster, 'backup', `${snapshot}.${id}`, '--member', id);
+  const flags = ['--id', 'a1', '--members', 'a1', '--data', cluster.dataDir('a1')];
+  const restored = await stele(cluster, 'restore', `${snapshot}.n1`, `${snapshot}.o1`, ...flags);
+  expect(restored).toMatchObject({ code: 0, stdout: expect.stringContaining('with 2 registers'), stderr: '' });
 });
 
 test('a name that only some members have retired is no finding, but another rule is a difference', async () => {

@@ -1,6 +1,6 @@
 import { Follower } from '../../follow/follower.ts';
 import type { Source } from '../../follow/source.ts';
-import type { Pulled } from '../../formats/journal.ts';
+import { JOURNAL_START, type Pulled } from '../../formats/journal.ts';
 import { isRetirementEntry, retirementEntryOf } from '../../protocol/register.ts';
 import { pullEntries } from '../journal/entries.ts';
 
@@ -34,8 +34,19 @@ export class EntriesOfBackup {
   }
 }
 
-/** Pulls the journal of a member up to its present end, and then the rules that have arrived meanwhile. */
+/**
+ * Pulls the journal of a member up to its present end, and then the rules that have arrived meanwhile. An empty first
+ * page names the stores of the cluster, unless the member runs a release before 0.5.0.
+ */
 export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
+  const { type, sender, replicas } = await source({
+    type: 'pull',
+    after: JOURNAL_START,
+    names: [],
+    withProposals: false,
+    withReplicas: true,
+  });
+  if (replicas !== undefined) yield { type, sender, replicas, next: JOURNAL_START, registers: [] };
   const entries = new EntriesOfBackup();
   let last: Pulled | undefined;
   for await (const page of new Follower(source, { withProposals: true }).pages()) {

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { UnavailableError } from '../../contract/errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
@@ -8,6 +7,7 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { MembershipChange, Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { sleep } from '../../timing/timers.ts';
 import { hasSilentDisk, lookAt, type Present, type Where } from '../cluster/present.ts';
 import { type ChangeKind, needsLearner, requireDisks, requireName, requireSense } from './checks.ts';
 import { Readiness } from './readiness.ts';

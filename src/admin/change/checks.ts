@@ -4,6 +4,7 @@ import { hasContinuing, hasEnded } from '../../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { hasSilentDisk, type Present } from '../cluster/present.ts';
+import { no, unknown, type Verdict, YES } from '../verdict.ts';
 
 /** The changes that an operator can make. */
 export type ChangeKind = 'replace' | 'add' | 'remove' | 'home';
@@ -19,32 +20,40 @@ export function needsLearner(change: ChangeKind): boolean {
  * @throws UnavailableError if no majority is up now.
  */
 export function requireSense(change: ChangeKind, member: MemberId, present: Present): void {
-  refuse(problemOfNames(change, member, present) ?? problemOfLearner(change, member, present));
+  requireYes(mayChange(change, member, present));
+}
+
+/** Checks only that the member is one that this kind of change can have. Throws as `requireSense`. */
+export function requireName(change: ChangeKind, member: MemberId, present: Present): void {
+  if (problemOfNames(change, member, present) !== undefined) requireSense(change, member, present);
+}
+
+/** Judges whether a change is valid, and leaves a majority that serves. */
+export function mayChange(change: ChangeKind, member: MemberId, present: Present): Verdict {
   const ids = present.members.map((one) => one.member);
   const up = present.members.filter(({ state }) => state === 'serving').map((one) => one.member);
+  // This comes first: a minority may have missed a change, so even its list of members proves nothing.
   if (up.length < majority(ids.length)) {
-    throw new UnavailableError(
+    return unknown(
       `Only ${up.length} of ${ids.join(', ')} serve, and a change of members needs ${majority(ids.length)}. Nothing was changed. Start those that are down; if their disks are lost, see docs/RUNBOOK.md#most-members-are-lost`,
     );
   }
+  const problem = problemOfNames(change, member, present) ?? problemOfLearner(change, member, present);
+  if (problem !== undefined) return no(`${problem} Nothing was changed.`);
+  const disks = haveDisks(change, member, present, 'Nothing was changed.');
+  if (disks.answer !== 'yes') return disks;
   const next = idsAfter(change, member, ids);
-  requireDisks(change, member, present, 'Nothing was changed.');
   const able = next.filter((id) => up.includes(id) || (id === member && needsLearner(change)));
   if (able.length < majority(next.length)) {
-    throw new BadInputError(
+    return no(
       `Only ${able.length} of ${next.join(', ')} would be up, and ${majority(next.length)} are needed to serve. Nothing was changed. Start those that are down, or remove them first.`,
     );
   }
-  if (canChange(change, member, present, up)) return;
+  if (canChange(change, member, present, up)) return YES;
   const down = ids.filter((id) => !up.includes(id) && id !== member);
-  throw new UnavailableError(
+  return unknown(
     `Too few of the members that stay are up to pass the registers on. Nothing was changed. Start ${down.join(', ') || 'another member'} first.`,
   );
-}
-
-/** @throws BadInputError if the member is not one that this kind of change can have. */
-export function requireName(change: ChangeKind, member: MemberId, present: Present): void {
-  refuse(problemOfNames(change, member, present));
 }
 
 /** Returns whether some of the present members can make a change without the others. */
@@ -67,19 +76,24 @@ export function canChange(
  * @param soFar describes the progress of the change, as a sentence.
  * @throws UnavailableError if not.
  */
-export function requireDisks(change: ChangeKind, member: MemberId, { members }: Present, soFar: string): void {
+export function requireDisks(change: ChangeKind, member: MemberId, present: Present, soFar: string): void {
+  requireYes(haveDisks(change, member, present, soFar));
+}
+
+function haveDisks(change: ChangeKind, member: MemberId, { members }: Present, soFar: string): Verdict {
   const ids = members.map((one) => one.member);
   const next = idsAfter(change, member, ids);
   const silent = members.filter((one) => hasSilentDisk(one) && next.includes(one.member)).map((one) => one.member);
-  if (next.length - silent.length >= majority(next.length)) return;
+  if (next.length - silent.length >= majority(next.length)) return YES;
   const names = silent.join(', ');
-  throw new UnavailableError(
+  return unknown(
     `The disk of ${names} does not answer, and without ${names} too few of ${next.join(', ')} could serve. ${soFar} Stop ${names} first, or remove it: "stele members remove ${silent[0]}".`,
   );
 }
 
-function refuse(problem: string | undefined): void {
-  if (problem !== undefined) throw new BadInputError(`${problem} Nothing was changed.`);
+function requireYes(verdict: Verdict): void {
+  if (verdict.answer === 'no') throw new BadInputError(verdict.why);
+  if (verdict.answer === 'unknown') throw new UnavailableError(verdict.why);
 }
 
 function idsAfter(change: ChangeKind, member: MemberId, ids: readonly MemberId[]): readonly MemberId[] {

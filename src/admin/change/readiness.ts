@@ -62,6 +62,14 @@ export class Readiness {
         advice,
       };
     }
+    if (learner.isCutOff) {
+      return {
+        stores: [],
+        what: `waits for ${member} to hear a member`,
+        problem: `The learner ${member} hears none of the members.`,
+        advice: 'Check its log and its connection, and that its store was created for this cluster.',
+      };
+    }
     if (!isBehind(learner) || isExcused(learner)) return undefined;
     return {
       stores: [learner],

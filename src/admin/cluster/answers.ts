@@ -62,6 +62,22 @@ export function isObserver({ epoch, state }: Pick<ServiceStatus, 'epoch' | 'stat
   return epoch === NO_EPOCH && state === 'serving';
 }
 
+/** The part of a member's status that tells clusters of one name apart. */
+export type Seat = Pick<ServiceStatus, 'member' | 'members' | 'storeId' | 'clash'>;
+
+/** Finds evidence of two clusters with one name among the members of one epoch: other members, or two stores of one member. */
+export function clashAmong(answers: readonly Seat[]): string | null {
+  const lists = distinct(answers.map(({ members }) => [...members].sort().join(', ')));
+  if (lists.length > 1) {
+    return `members answered that belong to different clusters of one name: ${lists.map((list) => `of ${list}`).join('; ')}`;
+  }
+  const stores = new Map(answers.map(({ member, storeId }) => [member, storeId]));
+  const double = answers.find(({ member, storeId }) => stores.get(member) !== storeId);
+  if (double !== undefined) return `${double.member} answered from two different stores`;
+  const witness = answers.find(({ clash }) => clash !== null);
+  return witness === undefined ? null : `${witness.member} says: ${witness.clash}`;
+}
+
 /** Sorts texts, and drops repetitions. */
 export function distinct(texts: readonly string[]): string[] {
   return [...new Set(texts)].sort();

@@ -33,6 +33,8 @@ export interface PresentLearner extends Replica {
   readonly registers: number;
   /** See `MemberStatus`. */
   readonly behindMs: number | null;
+  /** Set if it hears no member. Its registers may then be those of another cluster. */
+  readonly isCutOff?: boolean;
 }
 
 /** The voters of a cluster, and its learners. `--json` prints this object. */
@@ -49,14 +51,23 @@ export interface Present {
  * @param learner a member whose learner must answer too. Without it, a slow learner may be missing.
  * @throws UnavailableError if no member answers.
  */
-export async function lookAt(
+export async function lookAt(connection: NatsConnection, where: Where, learner?: MemberId): Promise<Present> {
+  return presentIn(await askCluster(connection, where, learner));
+}
+
+/** Like `lookAt`, but returns the answers themselves. */
+export async function askCluster(
   connection: NatsConnection,
   { prefix, inboxPrefix }: Where,
   learner?: MemberId,
-): Promise<Present> {
+): Promise<readonly ServiceStatus[]> {
   const learns = ({ member, epoch }: ServiceStatus) => epoch === NO_EPOCH && member === learner;
   const isEnough = (all: readonly ServiceStatus[]) => learner === undefined || all.some(learns);
-  const all = answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+  return answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+}
+
+/** Finds the voters of the latest epoch, and the learners, in the answers of one cluster. */
+export function presentIn(all: readonly ServiceStatus[]): Present {
   // Of two processes under one id, only the member can serve: the other is still waiting to be refused.
   const answers = all.toSorted((a, b) => Number(b.state === 'serving') - Number(a.state === 'serving'));
   const epoch = Math.max(...answers.map((answer) => answer.epoch));
@@ -69,8 +80,8 @@ export async function lookAt(
     learners: learners.map((answer) => {
       const { member, storeId, registers, peers } = answer;
       // A learner of an earlier release reports 0 when it hears nobody.
-      const behindMs = peers.some(({ up }) => up) ? answer.behindMs : null;
-      return { member, storeId, observes: isObserver(answer), registers, behindMs };
+      const contact = peers.some(({ up }) => up) ? { behindMs: answer.behindMs } : { behindMs: null, isCutOff: true };
+      return { member, storeId, observes: isObserver(answer), registers, ...contact };
     }),
   };
 }

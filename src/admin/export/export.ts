@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import type { Registers } from '../../client/index.ts';
 import { RetiredError, UnavailableError } from '../../contract/errors.ts';
@@ -11,9 +10,11 @@ import { countsIn, type Source } from '../../follow/source.ts';
 import { JOURNAL_END } from '../../formats/journal.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { isOfSystem } from '../../protocol/register.ts';
-import { isServingMember, votersAmong } from '../cluster/answers.ts';
+import { sleep } from '../../timing/timers.ts';
+import { isServingMember, type Seat, votersAmong } from '../cluster/answers.ts';
 import { withRules } from '../journal/entries.ts';
 import { memberSource } from '../journal/pull.ts';
+import { holdAllDecisions } from './completeness.ts';
 import type { ExportedRegister } from './parse-line.ts';
 
 export interface Cluster {
@@ -65,18 +66,20 @@ export async function copyDecided(
   await writeRules(rules);
 }
 
-/** The journals that count, and the number of them that is a majority. */
+type Journal = Seat & { readonly source: Source };
+
+/** The journals that count, and the number of members in their epoch. */
 interface Journals {
-  readonly sources: readonly Source[];
-  readonly needed: number;
+  readonly counted: readonly Journal[];
+  readonly size: number;
 }
 
 /**
  * Asks the members for their latest rules, until one covers a name that a read has found retired.
  * @throws UnavailableError if none does.
  */
-async function findRule({ sources }: Journals, rules: Retirements, name: string): Promise<void> {
-  for (const source of sources) {
+async function findRule({ counted }: Journals, rules: Retirements, name: string): Promise<void> {
+  for (const { source } of counted) {
     if (rules.covers(name)) return;
     await source({ type: 'pull', after: JOURNAL_END, withProposals: false }).catch(unlessUnavailable);
   }
@@ -91,29 +94,30 @@ async function findRule({ sources }: Journals, rules: Retirements, name: string)
  * @returns the registers that were open in one of them.
  */
 async function followMajority(
-  { sources, needed }: Journals,
+  { counted, size }: Journals,
   target: Target,
   onProgress: (share: number) => void,
 ): Promise<readonly string[]> {
   const undecided = new Set<string>();
-  let pulled = 0;
+  const pulled: Journal[] = [];
   let failure: unknown;
-  for (const source of sources) {
-    const follower = new Follower(source, { target, withProposals: true });
+  for (const journal of counted) {
+    if (holdAllDecisions(pulled, size).answer === 'yes') break;
+    const follower = new Follower(journal.source, { target, withProposals: true });
     try {
       for await (const { next, sender } of follower.pages()) {
-        onProgress((pulled + Math.min(1, next.commit / sender.commits)) / needed);
+        onProgress((pulled.length + Math.min(1, next.commit / sender.commits)) / majority(size));
       }
       for (const name of follower.undecided) undecided.add(name);
-      pulled += 1;
-      if (pulled === needed) return [...undecided];
+      pulled.push(journal);
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
       failure = error;
     }
   }
-  const what = `The journals of ${needed} members are needed, but only ${pulled} could be read, so registers may be missing. See \`stele status\`, and run the same command again.`;
-  throw new UnavailableError(what, failure);
+  const verdict = holdAllDecisions(pulled, size);
+  if (verdict.answer !== 'yes') throw new UnavailableError(verdict.why, failure);
+  return [...undecided];
 }
 
 /** The number of times that the members are asked while they change, and the pause between two. */
@@ -122,22 +126,23 @@ const LOOK_DELAY_MS = 300;
 
 /**
  * Finds the journals that count: those of an epoch that has not ended.
- * @throws UnavailableError if the members keep changing.
+ * @throws UnavailableError if the members keep changing, or are of several clusters.
  */
 async function journalsOfVoters({ connection, statuses }: Cluster, rules: Retirements): Promise<Journals> {
   for (let look = 1; ; look += 1) {
     const answers = await statuses();
     const { serving, size } = votersAmong(answers);
-    const needed = majority(size);
-    const sources: Source[] = [];
+    const verdict = holdAllDecisions(serving, size);
+    if (verdict.answer === 'no') throw new UnavailableError(verdict.why);
+    const counted: Journal[] = [];
     let isChanging = serving.length < answers.filter(isServingMember).length;
     for (const voter of serving) {
       const source = withRules(memberSource(connection, subjectsOf(voter.prefix), voter), rules);
       const counts = await countsIn(voter.epoch, source).catch(unlessUnavailable);
-      if (counts) sources.push(source);
+      if (counts) counted.push({ ...voter, source });
       isChanging ||= counts === false;
     }
-    if (sources.length >= needed || !isChanging) return { sources, needed };
+    if (holdAllDecisions(counted, size).answer === 'yes' || !isChanging) return { counted, size };
     if (look === LOOKS) {
       throw new UnavailableError(
         'The members are changing, and too few of the new ones answer, so registers may be missing. See `stele status`, and run the same command again.',

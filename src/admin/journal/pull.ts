@@ -6,7 +6,6 @@ import { decodePulled, encodePull, type Pull, type Pulled } from '../../formats/
 import { DIGEST_HEADER } from '../../formats/page-digest.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
 
@@ -27,22 +26,33 @@ interface ToolPage extends Pulled {
 /** A `Source` that can also ask for digests. */
 export type MemberSource = (pull: ToolPull) => Promise<ToolPage>;
 
+/** A member, and what its status has said about its store, if it was asked. */
+type WantedStore = Pick<Sender, 'member' | 'epoch'> & Partial<Pick<Sender, 'storeId' | 'commits'>>;
+
 /**
  * Creates a source for the journal of a member. All pages are from one store, which votes in `epoch` or later: a store
  * that was replaced, or a learner of an earlier release, may run under the same id. It throws an UnavailableError if
- * the member does not answer, and a RefusedError if NATS does not permit it.
+ * the member does not answer or was set back meanwhile, and a RefusedError if NATS does not permit it.
  */
 export function memberSource(
   connection: NatsConnection,
   subjects: Subjects,
-  { member, epoch }: { readonly member: MemberId; readonly epoch: number },
+  { member, epoch, storeId, commits = 0 }: WantedStore,
   timeoutMs = 2_000,
 ): MemberSource {
   const subject = subjects.pullOf(member);
-  let isWanted = (sender: Sender) => sender.epoch >= epoch;
+  let isWanted = (sender: Sender) => sender.epoch >= epoch && sender.storeId === (storeId ?? sender.storeId);
+  let highest = commits;
   return async (pull) => {
+    const reported = highest;
     const page = await persist(subject, () => askForPage(connection, subject, pull, timeoutMs, isWanted));
-    isWanted = ({ storeId }) => storeId === page.sender.storeId;
+    if (page.sender.commits < reported) {
+      throw new UnavailableError(
+        `Member ${member} has fewer commits than a moment ago, so it runs on an old copy of its store. See \`stele status\`.`,
+      );
+    }
+    highest = Math.max(highest, page.sender.commits);
+    isWanted = (sender) => sender.storeId === page.sender.storeId;
     if (pull.names !== undefined) return page;
     // The registers of epochs have no meaning elsewhere.
     return { ...page, registers: page.registers.filter(({ name }) => !isOfEpochs(name)) };

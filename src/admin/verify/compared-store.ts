@@ -1,6 +1,6 @@
 import { UnavailableError } from '../../contract/errors.ts';
 import type { Retirements } from '../../contract/retirement.ts';
-import { heldAt } from '../../follow/source.ts';
+import { countsIn, heldAt } from '../../follow/source.ts';
 import { JOURNAL_END, JOURNAL_START } from '../../formats/journal.ts';
 import { digestOf } from '../../formats/page-digest.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
@@ -8,6 +8,8 @@ import { type Held, NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { withRules } from '../journal/entries.ts';
 import type { MemberSource } from '../journal/pull.ts';
 import { Tally } from './tally.ts';
+
+const CHANGED = 'the members changed meanwhile';
 
 /**
  * The store of a member or an observer, as a comparison asks it. It drops out at its first failure: from then on, every
@@ -22,6 +24,7 @@ export class ComparedStore {
   problem: string | undefined;
   /** Its last commit, and its number of registers, when the comparison began. */
   end = { commit: 0, registers: 0 };
+  readonly #epoch: number;
   readonly #source: MemberSource;
   #after = JOURNAL_START;
 
@@ -29,10 +32,11 @@ export class ComparedStore {
   constructor({ member, storeId }: Replica, epoch: number, source: MemberSource) {
     this.member = member;
     this.observes = epoch === NO_EPOCH;
+    this.#epoch = epoch;
     this.#source = async (pull) => {
       const page = await source(pull);
       // Votes of two epochs cannot be counted together, and a new member would not be compared.
-      if (page.sender.epoch !== epoch) this.#dropOut('the members changed meanwhile');
+      if (page.sender.epoch !== epoch) this.#dropOut(CHANGED);
       if (page.sender.storeId !== storeId) this.#dropOut('another store answers under its id');
       return page;
     };
@@ -71,6 +75,12 @@ export class ComparedStore {
   /** Returns the states of some registers, and adds the rules of retirement of this store to `rules`. */
   statesOf(names: readonly string[], rules: Retirements): Promise<ReadonlyMap<string, Held> | undefined> {
     return this.#ask(() => heldAt(withRules(this.#source, rules), names));
+  }
+
+  /** Drops out if it has voted on the next members, who may have decided registers without it. */
+  async confirmEpoch(): Promise<void> {
+    if (this.observes) return;
+    await this.#ask(async () => (await countsIn(this.#epoch, this.#source)) || this.#dropOut(CHANGED));
   }
 
   #dropOut(problem: string): never {

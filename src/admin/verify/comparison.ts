@@ -8,16 +8,19 @@
  * A store has one request at a time, and serves it as it serves a backup.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { RecentNames } from '../../contract/recent-names.ts';
 import { Retirements } from '../../contract/retirement.ts';
 import { sha256 } from '../../formats/page-digest.ts';
+import type { Proposal } from '../../protocol/register.ts';
+import { sleep } from '../../timing/timers.ts';
 import type { ComparedStore } from './compared-store.ts';
-import { RecentlySeen } from './recently-seen.ts';
 import { Tally } from './tally.ts';
-import { type Answer, type Finding, type Version, verdictOn } from './verdict.ts';
+import { type Answer, type Finding, isKept, type Version, verdictOn } from './verdict.ts';
 
 /** The time for a write in flight to reach all members. A slower one is reported as undecided, or as lacking. */
 const SETTLE_MS = 1_000;
+/** The number of latest names that are not compared again. */
+const SEEN_NAMES = 65_536;
 /** The number of hexadecimal digits that are shown of the digest of a value. */
 const SHOWN_DIGITS = 12;
 
@@ -40,16 +43,25 @@ interface Range {
   readonly settledMs: number;
 }
 
+type StoreAnswer = Answer & { readonly store: ComparedStore };
+
+/** A decision that no majority held at the first look. */
+interface Doubt {
+  readonly decision: Proposal;
+  readonly versions: readonly Version[];
+}
+
 export class Comparison {
   readonly found: Readonly<Record<Finding, Tally<ShownRegister>>> = {
     differences: new Tally(),
+    lost: new Tally(),
     contradicted: new Tally(),
     undecided: new Tally(),
   };
   readonly #stores: readonly ComparedStore[];
   readonly #voters: number;
   readonly #rules = new Retirements();
-  readonly #seen = new RecentlySeen();
+  readonly #seen = new RecentNames(SEEN_NAMES);
 
   /** @param voters the number of members in the epoch, including those that are down. */
   constructor(stores: readonly ComparedStore[], voters: number) {
@@ -78,7 +90,7 @@ export class Comparison {
   /** Reads a journal up to the next page with names that were not just seen. Returns undefined at its end. */
   async #nextRange(store: ComparedStore, beganMs: number): Promise<Range | undefined> {
     for (let page = await store.nextNames(); page !== undefined; page = await store.nextNames()) {
-      const names = this.#seen.add(page);
+      const names = page.filter((name) => this.#seen.add(name));
       // The last page can include writes that began after the comparison did.
       if (names.length > 0) return { names, settledMs: (store.share < 1 ? beganMs : performance.now()) + SETTLE_MS };
     }
@@ -90,16 +102,48 @@ export class Comparison {
     digests.delete(undefined);
     if (digests.size <= 1 && !digests.has(null)) return;
     await sleep(Math.max(0, settledMs - performance.now()));
-    const states = await Promise.all(this.#stores.map((store) => store.statesOf(names, this.#rules)));
-    // Members apply a rule at different moments, so only some of them may still hold the registers that it covers.
-    for (const name of names.filter((one) => !this.#rules.covers(one))) {
-      const answers = this.#stores.flatMap(({ member, observes }, at): Answer[] =>
-        states[at] === undefined ? [] : [{ member, observes, held: states[at].get(name) }],
-      );
+    const doubted = await this.#look(names);
+    if (doubted.size > 0) await this.#lookAgain(doubted);
+  }
+
+  /** Notes the findings on some registers. Returns those that need a second look. */
+  async #look(names: readonly string[]): Promise<ReadonlyMap<string, Doubt>> {
+    const doubted = new Map<string, Doubt>();
+    for (const [name, answers] of await this.#answersOn(names)) {
       const { finding, versions, lacking } = verdictOn(answers, this.#voters);
       for (const store of this.#stores) if (lacking.includes(store.member)) store.lacking.add(name, null);
-      if (finding) this.found[finding].add(name, { name, versions: await Promise.all(versions.map(shown)) });
+      if (finding) await this.#note(finding, name, versions);
+      const decision = versions.find(({ isDecided }) => isDecided)?.proposal;
+      if (decision === undefined || finding === 'differences') continue;
+      if (isKept(decision, answers, this.#voters) === 'no') doubted.set(name, { decision, versions });
     }
+    return doubted;
+  }
+
+  /** Stores answer at different moments, so a register may have been decided between two of their first answers. */
+  async #lookAgain(doubted: ReadonlyMap<string, Doubt>): Promise<void> {
+    const again = await this.#answersOn([...doubted.keys()]);
+    await Promise.all(this.#stores.map((store) => store.confirmEpoch()));
+    const counts = ({ store }: StoreAnswer) => store.problem === undefined;
+    for (const [name, { decision, versions }] of doubted) {
+      const answers = again.get(name)?.filter(counts) ?? [];
+      if (isKept(decision, answers, this.#voters) === 'no') await this.#note('lost', name, versions);
+    }
+  }
+
+  /** Asks all stores for some registers. It leaves out retired ones, which members erase at different moments. */
+  async #answersOn(names: readonly string[]): Promise<ReadonlyMap<string, readonly StoreAnswer[]>> {
+    const states = await Promise.all(this.#stores.map((store) => store.statesOf(names, this.#rules)));
+    const answersOn = (name: string) =>
+      this.#stores.flatMap((store, at): StoreAnswer[] => {
+        const { member, observes } = store;
+        return states[at] === undefined ? [] : [{ store, member, observes, held: states[at].get(name) }];
+      });
+    return new Map(names.filter((name) => !this.#rules.covers(name)).map((name) => [name, answersOn(name)]));
+  }
+
+  async #note(finding: Finding, name: string, versions: readonly Version[]): Promise<void> {
+    this.found[finding].add(name, { name, versions: await Promise.all(versions.map(shown)) });
   }
 }
 

@@ -1,13 +1,16 @@
 import type { NatsConnection } from 'nats';
+import { UnavailableError } from '../../contract/errors.ts';
+import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
-import { lookAt, type Where } from '../cluster/present.ts';
+import { clashAmong, distinct, votersAmong } from '../cluster/answers.ts';
+import { askCluster, presentIn, type Where } from '../cluster/present.ts';
 import { memberSource } from '../journal/pull.ts';
 import { ComparedStore } from './compared-store.ts';
 import { Comparison, type ShownRegister } from './comparison.ts';
 import type { Count, Tally } from './tally.ts';
-import type { Finding } from './verdict.ts';
+import { type Finding, outcomeOf } from './verdict.ts';
 
 /** The registers of one finding. They are all listed, unless the count is an estimate. */
 export interface Listed extends Count {
@@ -41,10 +44,17 @@ interface VerifyOptions extends Where {
 
 /**
  * Compares the decisions of the members and observers of a cluster. It only reads their journals.
- * @throws UnavailableError if no member answers.
+ * @throws UnavailableError if no member answers, or those of several clusters do.
  */
 export async function verifyMembers(connection: NatsConnection, options: VerifyOptions): Promise<Verified> {
-  const { cluster, epoch, members, learners } = await lookAt(connection, options);
+  const answers = await askCluster(connection, options);
+  const clash = clashAmong(votersAmong(answers).serving);
+  if (clash !== null) {
+    throw new UnavailableError(
+      `Several clusters serve on this prefix, so nothing was compared. Stop all but one. The evidence: ${clash}`,
+    );
+  }
+  const { cluster, epoch, members, learners } = presentIn(answers);
   const subjects = subjectsOf(options.prefix);
   const storeOf = (replica: Replica, epoch: number) =>
     new ComparedStore(replica, epoch, memberSource(connection, subjects, { ...replica, epoch }, options.timeoutMs));
@@ -60,11 +70,15 @@ export async function verifyMembers(connection: NatsConnection, options: VerifyO
       storeId === null ? { member, reason: `it does not answer as a member of epoch ${epoch}` } : [],
     ),
     ...stores.flatMap(({ member, problem }) => (problem === undefined ? [] : { member, reason: problem })),
+    ...unansweredIn(answers),
   ];
-  const { differences, contradicted, undecided } = comparison.found;
-  const withoutDifference = notCompared.length === 0 ? 'agree' : 'incomplete';
+  const { differences, lost, contradicted, undecided } = comparison.found;
   return {
-    outcome: differences.count.count > 0 ? 'differ' : withoutDifference,
+    outcome: outcomeOf({
+      differences: differences.count.count,
+      lost: lost.count.count,
+      notCompared: notCompared.length,
+    }),
     cluster,
     epoch,
     compared: stores.flatMap(({ member, observes, end, lacking, problem }) =>
@@ -73,9 +87,18 @@ export async function verifyMembers(connection: NatsConnection, options: VerifyO
     notCompared,
     learners: learners.flatMap(({ member, observes }) => (observes ? [] : member)),
     differences: listed(differences),
+    lost: listed(lost),
     contradicted: listed(contradicted),
     undecided: listed(undecided),
   };
+}
+
+/** Lists the stores without a vote that the members hear, and that did not answer. Clients may read from them. */
+function unansweredIn(answers: readonly ServiceStatus[]): Verified['notCompared'] {
+  const heard = answers.flatMap(({ learners = [] }) => learners);
+  const silent = heard.filter(({ storeId }) => answers.every((answer) => answer.storeId !== storeId));
+  const reason = 'the members hear it as an observer or a learner, but it does not answer';
+  return distinct(silent.map(({ member }) => member)).map((member) => ({ member, reason }));
 }
 
 function listed({ count, items }: Tally<ShownRegister>): Listed {

@@ -51,20 +51,22 @@ const VERIFY = `
 This only reads, while the members serve. It compares the operation id and value of every register
 that a member or an observer holds when it begins, and prints no values. It also reports how many
 decisions each one lacks, and undecided votes that not all members share. Neither is a failure: a
-member can be behind, and an abandoned write leaves such a vote.
+member can be behind, and an abandoned write leaves such a vote. But a decision that no majority
+holds is lost, and its register can be written again.
 
 Learners are left out until they vote. With groups, run it for the prefix of each group.
 
 Examples:
   stele members verify
-  stele members verify --json | jq -r '.differences.registers[].name'
+  stele members verify --json | jq -r '(.differences, .lost).registers[].name'
 
 Exit codes:
-  0  all members were compared, and no register has two decisions
+  0  all members were compared, no register has two decisions, and a majority holds each
   2  bad usage or input
   3  no difference was found, but a member or an observer was not compared; or NATS cannot be
      reached or trusted, rejected this user, or does not permit it
-  7  members hold different decisions, which are printed: see docs/RUNBOOK.md`;
+  7  members hold different decisions, or have lost one. The registers are printed: see
+     docs/RUNBOOK.md`;
 
 /** The help of each change. */
 const CHANGES: Readonly<Record<ChangeKind, readonly [description: string, more: string]>> = {
@@ -229,10 +231,12 @@ function addRewriteCommand(members: Command): void {
 }
 
 async function rewrite({ json, ...flags }: RewriteFlags): Promise<number> {
-  const { describeLoss, rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
+  const { describeLoss } = await import('../members/loss-report.ts');
+  const { rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
   const progress = new Progress();
   const onProgress = (registers: number, share: number) => progress.show(registers, share);
-  const made = await rewriteMembers({ ...flags, onProgress, guard: orNothing }).finally(() => progress.end());
+  const warn = (line: string) => say(`stele: ${line}`);
+  const made = await rewriteMembers({ ...flags, onProgress, warn, guard: orNothing }).finally(() => progress.end());
   if (json) {
     await printLine(JSON.stringify(made));
     return EXIT.ok;

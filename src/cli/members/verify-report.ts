@@ -9,7 +9,7 @@ const VOTES_SHOWN = 20;
 
 /** Formats the result of a comparison for people. */
 export function describeVerified(verified: Verified): string {
-  const { cluster, epoch, compared, notCompared, learners, differences, contradicted, undecided } = verified;
+  const { cluster, epoch, compared, notCompared, learners, differences, lost, contradicted, undecided } = verified;
   const rows = compared.map(({ member, observes, registers, lacking }) => [
     observes ? `${member} (observes)` : member,
     String(registers),
@@ -25,16 +25,20 @@ export function describeVerified(verified: Verified): string {
     section('registers with an undecided vote that not all members share', undecided, VOTES_SHOWN),
     section('registers with an undecided vote against the decision of another member', contradicted, VOTES_SHOWN),
     section('registers with different decisions', differences, differences.registers.length),
+    section('registers whose decision a majority has lost', lost, lost.registers.length),
     [conclusionOf(verified)],
   ];
   return paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
 }
 
-function conclusionOf({ outcome, notCompared }: Verified): string {
+function conclusionOf({ outcome, notCompared, differences }: Verified): string {
   switch (outcome) {
     case 'agree':
       return 'agree: no register has two decisions';
     case 'differ':
+      if (differences.count === 0) {
+        return `differ: decided registers can read as empty, and be won again. See ${runbookOf('members-differ')}`;
+      }
       return `differ: clients can read different values. See ${runbookOf('members-differ')}`;
     case 'incomplete':
       return `incomplete: no difference was found without ${notCompared.map(({ member }) => member).join(', ')}. See \`stele status\`, and run the same command again`;
