@@ -2,6 +2,7 @@ import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
 import { isRetired } from '../../src/contract/retirement.ts';
 import type { MemberState } from '../../src/events.ts';
 import type { Epochs } from '../../src/node/epochs.ts';
+import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import type { Dice } from './dice.ts';
 import type { Call, ReadCall, Seen, WriteCall } from './history/history.ts';
@@ -175,7 +176,8 @@ export class Client {
       settle();
       if (mustRefuse && result.outcome !== 'refused') this.#world.flagBeside(life, call.register);
       if (!life.isTurnOn()) return false;
-      if (result.outcome === 'empty') onEmpty();
+      // An observer asks no acceptor: it passes the read on.
+      if (result.outcome === 'empty' && life.epoch !== NO_EPOCH) onEmpty();
       if (isRetired(result) && !life.votes.rules.covers(call.register)) {
         this.#world.flag({ property: 'only a chosen rule retires a name', register: call.register, detail: `${life}` });
       }

@@ -9,6 +9,7 @@ import { explain, Tally } from './report.ts';
 import { runServiceMistakes, ServiceRuns } from './service/command.ts';
 import { shrink } from './shrink.ts';
 import { type Run, simulate } from './simulate.ts';
+import { runTools } from './tools/command.ts';
 
 /** The number of seeds for each planted mistake. */
 const CONTROL_RUNS = 10;
@@ -22,6 +23,7 @@ interface Flags {
   readonly shrink: boolean;
   readonly minority: boolean;
   readonly regions: boolean;
+  readonly tools: boolean;
   readonly oneFault: boolean | string;
   /** Undefined for runs of both kinds. */
   readonly service?: boolean;
@@ -43,6 +45,7 @@ const flags = new Command('simulate')
     'run the service with each single fault in turn, or those that match; one seed by default',
     false,
   )
+  .option('--tools', "damage clusters, and judge the verdicts of the operator's tools", false)
   .option('--no-service', 'only runs of the members')
   .option('--no-shrink', 'do not look for a smaller failing run')
   .option(
@@ -53,21 +56,30 @@ const flags = new Command('simulate')
   .parse()
   .opts<Flags>();
 
-process.exitCode = (flags.controls ? await runControls(flags) : await runSeeds(flags)) ? 0 : 1;
+process.exitCode = (await runChosen(flags)) ? 0 : 1;
 
-async function runSeeds(flags: Flags): Promise<boolean> {
-  const { seed, runs, minutes, trace, minority, service, oneFault } = flags;
-  const startedMs = Date.now();
+function runChosen(flags: Flags): Promise<boolean> {
+  if (flags.tools) return runTools(seedsOf(flags), flags.trace);
+  return flags.controls ? runControls(flags) : runSeeds(flags);
+}
+
+/** Yields seeds until the runs or the minutes are used up. */
+function* seedsOf({ seed, runs, minutes, oneFault }: Flags): Generator<number> {
   const runsByDefault = oneFault ? 1 : 200;
   const runsMax = runs ?? (minutes === undefined ? runsByDefault : Number.POSITIVE_INFINITY);
-  const endMs = startedMs + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
-  const tally = new Tally(startedMs);
+  const endMs = Date.now() + (minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+  for (let index = 0; index < runsMax && Date.now() < endMs; index += 1) yield seed + index;
+}
+
+async function runSeeds(flags: Flags): Promise<boolean> {
+  const { trace, minority, service, oneFault } = flags;
+  const tally = new Tally(Date.now());
   const failed: Run[] = [];
   const withLibrary = new ServiceRuns();
   const [runsLibrary, runsMembers] = [service ?? !minority, !service && !oneFault];
-  for (let index = 0; index < runsMax && Date.now() < endMs; index += 1) {
-    if (runsLibrary) await runService(seed + index, flags, withLibrary, trace && !runsMembers && index === 0);
-    if (runsMembers) await runMembers(seed + index, flags, tally, failed);
+  for (const seed of seedsOf(flags)) {
+    if (runsLibrary) await runService(seed, flags, withLibrary, trace && !runsMembers && seed === flags.seed);
+    if (runsMembers) await runMembers(seed, flags, tally, failed);
   }
   if (runsMembers) print(tally.text(Date.now()));
   print(withLibrary.text());
@@ -91,7 +103,9 @@ async function runMembers(seed: number, flags: Flags, tally: Tally, failed: Run[
   const { trace, shrink: shrinks, minority } = flags;
   const isSpread = hasRegions(seed, flags);
   const options = isSpread ? inRegions(drawOptions(seed)) : drawOptions(seed);
-  const run = minority ? await simulateMinority(seed, isSpread) : await simulate(options);
+  const run = minority
+    ? await simulateMinority(seed, isSpread)
+    : await simulate({ ...options, hasObserver: seed % 3 === 0 });
   tally.add(run);
   if (trace && tally.runs === 1) print(run.trace.text());
   if (run.violations.length === 0) return;

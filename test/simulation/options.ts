@@ -87,6 +87,8 @@ export interface Options {
   readonly readShare: number;
   /** The clients that list all registers, again and again. */
   readonly listers: number;
+  /** Whether an observer answers reads and lists too. */
+  readonly hasObserver?: boolean;
   /** The longest pause of a client before its next operation. */
   readonly pauseMaxMs: number;
   /** How unlike the times are that messages take: what reorders them. */

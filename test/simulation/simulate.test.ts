@@ -26,6 +26,14 @@ describe('simulated clusters keep every promise', () => {
     expect(run.calls.length).toBeGreaterThan(100);
   });
 
+  it('with an observer, which answers reads and lists', async () => {
+    const runs: Run[] = [];
+    for (const seed of [3, 6]) runs.push(await simulate({ ...drawOptions(seed), hasObserver: true }));
+    expect(runs.flatMap((run) => [...explain(run)])).toEqual([]);
+    const seen = runs.flatMap(({ faults }) => [...faults.keys()]);
+    expect(seen).toEqual(expect.arrayContaining(['read at an observer', 'list at an observer']));
+  });
+
   it('a run that changes members strikes at their steps, and reports what it has not reached', async () => {
     const run = await simulate({ ...drawOptions(8), aimsAtLearners: false });
     const tally = new Tally(0);

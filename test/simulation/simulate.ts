@@ -9,6 +9,7 @@ import type { Call, Listing, Violation } from './history/history.ts';
 import type { Life } from './life.ts';
 import { Lister, PAGE_PAUSE_MAX_MS } from './lister.ts';
 import { Nemesis } from './nemesis.ts';
+import { Observer } from './observer.ts';
 import { NO_FAULTS, type Options } from './options.ts';
 import { Operator } from './retirement/operator.ts';
 import { expectMovingMark } from './retirement/progress.ts';
@@ -85,6 +86,12 @@ export async function simulate(
   for (let index = 1; index <= options.listers; index += 1) {
     const lister = new Lister(world, `l${index}`, ofLists.fork(), PAGE_PAUSE_MAX_MS);
     void lister.work(
+      () => working === 0,
+      (listing) => listings.push(listing),
+    );
+  }
+  if (options.hasObserver) {
+    void new Observer(assembled, new Dice(options.seed ^ 0x0b5e)).work(
       () => working === 0,
       (listing) => listings.push(listing),
     );
