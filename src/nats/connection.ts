@@ -65,9 +65,17 @@ export function problemWithLasting(connection: NatsConnection): string | undefin
  * Returns the name of the NATS cluster that a connection leads to, in printable ASCII; undefined if it has none. A name
  * that the servers made up does not count, because each reports its own until they have met.
  */
-export function regionOf({ info }: NatsConnection): string | undefined {
-  const { cluster, cluster_dynamic }: { cluster?: string; cluster_dynamic?: boolean } = info ?? {};
-  return cluster && cluster_dynamic !== true ? encodeURI(cluster).slice(0, REGION_LENGTH_MAX) : undefined;
+export function regionOf({ info }: { readonly info?: { readonly cluster?: string } }): string | undefined {
+  const cluster = info?.cluster;
+  return cluster && !isMadeUp(cluster) ? encodeURI(cluster).slice(0, REGION_LENGTH_MAX) : undefined;
+}
+
+/**
+ * Servers do not tell clients that a name is made up, but its form does: 22 random letters and digits. A chosen name of
+ * that length is in one case, or its capitals begin words. A wrong guess costs round trips only.
+ */
+function isMadeUp(name: string): boolean {
+  return /^[A-Za-z\d]{22}$/.test(name) && /[a-z]/.test(name) && /[A-Z](?![a-z]{2})/.test(name);
 }
 
 /**
