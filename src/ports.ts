@@ -92,6 +92,10 @@ export interface Transport {
   readonly isDenied?: boolean;
   /** The name of the NATS cluster that it is connected to at present, if that has one. */
   readonly region?: string | undefined;
+  /** The version of the NATS server that it is connected to at present. */
+  readonly serverVersion?: string | undefined;
+  /** Whether NATS was seen to give one request to two members. */
+  readonly hasDuplicates?: boolean;
   /** Starts to receive the messages of other members. Called once. */
   serve(handler: (message: Received, respond: Respond) => void): void;
   /** Sends a message to one member, or to all others. They do not answer it. */

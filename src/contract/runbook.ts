@@ -33,6 +33,7 @@ export const RUNBOOK = {
   'mark-stuck': 'RUNBOOK.md#a-mark-is-stuck',
   'nats-lost': 'RUNBOOK.md#a-member-has-lost-nats',
   'nats-denies': 'RUNBOOK.md#nats-refuses-a-user',
+  'nats-routing': 'REGIONS.md#what-stele-assumes-of-nats',
   'stream-refuses': 'RUNBOOK.md#the-stream-is-behind-lost-or-short',
   'message-dropped': 'RUNBOOK.md#messages-between-members-are-dropped',
   'new-store': 'RUNBOOK.md#a-new-cluster-does-not-serve',

@@ -62,6 +62,10 @@ export interface MemberStatus {
   readonly region?: string | undefined;
   /** Set if it takes the writes of its region, while a member in another one is in charge. */
   readonly takesRegionWrites?: boolean | undefined;
+  /** The version of its NATS server. Absent if no member has a region. */
+  readonly natsVersion?: string | undefined;
+  /** Set if NATS gives some requests to two members. Then only the member in charge takes writes. */
+  readonly natsDuplicates?: boolean | undefined;
   /** Whether it decides writes in one round trip, as the home or at a floor. Absent unless it takes the writes. */
   readonly oneRoundTrip?: boolean | undefined;
   /** The highest floor that it knows in its epoch, such as `2/n2/1`. Absent if it knows none. */

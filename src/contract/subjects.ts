@@ -40,6 +40,8 @@ export interface Subjects {
   toCluster(kind: string, from: MemberId): string;
   /** The subject of a member's messages to every process on the prefix. */
   presenceOf(from: MemberId): string;
+  /** The subject of a member's messages that check how NATS treats queue groups: see `QueueCheck`. */
+  queueCheckOf(kind: string, from: MemberId): string;
   /** The subject of answers to one process of a member. The answering member adds its id: see `answerBy`. */
   replyTo(to: MemberId, session: string, request: number | '>'): string;
   answerBy(reply: string, from: MemberId): string;
@@ -136,6 +138,7 @@ export function subjectsOf(prefix: string = DEFAULT_PREFIX): Subjects {
     // The id of a member cannot have an @.
     toCluster: (kind, from) => `${internal}@.cluster.${kind}.${from}`,
     presenceOf: (from) => `${internal}@.prefix.presence.${from}`,
+    queueCheckOf: (kind, from) => `${internal}@.queue.${kind}.${from}`,
     replyTo: (to, session, request) => `${internal}${to}.${session}.${request}`,
     answerBy: (reply, from) => `${reply}.${from}`,
     replyIn: (answer) => answer.slice(0, answer.lastIndexOf('.')),

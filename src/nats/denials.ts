@@ -81,6 +81,8 @@ export function denialOf(
   member: MemberId,
   prefix = DEFAULT_PREFIX,
 ): Denial | undefined {
+  // A member takes part without this check. The permissions that its other messages need include it.
+  if (subject.startsWith(`_${prefix}.@.queue.`)) return undefined;
   return operation === 'subscribe' ? ofSubscription(subject, member, prefix) : ofPublication(subject, member, prefix);
 }
 

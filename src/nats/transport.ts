@@ -24,6 +24,7 @@ import {
   WIRE_VERSION,
   WireVersions,
 } from './peer-codec.ts';
+import type { QueueCheck } from './queue-check.ts';
 
 /** A message on the members' subjects that was dropped. */
 export interface Garbage {
@@ -53,6 +54,8 @@ export interface NatsTransportOptions {
   readonly onBroken?: OnFailure;
   /** Returns whether NATS is known to deny messages between members. */
   readonly isDenied?: () => boolean;
+  /** Probes before each hello. Undefined for a store without a vote. */
+  readonly queueCheck?: QueueCheck | undefined;
   readonly tracer?: Tracing;
 }
 
@@ -146,6 +149,14 @@ export class NatsTransport implements Transport {
 
   get region(): string | undefined {
     return regionOf(this.#connection);
+  }
+
+  get serverVersion(): string | undefined {
+    return this.#connection.info?.version;
+  }
+
+  get hasDuplicates(): boolean {
+    return this.#options.queueCheck?.hasDuplicates ?? false;
   }
 
   get isDenied(): boolean {
@@ -246,6 +257,7 @@ export class NatsTransport implements Transport {
 
   #publish(subject: string, message: Received, { reply, version, headers }: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
+    if (message.type === 'hello') this.#options.queueCheck?.probe(this.#others);
     const bytesMax = this.payloadBytesMax;
     // These go to members of unknown versions.
     const isFirst = message.type === 'hello' || message.type === 'presence';

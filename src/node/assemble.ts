@@ -2,6 +2,8 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { SteleError } from '../contract/errors.ts';
 import { createOpIds } from '../contract/op-ids.ts';
+import type { RetireResult } from '../contract/retirement.ts';
+import { DUPLICATES_WARNING } from '../contract/routing.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
@@ -11,7 +13,9 @@ import { connectionClosed, deadConnection, problemWithLasting, silentServer } fr
 import { NatsDecisionsStream } from '../nats/decisions-stream.ts';
 import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/pass-on.ts';
+import { QueueCheck } from '../nats/queue-check.ts';
 import { KeptService } from '../nats/service/kept-service.ts';
+import { doubtingRefusals } from '../nats/service/refusal-in-doubt.ts';
 import { serveChanges, serveRetiring, serveTrace } from '../nats/tools.ts';
 import { type Garbage, NatsTransport } from '../nats/transport.ts';
 import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
@@ -99,6 +103,13 @@ export async function assemble(
     onDenied: (what) => member.reportLasting(what, 'nats-denies'),
   });
   endings.push(() => denials.stop());
+  const queueCheck = new QueueCheck({
+    ...nats,
+    member: id,
+    onDuplicates: () => member.report(DUPLICATES_WARNING, runbookOf('nats-routing')),
+    onFailure: (error) => onFailure(error),
+  });
+  endings.push(() => queueCheck.stop());
   let transport: NatsTransport | undefined;
   const closeTransport = async () => await transport?.close();
   const tracer: Tracer = new Tracer({ store, nowMs: sharedNow, subscribe: (listener) => member.subscribe(listener) });
@@ -108,7 +119,8 @@ export async function assemble(
     // A store without a vote may have the id of the member that it will replace. Only that member answers tools.
     const answersTools = isObserver || epoch !== NO_EPOCH;
     const session = randomUUID();
-    transport = new NatsTransport({ ...nats, member: id, members, session, answersTools, tracer, ...listening });
+    const ofEpoch = { members, answersTools, queueCheck: epoch === NO_EPOCH ? undefined : queueCheck };
+    transport = new NatsTransport({ ...nats, ...ofEpoch, member: id, session, tracer, ...listening });
     return transport;
   };
   const onGarbage = ({ subject, reason }: Garbage) => {
@@ -206,6 +218,7 @@ export async function assemble(
     tracer,
     isObserver,
     settings,
+    hasDuplicates: () => queueCheck.hasDuplicates,
     newOpId: createOpIds(),
     version: VERSION,
     counterOf: metrics.requests.counterOf,
@@ -216,7 +229,9 @@ export async function assemble(
     // A connection that is closing ends the member anyway.
     nats.connection.isClosed() || nats.connection.isDraining()
       ? undefined
-      : serveRetiring(tools, (rule, done) => member.retire(rule, done)),
+      : serveRetiring(tools, (rule, done) =>
+          member.retire(rule, queueCheck.hasDuplicates && !rule.isDryRun ? doubtingRefusals<RetireResult>(done) : done),
+        ),
   );
   endings.push(
     () => service.stop(),

@@ -220,18 +220,24 @@ export class Member {
       learners: this.#presence.nonVoters,
       ...this.#retirement(),
       ...(this.#regions.isKnown && this.#region()),
+      ...(this.#context.transport.hasDuplicates && { natsDuplicates: true }),
     });
   }
 
-  #region(): Pick<MemberStatus, 'region' | 'takesRegionWrites' | 'peers'> {
+  #region(): Pick<MemberStatus, 'region' | 'natsVersion' | 'takesRegionWrites' | 'peers'> {
     const { transport, distance } = this.#context;
-    const { region } = transport;
+    const { region, serverVersion: natsVersion } = transport;
     const peers = this.#peers.statuses().map((peer) => {
       const roundTripMs = distance.roundTripMs(peer.member);
       return roundTripMs === undefined ? peer : { ...peer, roundTripMs: Math.round(10 * roundTripMs) / 10 };
     });
     const takesRegionWrites = this.#regions.takesWrites && !this.#inCharge.takesWrites;
-    return { peers, ...(region !== undefined && { region }), ...(takesRegionWrites && { takesRegionWrites }) };
+    return {
+      peers,
+      ...(region !== undefined && { region }),
+      ...(natsVersion !== undefined && { natsVersion }),
+      ...(takesRegionWrites && { takesRegionWrites }),
+    };
   }
 
   #retirement(): Pick<MemberStatus, 'retirement'> {

@@ -33,6 +33,8 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   floor: z.string().optional(),
   region: z.string().optional(),
   takesRegionWrites: z.boolean().optional(),
+  natsVersion: z.string().optional(),
+  natsDuplicates: z.boolean().optional(),
   incarnation: WHOLE,
   storeId: z.string(),
   registers: WHOLE,

@@ -22,7 +22,7 @@ const WORDS: readonly string[] = ['member', 'state', 'version', 'note'];
 
 /** Formats a report for people. The last line says whether there is a quorum. */
 export function tableOf(report: ClusterReport): string {
-  const { cluster, prefix, floor, clash, members, retirementRules, regions } = report;
+  const { cluster, prefix, floor, clash, members, retirementRules, regions, warnings = [] } = report;
   const rows = members.map((row) => COLUMNS.map((name) => String(row[name] ?? '-')));
   return [
     `cluster ${cluster}, prefix ${prefix}${floor === null ? '' : `, floor ${floor}`}`,
@@ -31,6 +31,7 @@ export function tableOf(report: ClusterReport): string {
     '',
     ...(regions === undefined ? [] : [...regionLines(members), '']),
     ...(retirementRules === undefined ? [] : [`retirement: ${counted(retirementRules, 'rule')}, see stele retired`]),
+    ...warnings.map((warning) => `warning: ${warning}`),
     ...(clash === null ? [] : [`clash: ${clash}`]),
     quorumLine(report),
     ...(report.quorum ? [] : [`See ${runbookOf(clash === null ? 'no-quorum' : 'other-cluster')}`]),
@@ -64,7 +65,8 @@ Columns:
   version      its release of stele; those before 0.2.0 all show 0.1.0
 
 If the members are in several regions (docs/REGIONS.md), a second table shows the region of each,
-its round trips to the others, and whether it takes its region's writes.
+its round trips to the others, and whether it takes its region's writes. A warning follows if the
+loss of one region would leave no majority, or if a NATS server is too old for regions.
 
 Examples:
   stele status

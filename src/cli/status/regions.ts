@@ -1,5 +1,7 @@
+import { DUPLICATES_WARNING, isTooOldForRegions, oldServerWarning } from '../../contract/routing.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import { majority } from '../../protocol/quorum.ts';
 import { columnsOf } from './table.ts';
 
 /** The fields of a line of `stele status` that concern regions. Each is absent if the member does not report it. */
@@ -26,6 +28,41 @@ export function regionFieldsOf({ region, takesRegionWrites, peers }: MemberStatu
     ...(takesRegionWrites && { takesRegionWrites }),
     ...(roundTrips.length > 0 && { roundTripsMs: Object.fromEntries(roundTrips) }),
   };
+}
+
+/**
+ * Returns whether members are in several regions. A NATS server without a name is a region too. But members of earlier
+ * releases report no name either, wherever they are.
+ */
+export function areSpread(answers: readonly MemberStatus[]): boolean {
+  const named = new Set(answers.flatMap(({ region }) => region ?? []));
+  return named.size > 1 || answers.some(({ takesRegionWrites }) => takesRegionWrites);
+}
+
+/**
+ * Describes what endangers a cluster in regions, in sentences.
+ * @param size the number of its members, with those that did not answer.
+ */
+export function regionWarnings(answers: readonly MemberStatus[], size: number): string[] {
+  const warnings = answers.some(({ natsDuplicates }) => natsDuplicates) ? [DUPLICATES_WARNING] : [];
+  if (!areSpread(answers)) return warnings;
+  const allKnowRegions = answers.some(({ takesRegionWrites }) => takesRegionWrites);
+  for (const [region, members] of membersBy('region', answers)) {
+    if (size - members.length >= majority(size) || (region === undefined && !allKnowRegions)) continue;
+    warnings.push(
+      `The cluster would not survive the loss of the region ${region ?? 'without a name'}, which has ${members.length} of ${size} members (${members.join(', ')}). If one of them belongs elsewhere, restart it with only the NATS servers of its own region.`,
+    );
+  }
+  for (const [version = '', members] of membersBy('natsVersion', answers)) {
+    if (isTooOldForRegions(version)) warnings.push(oldServerWarning(members.join(', '), version));
+  }
+  return warnings;
+}
+
+function membersBy(field: 'region' | 'natsVersion', answers: readonly MemberStatus[]) {
+  const groups = new Map<string | undefined, MemberId[]>();
+  for (const { member, [field]: key } of answers) groups.set(key, [...(groups.get(key) ?? []), member].sort());
+  return groups;
 }
 
 /** Formats the table of regions. It has a column for each member to which a round trip is known. */

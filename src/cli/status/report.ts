@@ -4,7 +4,7 @@ import type { MemberState } from '../../events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
-import { type RegionFields, regionFieldsOf } from './regions.ts';
+import { areSpread, type RegionFields, regionFieldsOf, regionWarnings } from './regions.ts';
 import { showDuration } from './table.ts';
 
 /** A member that had all decisions this recently can lack only those of the last moments. */
@@ -59,6 +59,8 @@ export interface ClusterReport {
   readonly retirementRules?: number;
   /** The named regions of the members that answered. Absent if all are in one region. */
   readonly regions?: readonly string[];
+  /** Sentences about the regions or the NATS servers that endanger the cluster. Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 /** Summarizes the answers of the members of one cluster, at least one. */
@@ -77,8 +79,7 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
   });
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const regions = distinct(answers.flatMap(({ region }) => region ?? []));
-  // A NATS server without a name is a region too. Members of earlier releases report none either, wherever they are.
-  const isSpread = regions.length > 1 || answers.some(({ takesRegionWrites }) => takesRegionWrites);
+  const warnings = regionWarnings(answers, members.length);
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -91,7 +92,8 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
     clash,
     members: rows,
     ...(retirementRules > 0 && { retirementRules }),
-    ...(isSpread && { regions }),
+    ...(areSpread(answers) && { regions }),
+    ...(warnings.length > 0 && { warnings }),
   };
 }
 

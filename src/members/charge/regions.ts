@@ -1,3 +1,5 @@
+import { isTooOldForRegions, oldServerWarning } from '../../contract/routing.ts';
+import { runbookOf } from '../../contract/runbook.ts';
 import { askPeer } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import { memberWithout } from '../../core/earlier-peers.ts';
@@ -36,6 +38,7 @@ export class Regions implements Openers {
   #opener: MemberId | undefined;
   /** A member whose NATS cluster has no name asks only once another one has asked it. */
   #wasAsked = false;
+  #checkedVersion: string | undefined;
 
   constructor(context: MemberContext, parts: RegionsParts) {
     this.#context = context;
@@ -91,13 +94,26 @@ export class Regions implements Openers {
 
   /** Draws the conclusions from the answers so far, and from who is in charge. */
   review(): void {
-    const { store, rules, members, lifetime } = this.#context;
+    const { store, transport, rules, members, lifetime } = this.#context;
     if (lifetime.hasEnded) return;
     const answers = [...this.#answers.values()];
     const opener = store.identity.members.find((member) => this.#answers.get(member)?.isOpening);
     this.isSpread = isSpread(this.#region, answers);
     this.#opener = this.isSpread ? opener : undefined;
-    this.#take(this.#parts.inCharge.isAvailable && rules.takesRegion(this.#region, answers, members));
+    if (isSpread(this.#region, answers)) this.#checkServer();
+    // Where NATS duplicates requests, every further subscriber would get copies of the writes.
+    const mayTake = this.#parts.inCharge.isAvailable && !transport.hasDuplicates;
+    this.#take(mayTake && rules.takesRegion(this.#region, answers, members));
+  }
+
+  /** Warns once of a NATS server that is too old for regions. */
+  #checkServer(): void {
+    const { self, transport, emit } = this.#context;
+    const version = transport.serverVersion;
+    if (version === undefined || version === this.#checkedVersion) return;
+    this.#checkedVersion = version;
+    if (!isTooOldForRegions(version)) return;
+    emit({ type: 'trouble', what: oldServerWarning(self, version), runbook: runbookOf('nats-routing') });
   }
 
   get #region(): string | null {

@@ -1,7 +1,8 @@
 import type { Msg } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
-import { type Answered, type ReadResult, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
+import { type Answered, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { Intake } from './intake.ts';
+import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
 import { bareReply, type Replies, type SendReply, type ServiceReply } from './reply.ts';
 import type { UnderWay } from './under-way.ts';
 
@@ -13,7 +14,9 @@ export interface AnsweringOptions {
   readonly underWay: UnderWay;
   readonly intake: Intake;
   /** Builds the reply that refuses a whole request. */
-  readonly refuse: (refusal: Refused) => ServiceReply;
+  readonly refuse: (refusal: WriteResult) => ServiceReply;
+  /** Returns whether another member may carry out a request that this one refuses. */
+  readonly hasDuplicates?: (() => boolean) | undefined;
   readonly onFailure: (error: unknown) => void;
   readonly onAnswered: OnAnswered;
 }
@@ -26,15 +29,15 @@ export type CarryOut = (message: Msg, answer: SendReply) => void;
  * `ifBroken`.
  */
 export function answering(options: AnsweringOptions, ifBroken: WriteResult | ReadResult, carryOut: CarryOut) {
-  const { replies, underWay, intake, onFailure, onAnswered } = options;
+  const { replies, underWay, intake, hasDuplicates, onFailure, onAnswered } = options;
   const brokenReply = () => bareReply(ifBroken, undefined);
   // Built once, because a flooded member has no time for more.
-  const busyReply = options.refuse(BUSY);
+  const busy = { result: BUSY, reply: options.refuse(BUSY) };
+  const inDoubt = { result: REFUSAL_IN_DOUBT, reply: options.refuse(REFUSAL_IN_DOUBT) };
   const refuse = (message: Msg, receivedMs: number): void => {
-    const { headers } = busyReply;
-    const reply = headers === undefined ? busyReply : { ...busyReply, headers: copyOf(headers) };
-    replies.send(message, reply);
-    onAnswered([BUSY], performance.now() - receivedMs);
+    const { result, reply } = hasDuplicates?.() ? inDoubt : busy;
+    replies.send(message, reply.headers === undefined ? reply : { ...reply, headers: copyOf(reply.headers) });
+    onAnswered([result], performance.now() - receivedMs);
     underWay.end();
   };
   const handle = (message: Msg, receivedMs: number): void => {

@@ -13,6 +13,7 @@ import { problemWithPattern } from '../../contract/patterns.ts';
 import { largestValueBytes } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
 import type { Proposal } from '../../protocol/register.ts';
+import { doubtingRefusals } from './refusal-in-doubt.ts';
 import { setTrace } from './trace-context.ts';
 
 /** A write as a request states it. Its name and operation id have not been checked. */
@@ -40,6 +41,8 @@ export interface OperationsOptions {
    */
   readonly payloadBytesMax: () => number;
   readonly newOpId: () => string;
+  /** Returns whether another member may have a copy of the request. */
+  readonly hasDuplicates?: (() => boolean) | undefined;
   /** The scope: names must be equal to it or below it. Any name is allowed by default. */
   readonly scope?: string;
   /** The trace that the writes belong to, as header lines: see `traceIn`. */
@@ -121,8 +124,9 @@ export class Operations {
     });
   }
 
-  #write(name: string, proposal: Proposal, settle: (result: WriteResult) => void): void {
-    const { member, trace, tracer, onFailure } = this.#options;
+  #write(name: string, proposal: Proposal, done: (result: WriteResult) => void): void {
+    const { member, trace, tracer, hasDuplicates, onFailure } = this.#options;
+    const settle = hasDuplicates?.() ? doubtingRefusals<WriteResult>(done) : done;
     if (trace !== undefined) setTrace(proposal, trace);
     try {
       member.write(name, proposal, tracer?.isOn ? tracer.onRequest(name, settle, proposal) : settle);

@@ -17,6 +17,7 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf, respond } from '../../nats-libraries/sending.ts';
 import { type Ballot, formatBallot, sameBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
+import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
 
 /** A reply that is ready to be sent. */
 export interface ServiceReply {
@@ -255,7 +256,7 @@ export function problemOf(result: WriteResult | ReadResult, opId: string | undef
     case 'lost':
       return result.decision.proposal.opId === opId ? ONE_ID_TWO_VALUES : LOST;
     case 'unknown':
-      return { code: 504, error: unknownSentence(opId) };
+      return { code: 504, error: unknownSentence(result, opId) };
     case 'unavailable':
       return { code: 504, error: result.heldBytes === undefined ? UNAVAILABLE : heldSentence(result.heldBytes) };
     case 'refused':
@@ -296,7 +297,11 @@ function heldSentence(bytes: number): string {
   return `The register could not be read. A member has a value of ${bytes} bytes for it, which is more than NATS now carries (max_payload), so the members cannot find out whether it is decided. Nothing is lost. Raise max_payload of the NATS servers, then read again.`;
 }
 
-function unknownSentence(opId: string | undefined): string {
+function unknownSentence(result: WriteResult, opId: string | undefined): string {
   const retry = opId === undefined ? 'the same operation id' : `the operation id ${opId}`;
-  return `No majority of the members answered in time, so the write may or may not take effect. Send the same write with ${retry} to settle it.`;
+  const cause =
+    result === REFUSAL_IN_DOUBT
+      ? 'This member cannot take the write now, but NATS may have given it to another one too'
+      : 'No majority of the members answered in time';
+  return `${cause}, so the write may or may not take effect. Send the same write with ${retry} to settle it.`;
 }

@@ -1,6 +1,6 @@
 import type { Msg, NatsConnection } from 'nats';
 import { NatsUnfitError } from '../../contract/errors.ts';
-import { type MemberApi, type Refused, refused } from '../../contract/outcomes.ts';
+import { type MemberApi, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
@@ -25,6 +25,8 @@ export interface RegisterServiceOptions {
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
   readonly newOpId: () => string;
   readonly tracer?: Tracing;
+  /** Returns whether NATS gives some requests to two members: see `QueueCheck`. */
+  readonly hasDuplicates?: () => boolean;
   /** Paces the requests. By default by the clock of this process. */
   readonly intake?: Intake;
   /** Whether the member is an observer: then it only takes reads. */
@@ -74,17 +76,25 @@ export interface RegisterService {
  * start.
  *
  * Never subscribe to writes outside the queue group. A member may say that nothing was started only because no other
- * member has a copy of the request.
+ * member has a copy of the request. Where NATS itself makes copies, it answers `unknown` instead.
  * @throws BadInputError for an invalid prefix.
  */
 export async function startRegisterService(options: RegisterServiceOptions): Promise<RegisterService> {
   const { connection, prefix, member, settings, newOpId, tracer, version, onFailure = () => undefined } = options;
-  const { counterOf = () => () => undefined, isObserver = false } = options;
+  const { counterOf = () => () => undefined, isObserver = false, hasDuplicates } = options;
   const subjects = subjectsOf(prefix);
   const payloadBytesMax = () => payloadBytesMaxOf(connection);
   const replies = new Replies({ connection, subjects, onFailure });
   const { valueBytesMax } = settings;
-  const operations = new Operations({ member, valueBytesMax, payloadBytesMax, newOpId, tracer, onFailure });
+  const operations = new Operations({
+    member,
+    valueBytesMax,
+    payloadBytesMax,
+    newOpId,
+    tracer,
+    hasDuplicates,
+    onFailure,
+  });
   const status = (): ServiceStatus => ({ ...member.status(), prefix: subjects.prefix });
   const { member: id, incarnation } = status();
   const service = new ProtocolService<EndpointKind>({
@@ -102,13 +112,21 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
   const { intake = new Intake() } = options;
-  const refuseBare = (refusal: Refused) => bareReply(refusal, undefined);
+  const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
-    const parts = { replies, underWay, intake, refuse, onFailure, onAnswered };
+    const parts = {
+      replies,
+      underWay,
+      intake,
+      refuse,
+      onFailure,
+      onAnswered,
+      ...(op === 'write' && { hasDuplicates }),
+    };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
     const name = form === 'subject' ? op : `${op}-${form}`;
     service.addEndpoint({ name, kind: op, subject, queue: subjects.queue, handle });

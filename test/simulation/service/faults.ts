@@ -93,11 +93,14 @@ export interface Struck extends Outage {
   readonly name: string;
 }
 
-/** Returns the times in which some client may have had no healthy majority. */
-export function outagesIn(faults: readonly Struck[]): Outage[] {
+/**
+ * Returns the times in which some client may have had no healthy majority.
+ * @param hasDuplicates if so, only the member in charge takes writes, and a region needs its link to that member.
+ */
+export function outagesIn(faults: readonly Struck[], hasDuplicates: boolean): Outage[] {
   return faults.flatMap(({ name, fromMs, toMs }, at) => {
     const othersEndMs = Math.max(...faults.slice(0, at).map((earlier) => earlier.toMs));
-    if (!TOLERATED.has(name)) return { fromMs, toMs };
+    if (!TOLERATED.has(name) || (hasDuplicates && name in REGION_FAULTS)) return { fromMs, toMs };
     return othersEndMs > fromMs ? { fromMs, toMs: Math.min(toMs, othersEndMs) } : [];
   });
 }

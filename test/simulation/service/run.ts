@@ -50,7 +50,7 @@ const underFaults: Scene = async (world, client) => {
     working.push(client.process.call(operate));
   }
   const traffic = await startTraffic(world, STEADY_PER_SECOND, ['>']);
-  const outages = outagesIn(await bringFaults(world, FAULTY_MS));
+  const outages = outagesIn(await bringFaults(world, FAULTY_MS), world.hasDuplicates);
   await world.heal();
   isOver = true;
   await traffic.judge({ endsWithinMs: ENDS_WITHIN_MS, watchedWithinMs: WATCHED_WITHIN_MS, outagesOf: () => outages });

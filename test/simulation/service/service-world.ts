@@ -50,6 +50,8 @@ export class ServiceWorld {
   /** The longest time that a message takes from one process to another, without faults. */
   readonly wayMs: number;
   readonly regions: Regions | undefined;
+  /** Whether NATS gives a request to two members of a queue group. */
+  readonly hasDuplicates: boolean;
   readonly members: readonly MemberHost[];
   readonly registers: Registers;
   readonly clients: ClientHost[] = [];
@@ -73,8 +75,10 @@ export class ServiceWorld {
       ...(dice.chance(0.4) && !isQuiet ? { pendingOperationsMax: 2 + dice.below(8) } : {}),
     };
     this.regions = hasRegions ? new Regions(this.timeline, new Dice(seed ^ 0x4e9105)) : undefined;
+    this.hasDuplicates = hasRegions && !isQuiet && seed % 3 === 0;
     this.nats = new SimulatedNats({
       regions: this.regions,
+      duplicates: this.hasDuplicates,
       timeline: this.timeline,
       dice: dice.fork(),
       // With small messages, lists have several pages, and replies leave values out.

@@ -30,6 +30,8 @@ export interface NatsOptions {
   readonly count: (fault: string) => void;
   /** Undefined for one NATS cluster. */
   readonly regions?: Regions | undefined;
+  /** Whether a queue group gives a message to a far subscriber besides the near one, as old hubs of leaf nodes do. */
+  readonly duplicates?: boolean;
   /** Changes the subscribers of a message before queue groups are applied. For planted mistakes. */
   readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
 }
@@ -137,7 +139,7 @@ export class SimulatedNats {
   }
 
   #publish(sender: Socket, message: Published): void {
-    const { dice, regions, route = (_, subscribers) => subscribers } = this.#options;
+    const { route = (_, subscribers) => subscribers } = this.#options;
     const { subject, reply } = message;
     const from = sender.process.name;
     const [, decided] = /^register\.decided\.(.+)/.exec(subject) ?? [];
@@ -146,14 +148,24 @@ export class SimulatedNats {
     const queues = new Set(subscribers.map(({ queue }) => queue));
     const recipients = [...queues].flatMap((queue) => {
       const group = subscribers.filter((subscriber) => subscriber.queue === queue);
-      const near = group.filter(({ socket }) => regions?.of(socket.process.name) === regions?.of(from));
-      return queue === undefined ? group : [dice.pick(near.length > 0 ? near : group)];
+      return queue === undefined ? group : this.#chooseAmong(group, from);
     });
     for (const recipient of recipients) this.#send(from, message, recipient);
     const isForJetStream = this.#jetStream?.receive(message) ?? false;
     if (recipients.length > 0 || isForJetStream || reply === undefined) return;
     const inbox = this.#subscribersOf(reply, sender).find(({ socket, queue }) => socket === sender && !queue);
     if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
+  }
+
+  /** Returns the subscribers of a queue group that get a message. */
+  #chooseAmong(group: readonly Subscriber[], from: string): Subscriber[] {
+    const { dice, regions, duplicates, count } = this.#options;
+    const near = group.filter(({ socket }) => regions?.of(socket.process.name) === regions?.of(from));
+    const far = group.filter((one) => !near.includes(one));
+    if (near.length === 0) return [dice.pick(far)];
+    if (!duplicates || far.length === 0) return [dice.pick(near)];
+    if (from.startsWith('c')) count('request given to two members');
+    return [dice.pick(near), dice.pick(far)];
   }
 
   #send(from: string, message: Published, recipient: Subscriber): void {

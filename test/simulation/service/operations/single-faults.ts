@@ -29,6 +29,7 @@ const codec = new PeerCodec();
 /** Returns the kind of a message, such as `open` or `answer: opened`. */
 export function kindOf({ subject, bytes, headerBytes }: Published): string {
   if (subject.startsWith('register.')) return /write|read|decided/.exec(subject)?.[0] ?? subject;
+  if (subject.startsWith('_register.@.queue.')) return 'check of queue groups';
   if (subject.startsWith('_INBOX.')) return 'answer to a client';
   if (!/^_register(\.[^.]+){4}$/.test(subject)) return 'request of a tool';
   const message = codec.decode(bytes.subarray(headerBytes));

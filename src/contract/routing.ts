@@ -1,0 +1,18 @@
+/* The warnings about the routing of NATS, which members log and `stele status` prints. */
+
+/** The oldest nats-server on which all holds that docs/REGIONS.md assumes. */
+const SERVER_VERSION_MIN = '2.10.26';
+
+export const DUPLICATES_WARNING = `NATS gives some requests to two members. So only the member in charge takes writes, and under overload it answers unknown instead of refusing. Upgrade all NATS servers to ${SERVER_VERSION_MIN} or later, the hubs of leaf nodes too.`;
+
+/** Returns whether a version of nats-server, such as `2.9.10` or `2.12.0-RC.1`, is too old for regions. */
+export function isTooOldForRegions(version: string): boolean {
+  const [own = [], least = []] = [version, SERVER_VERSION_MIN].map((text) => text.match(/\d+/g)?.map(Number));
+  const differences = least.map((part, index) => (own[index] ?? part) - part);
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+}
+
+/** @param who the members that are connected to a server of this version. */
+export function oldServerWarning(who: string, version: string): string {
+  return `Regions need nats-server ${SERVER_VERSION_MIN} or later, but the server of ${who} has ${version}. Older ones can give a request to two members, or give a region's writes to a frozen member for as long as it is frozen.`;
+}
