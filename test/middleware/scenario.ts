@@ -83,6 +83,8 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
     one.framework.startsWith('Express') && one.mount === 'twice' && uses(one, 'meter'),
   'middleware between stele and a timeout works on the response of that': (one) =>
     one.framework === 'Hono' && has(one.after.slice(1), 'timeout'),
+  'Hono takes the result of next for the missing response': (one) =>
+    one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
   'the handler gives up': (one) => Boolean(endingOf(one).needsClient) && ['leaves', 'times out'].includes(one.story),
   'a handler without a promise ends with its response': (one) => Boolean(endingOf(one).lingers) && one.usesCallbacks,
   'a timeout inside a listener is a part of it': (one) => one.framework === 'node:http' && has(one.after, 'timeout'),

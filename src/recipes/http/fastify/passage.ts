@@ -24,6 +24,8 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
   #capture: Capture | undefined;
   /** Continues the response that waits. */
   #proceed: Done | undefined;
+  /** Continues an error of the serializer, which waits like the errors that the handler throws. */
+  #proceedWithError: Done | undefined;
   /** The guard's answer, on its way to the first hook. */
   #ready: Answer | undefined;
   /** A replay, on its way through the earlier hooks. */
@@ -65,11 +67,18 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
 
   /** Runs before all other `onError` hooks. The errors that the handler throws come here only after the guard. */
   onError(reply: Reply, error: unknown, done: Done): void {
-    const isTimeout = Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
-    const isOfSerializer = this.#state === 'open' && this.#run?.sentStatus !== undefined && !isTimeout;
-    const isSpare = this.#run?.isSpare(reply);
-    if (isOfSerializer || isSpare) this.#run?.attempt.fail(error);
-    if (isSpare || this.#isWritingRaw) return;
+    const run = this.#run;
+    if (run?.isSpare(reply)) {
+      run.attempt.fail(error);
+      return;
+    }
+    const isSerializing = this.#state === 'open' && run?.sentStatus !== undefined && !run.attempt.hasOutcome;
+    if (isSerializing && Object(error).code !== 'FST_ERR_HANDLER_TIMEOUT') {
+      this.#proceedWithError = done;
+      run.attempt.fail(error);
+      return;
+    }
+    if (this.#isWritingRaw) return;
     this.#interrupt();
     this.#replay = undefined;
     done();
@@ -151,7 +160,8 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
 
   #send(answer: Answer): void {
     const reply = this.#reply;
-    if (answer.form === 'raw' || reply.sent) send(reply.hijack().raw, answer);
+    if (this.#proceedWithError !== undefined) this.#proceedWithError();
+    else if (answer.form === 'raw' || reply.sent) send(reply.hijack().raw, answer);
     else if (this.#proceed !== undefined) this.#proceed(null, this.#apply(answer));
     else {
       this.#ready = closingIfUnread(this.#request.raw, answer);
@@ -163,6 +173,10 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
   #fail(error: unknown): void {
     const reply = this.#reply;
     const isOpen = this.#letGo();
+    if (isOpen && this.#proceedWithError !== undefined) {
+      this.#proceedWithError();
+      return;
+    }
     if (isOpen && this.#proceed !== undefined) reply.code(500);
     if (isOpen && !reply.sent) throw error;
     reply.log.error({ err: error }, 'The request failed after its reply was taken over.');
