@@ -269,15 +269,19 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     if (!isOtherDomain && this.#elsewhere === undefined) void sightings.remember(undefined);
   }
 
-  async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
-    if (ERASURE.safeParse(jsonIn(data)).success) {
-      if (this.#options.isDenied())
-        return (await this.#options.sightings.recall()) ? { error: this.#denial } : { denial: this.#denial };
-      return await listener.erasure().then(
-        (erasure) => ({ erasure }),
-        (error: unknown) => ({ error: asError(error).message }),
-      );
+  async #erasure(listener: StreamListener): Promise<object> {
+    const isUnseen = async () => this.#elsewhere === undefined && !(await this.#options.sightings.recall());
+    if (this.#options.isDenied()) return (await isUnseen()) ? { denial: this.#denial } : { error: this.#denial };
+    try {
+      return { erasure: await listener.erasure() };
+    } catch (thrown) {
+      const { message: error, cause } = asError(thrown);
+      return { error, isMereSilence: natsFaultOf(cause) === 'timeout' && (await isUnseen()) };
     }
+  }
+
+  async #check(data: Uint8Array, listener: StreamListener): Promise<object> {
+    if (ERASURE.safeParse(jsonIn(data)).success) return await this.#erasure(listener);
     const { data: request } = CHECK.safeParse(jsonIn(data));
     if (request === undefined) return { error: 'The request is ill-formed. Use "stele stream" of the same release.' };
     return await listener.check(request).then(

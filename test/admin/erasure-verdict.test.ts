@@ -17,12 +17,15 @@ const unknown = (problem: string) => ({
   erasedEntries: 0,
   problem: expect.stringContaining(problem),
 });
+const TIMED_OUT = { error: 'no answer', isMereSilence: true };
 const ERASED = { state: 'erased', erasedEntries: 2 };
 const OF_RELEASE_0_2 = { erasure: { deniesPurge: true, erasedEntries: 0 } };
 
 test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>([
   ['no member remembers one', [{}, { denial: 'denied' }], false, undefined],
   ['one member remembers one', [{}, { error: 'out of reach' }], false, unknown('out of reach')],
+  ['one member that remembers none gets no answer', [{}, TIMED_OUT], false, undefined],
+  ['no member gets an answer', [TIMED_OUT], false, unknown('no answer')],
   ['one member is silent', [{}, undefined], false, unknown('n2 did not say')],
   ['all members are silent', [undefined], false, unknown('_register.*.stream.check')],
   ['only the tool finds it', [{}], true, unknown('do not reach it')],

@@ -28,6 +28,8 @@ export interface ErasureAnswer {
   readonly erasure?: StreamErasure;
   /** Why it cannot tell. */
   readonly error?: string;
+  /** Whether the error is only that its request got no answer, and it remembers no stream. */
+  readonly isMereSilence?: boolean;
   /** NATS does not permit it to ask JetStream, and it remembers no stream. */
   readonly denial?: string;
 }
@@ -72,7 +74,9 @@ function doubtAboutAbsence({ answers, isSeen }: StreamEvidence, subjects: Subjec
   const given = [...answers.values()].filter((answer) => answer !== undefined);
   if (given.length === 0)
     return `No member said whether there is a stream of decisions. This user needs the permission to publish on ${subjects.streamCheckOf('*')}.`;
-  const [error] = given.flatMap((answer) => answer.error ?? []);
+  // Some servers without JetStream leave requests unanswered. That casts no doubt on the answer of another member.
+  const hasAnswer = given.some((answer) => answer.error === undefined);
+  const [error] = given.flatMap((answer) => (hasAnswer && answer.isMereSilence ? [] : (answer.error ?? [])));
   if (error !== undefined) return error;
   // The silent member may be the only one that has seen the stream.
   const [silent] = [...answers].find(([, answer]) => answer === undefined) ?? [];

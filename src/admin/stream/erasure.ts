@@ -28,7 +28,8 @@ export async function streamProgressOf(
   needed: Needed,
 ): Promise<StreamProgress | undefined> {
   const answers = await askMembers(connection, subjects, statuses, MEMBER_TIMEOUT_MS);
-  const isSettled = [...answers.values()].some((answer) => answer?.erasure ?? answer?.error);
+  const all = [...answers.values()];
+  const isSettled = all.some((answer) => answer?.erasure) || all.every((answer) => answer?.error);
   const isSeen = !isSettled && (await infoOf(connection, subjects)) !== undefined;
   return streamProgressIn({ answers, isSeen }, needed, subjects);
 }
