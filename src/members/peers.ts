@@ -22,6 +22,8 @@ const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-cop
 export class Peers extends KnownPeers {
   /** The newest epoch whose size matches this learner's member list, so its majorities are valid. */
   followedEpoch: number = NO_EPOCH;
+  /** When a member last said hello from a later epoch or start, which this one has to save before the two can talk. */
+  overtakenMs = Number.NEGATIVE_INFINITY;
   readonly #context: MemberContext;
   readonly #admission: Admission;
   readonly #onMoved: (epoch: Epoch, by: Credentials) => void;
@@ -85,6 +87,7 @@ export class Peers extends KnownPeers {
 
   /** Answers the hello of another member. */
   onHello({ sender, hello }: Extract<PeerMessage, { readonly type: 'hello' }>, respond: Respond): void {
+    if (this.#isLater(sender)) this.overtakenMs = this.#context.clock.now();
     // The sender is in a later epoch. Say hello at once, because its answer names the members of that epoch.
     if (sender.epoch > this.#context.store.identity.epoch && this.#told.add(sender.session)) this.beat();
     void this.#admission.consider(sender, hello).then((refusal) => {
@@ -102,6 +105,11 @@ export class Peers extends KnownPeers {
           : { type: 'refusal', sender: own, refusal },
       );
     });
+  }
+
+  #isLater({ member, storeId, incarnation }: Credentials): boolean {
+    const record = this.get(member)?.record;
+    return record?.storeId === storeId && incarnation > record.incarnation;
   }
 
   /** The epoch in which this member votes. A member whose store it does not know for certain has `UNKNOWN_STORE`. */

@@ -42,6 +42,12 @@ export class Readiness {
     return this.failing.length === 0;
   }
 
+  /** Whether its hung disk keeps it from talking to a member that has moved on, and so from asking who serves. */
+  get isStranded(): boolean {
+    const { clock, settings } = this.#context;
+    return clock.now() - this.#peers.overtakenMs < settings.peerSilentMs && this.failing.includes('disk');
+  }
+
   /** Lets an observer leave its reads to the members that it hears, while it cannot serve. For voters see `InCharge`. */
   watchAsObserver(): void {
     const { lifetime, settings, withdraw } = this.#context;

@@ -8,6 +8,11 @@ import { OpenRequests } from '../../timing/open-requests.ts';
 import { RecentPeak } from '../../timing/recent-peak.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
+interface Readiness {
+  readonly canServe: boolean;
+  readonly isStranded?: boolean;
+}
+
 /** A member that is ahead of this one in the succession. */
 interface Ahead {
   readonly member: MemberId;
@@ -43,7 +48,7 @@ export class InCharge {
   readonly child: Child<InChargeEvent>;
   readonly #context: MemberContext;
   readonly #peers: Hearing;
-  readonly #readiness: { readonly canServe: boolean };
+  readonly #readiness: Readiness;
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
   /** Resolves once this member has left the writes to others. */
@@ -68,7 +73,7 @@ export class InCharge {
     context: MemberContext,
     succession: readonly MemberId[],
     peers: Hearing,
-    readiness: { readonly canServe: boolean },
+    readiness: Readiness,
     onChange?: () => void,
   ) {
     this.#context = context;
@@ -242,10 +247,11 @@ export class InCharge {
     this.#questions.add(stop);
   }
 
-  /** Returns whether others take the writes. If NATS denies this member their messages, it has to assume so. */
+  /** Returns whether others take the writes. A member that cannot ask them has to assume so. */
   #isTakenElsewhere(): boolean {
     const { transport, clock, settings } = this.#context;
-    return transport.isDenied === true || clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
+    if (transport.isDenied || this.#readiness.isStranded) return true;
+    return clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
   }
 
   #isGone(ahead: Ahead): boolean {
