@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { formatCall } from '../history/history.ts';
 import { explainService } from './command.ts';
 import { SERVICE_MISTAKES } from './mistakes.ts';
-import { quietRuns } from './operations/quiet-runs.ts';
 import { simulateService } from './run.ts';
 import { SCENES } from './scenes.ts';
 
@@ -26,26 +25,6 @@ describe('the library and the service tell applications the truth', () => {
     expect(run.world.recorder.calls.some(({ outcome }) => outcome === 'won')).toBe(true);
   });
 });
-
-// `npm run simulate -- --one-fault` runs all of them.
-test.each([
-  { seed: 2, hasRegions: false, faults: ['the connection of n1 is reset', 'decided is lost', 'each load of n1 hangs'] },
-  {
-    seed: 1,
-    hasRegions: true,
-    faults: ['pass is lost', 'n2 hangs from save', 'region of n1 is cut in', 'n2 is cut off'],
-  },
-])(
-  'with one fault, every operation ends and every won write is watched: $faults',
-  async ({ seed, hasRegions, faults }) => {
-    const names: string[] = [];
-    for await (const run of quietRuns(seed, hasRegions, new RegExp(faults.join('|')), ['in steady traffic'])) {
-      expect([...explainService(run, `--one-fault '${run.name}'`)]).toEqual([]);
-      names.push(run.name);
-    }
-    expect(names).toHaveLength(1 + faults.length);
-  },
-);
 
 test.each(SERVICE_MISTAKES)('the judge finds $name', async (mistake) => {
   const { violations } = await simulateService(1, { scene: SCENES[mistake.scene], tampering: mistake });

@@ -52,18 +52,20 @@ export interface QuietRun extends ServiceRun {
   readonly name: string;
 }
 
-/** Runs one seed without a fault, and then with each single fault whose name matches. */
-export async function* quietRuns(
+export async function quietRun(
   seed: number,
   hasRegions: boolean,
-  only = /./,
-  occasions = Object.keys(OCCASIONS) as Occasion[],
-): AsyncGenerator<QuietRun> {
-  for (const occasion of occasions) {
-    const run = async (fault: SingleFault): Promise<QuietRun> => ({
-      ...(await simulateService(seed, { scene: sceneOf(occasion, fault), hasRegions, isQuiet: true })),
-      name: `${fault.name} ${occasion}`,
-    });
+  fault: SingleFault,
+  occasion: Occasion = 'in steady traffic',
+): Promise<QuietRun> {
+  const run = await simulateService(seed, { scene: sceneOf(occasion, fault), hasRegions, isQuiet: true });
+  return { ...run, name: `${fault.name} ${occasion}` };
+}
+
+/** Runs one seed without a fault, and then with each single fault whose name matches. */
+export async function* quietRuns(seed: number, hasRegions: boolean, only: RegExp): AsyncGenerator<QuietRun> {
+  for (const occasion of Object.keys(OCCASIONS) as Occasion[]) {
+    const run = (fault: SingleFault) => quietRun(seed, hasRegions, fault, occasion);
     const faults = new Map<string, SingleFault>();
     yield await run(survey(occasion, (some) => some.map((fault) => faults.set(fault.name, fault))));
     for (const fault of faults.values()) if (only.test(`${fault.name} ${occasion}`)) yield await run(fault);

@@ -44,7 +44,8 @@ export function messageFaults(kind: string): SingleFault[] {
     name: `${kind} is ${fate === 'twice' ? 'delivered twice' : fate}`,
     isHiddenFromMembers: kind === 'decided',
     arm: ({ nats, dice }, onStruck) => {
-      const hitsAll = dice.chance(0.5);
+      // The first recipient of an announcement is not a watch.
+      const hitsAll = dice.chance(0.5) || kind === 'decided';
       let victim: Published | undefined;
       nats.delaysOf = (message) => {
         if (victim !== undefined) return hitsAll && message === victim ? delaysMs : undefined;

@@ -1,0 +1,62 @@
+import { afterEach, assert, expect, test, vi } from 'vitest';
+import { LossDetector } from '../../../../src/client/decisions/loss-detector.ts';
+import { Announcer } from '../../../../src/core/announcer/announcer.ts';
+import { Stamps } from '../../../../src/core/announcer/stamps.ts';
+import { Readiness } from '../../../../src/node/readiness.ts';
+import { explainService } from '../command.ts';
+import { ENDS, IS_WATCHED } from './operation-judge.ts';
+import { quietRun, quietRuns } from './quiet-runs.ts';
+import { diskFaults, linkFaults, messageFaults } from './single-faults.ts';
+
+/* A sample of `npm run simulate -- --one-fault`. */
+
+afterEach(() => void vi.restoreAllMocks());
+
+test('regions announce each decision once without a fault, and a lost pass holds up no write', async () => {
+  const names: string[] = [];
+  for await (const run of quietRuns(1, true, /pass is lost/)) {
+    expect([...explainService(run)]).toEqual([]);
+    if (names.push(run.name) === 2) break;
+  }
+  expect(names).toEqual(['nothing fails in steady traffic', 'pass is lost in steady traffic']);
+});
+
+test.each([
+  {
+    fault: diskFaults('n2', 'load')[0],
+    mistake: 'a member that always says it can serve',
+    plant: () => vi.spyOn(Readiness.prototype, 'canServe', 'get').mockReturnValue(true),
+    property: ENDS,
+  },
+  {
+    fault: diskFaults('n3', 'enter')[0],
+    occasion: 'while the home changes' as const,
+    mistake: 'a member that waits for an answer from a later epoch',
+    plant: () => vi.spyOn(Readiness.prototype, 'isStranded', 'get').mockReturnValue(false),
+    property: ENDS,
+  },
+  {
+    fault: linkFaults('n1')[1],
+    mistake: 'a member that does not announce what it finds',
+    plant: () => vi.spyOn(Announcer.prototype, 'onFound').mockReturnValue(),
+    property: IS_WATCHED,
+  },
+  {
+    fault: linkFaults('n2')[2],
+    mistake: 'a member that never suspects a loss',
+    plant: () => vi.spyOn(Stamps.prototype, 'suspectLoss').mockReturnValue(),
+    property: IS_WATCHED,
+  },
+  {
+    fault: messageFaults('decided')[0],
+    mistake: 'a watch that ignores the stamps',
+    plant: () => vi.spyOn(LossDetector.prototype, 'lostForMs').mockReturnValue(undefined),
+    property: IS_WATCHED,
+  },
+])('if $fault.name, the judge finds nothing but $mistake', async ({ fault, occasion, plant, property }) => {
+  assert(fault !== undefined);
+  expect([...explainService(await quietRun(1, true, fault, occasion))]).toEqual([]);
+  plant();
+  const { violations } = await quietRun(1, true, fault, occasion);
+  expect(violations.map((violation) => violation.property)).toContain(property);
+});
