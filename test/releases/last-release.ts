@@ -18,6 +18,10 @@ export const EXCEPTIONS = {
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
 export const CORRECTED: readonly Correction[] = [
   {
+    tests: /system\/retire-slips.* on a nearly full disk/,
+    why: 'A dry run on a nearly full disk shows its rule without a count. It failed.',
+  },
+  {
     tests: /testing\/readers.* stuck at the default limit/,
     why: 'A loop at the default limit of unacknowledged decisions waits and warns. It threw.',
   },
