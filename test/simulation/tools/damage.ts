@@ -123,13 +123,17 @@ async function tamper(cluster: OperatedCluster, change: (disk: Disk, name: strin
     const state = disk.registers.get(name);
     if (state?.accepted) disk.registers.set(name, { ...state, decided: true });
     disk.marks.delete(name);
-    for (const { member, storeId, journal } of members.map((one) => one.disk)) {
-      if (member !== disk.member) disk.followed.set(member, { storeId, commit: journal.length });
-    }
+    for (const peer of members) if (peer.disk !== disk) noteCaughtUp(disk, peer.disk);
   }
   for (const { disk } of world.dice.shuffle(machines).slice(world.dice.pick([1, 1, 2, 3]))) change(disk, name);
   for (const machine of machines) machine.start();
   return { isSound: false, tampered: name };
+}
+
+/** Saves a true position at the end of a peer's journal. The simulated store loses half of those that it is given. */
+function noteCaughtUp(disk: Disk, { member, storeId, journal, registers }: Disk): void {
+  const undecided = [...registers.keys()].filter((name) => !disk.registers.get(name)?.decided);
+  disk.followed.set(member, { storeId, commit: 0, further: { commit: journal.length, undecided } });
 }
 
 function namesOf(machines: readonly Machine[]): string[] {
