@@ -21,7 +21,7 @@ const EXIT_CODES = `## Exit codes
 | 4 | the store may not be used |
 | 5 | SQLite's driver, or the package that locks files, is missing |
 | 6 | the name is [retired](RETIRE.md): \`write\`, \`read\`, \`watch\` |
-| 7 | members hold different decisions: [\`members verify\`](OPERATIONS.md#compare-the-members) |
+| 7 | members hold different decisions, or have lost one: [\`members verify\`](OPERATIONS.md#compare-the-members) |
 | 129, 130, 143 | a second SIGHUP, SIGINT or SIGTERM: \`node\` and \`dev\` exit at once. After the first signal they finish their work |
 `;
 

@@ -27,7 +27,7 @@ export const EXIT = Object.freeze({
   driverMissing: 5,
   /** The name is retired. Unlike 1 it does not mean empty or lost, and unlike 3 a retry does not help. */
   retired: 6,
-  /** Two members hold different decisions of a register. Unlike 1 it is never a failure of the command itself. */
+  /** A register has two decisions, or a lost one. Unlike 1 it is never a failure of the command itself. */
   differ: 7,
 });
 

@@ -1,4 +1,4 @@
-import { distinct, isObserver, isServingMember } from '../../admin/cluster/answers.ts';
+import { clashAmong, distinct, isObserver, isServingMember } from '../../admin/cluster/answers.ts';
 import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
@@ -100,19 +100,6 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
 function floorAmong(answers: readonly ServiceStatus[]): string | null {
   const floors = answers.flatMap(({ floor }) => parseBallot(floor ?? '') ?? []);
   return floors.length === 0 ? null : formatBallot(floors.reduce(higherBallot));
-}
-
-/** Finds evidence of two clusters with one name: other members, or two stores of one member. */
-function clashAmong(answers: readonly ServiceStatus[]): string | null {
-  const lists = distinct(answers.map(({ members }) => [...members].sort().join(', ')));
-  if (lists.length > 1) {
-    return `members answered that belong to different clusters of one name: ${lists.map((list) => `of ${list}`).join('; ')}`;
-  }
-  const stores = new Map(answers.map(({ member, storeId }) => [member, storeId]));
-  const double = answers.find(({ member, storeId }) => stores.get(member) !== storeId);
-  if (double !== undefined) return `${double.member} answered from two different stores`;
-  const witness = answers.find(({ clash }) => clash !== null);
-  return witness === undefined ? null : `${witness.member} says: ${witness.clash}`;
 }
 
 function readinessNotes({ state, notReady }: Answer): string[] {
