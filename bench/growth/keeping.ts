@@ -63,10 +63,10 @@ export const KEEPING = {
 type Plan = typeof KEEPING;
 
 export const QUICK_KEEPING: Plan = {
-  keepMs: 3_000,
-  measuredMs: 5_000,
+  keepMs: 10_000,
+  measuredMs: 10_000,
   backlog: 5_000,
-  clusters: [0, 60].map((roundTripMs) => ({ roundTripMs, loads: [{ names: 5, offered: 50 }] })),
+  clusters: [{ roundTripMs: 60, loads: [{ names: 5, offered: 50 }] }],
 };
 
 /** Measures whether a stream of three replicas deletes decisions as fast as they expire, and how fast it can. */
