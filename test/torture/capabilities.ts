@@ -15,7 +15,10 @@ export function findCapabilities(say: (sentence: string) => void): Capabilities 
   const mounts = canMount();
   const strace = canTrace();
   if (!mounts) say('skipped: a full disk. It takes a small tmpfs, which only root may mount.');
-  if (!strace) say('skipped: EIO on fsync, write and read. It takes strace, and leave to attach it to a process.');
+  if (!strace)
+    say(
+      'skipped: EIO on fsync, write and read, and a hung disk. It takes strace, and leave to attach it to a process.',
+    );
   say('wall clock jumps: of the clock that members see (Date). Their time-outs use the monotonic one.');
   return { mounts, strace };
 }

@@ -11,14 +11,16 @@ import type { Recorder } from '../simulation/service/clients/recorder.ts';
 import { Registers } from '../simulation/service/clients/registers.ts';
 import { settleAll } from '../simulation/service/clients/settle.ts';
 import { Undo } from '../support/undo.ts';
-import { type BuildOptions, build } from './build.ts';
+import { type BuildOptions, type Built, build } from './build.ts';
 import type { Capabilities } from './capabilities.ts';
 import { loseADisk } from './disk-loss.ts';
 import { Counts, Log } from './log.ts';
 import { RIGHT_PASSWORD } from './nats.ts';
 import { torment } from './nemesis.ts';
 import { explain } from './report.ts';
+import type { SingleFault } from './single-faults.ts';
 import { createStream, judgeStream } from './stream.ts';
+import { SLOW_MS, Traffic } from './traffic.ts';
 import type { World } from './world.ts';
 
 export interface EpisodeOptions {
@@ -31,7 +33,11 @@ export interface EpisodeOptions {
   readonly capabilities: Capabilities;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
-  /** In place of the random faults, the retirements and the readers: what happens in this episode. */
+  /** Is added to the time within which each operation must end and be watched. */
+  readonly slackMs: number;
+  /** Makes the episode a quiet one, with steady traffic and only this fault. */
+  readonly fault?: SingleFault;
+  /** In place of the random faults, the steady traffic, the retirements and the readers: what happens in this episode. */
   readonly script?: (world: World) => Promise<void>;
 }
 
@@ -47,10 +53,24 @@ export interface Episode {
   readonly kept: string | undefined;
 }
 
-const CONNECTIONS = 3;
+export const CONNECTIONS = 3;
 const CLIENTS_EACH = 4;
+/** The steady operations of each connection. A storm has other load too, and they pile up during its outages. */
+const QUIET_PER_SECOND = 10;
+const STORMY_PER_SECOND = 3;
+/** The time for which a quiet episode has traffic before its fault, and after it until the judge begins. */
+const BEFORE_FAULT_MS = 2_000;
+const AFTER_FAULT_MS = 5_000;
 
-/** A fresh cluster, faults with load, at most one lost disk, then fair weather, and a look at all that was seen. */
+/** The parts of an episode whose cluster has been built. */
+interface Stage extends Built {
+  readonly traffic: Traffic;
+  readonly operations: Counts;
+  readonly dice: Dice;
+  readonly undo: Undo;
+}
+
+/** Builds a fresh cluster, brings a storm or a single fault, and judges all that clients saw. */
 export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
   const { seed, members, servers, capabilities, signal } = options;
   const startedMs = performance.now();
@@ -63,38 +83,26 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
   try {
     const sizes = { members, servers, connections: CONNECTIONS };
     const parts = { directory, dice: dice.fork(), log, faults, capabilities, signal };
-    const { world, connections } = await build({ ...sizes, ...parts }, undo);
+    const built = await build({ ...sizes, ...parts }, undo);
+    const { world } = built;
     const { recorder, observer } = world.options;
     recordDecisions(observer, recorder);
-    await createStream(world);
-    await world.untilServing();
-    const registers = new Registers(`t${seed}`, dice.fork());
-    const retires = options.script === undefined;
-    const readers = new Readers(registers.prefix, new Dice(seed), recorder);
-    undo.add(() => readers.stop());
-    if (retires) readers.start(connections);
-    const load = startLoad({ connections, clientsEach: CLIENTS_EACH, dice: dice.fork(), registers, recorder, retires });
-    try {
-      await (options.script ?? bringFaults(options.lastsMs, dice.fork()))(world);
-      await heal(world);
-    } finally {
-      await load.stop();
-    }
-    await Promise.all(load.applications.map((application) => application.settle()));
-    const client = new PlainClient({ name: 'settle', nats: observer, dice: dice.fork(), registers, recorder });
-    await settleAll(client, recorder, registers.names);
-    world.say(`settled the unknown writes, and read ${registers.names.length} registers back`);
-    await Promise.all(load.applications.map((application) => application.endWaits()));
-    await judgeStream(world, registers.names);
-    if (retires) await readers.judge(world.options.servers.kills > 0);
+    const traffic = new Traffic(built, new Dice(seed), options.slackMs);
+    undo.add(() => traffic.stop());
+    const operations = new Counts();
+    const stage = { ...built, traffic, operations, dice, undo };
+    await (options.fault === undefined ? runStorm(stage, options) : runQuiet(stage, options.fault));
     const violations = [...world.options.violations, ...judge(recorder)];
     isFine = violations.length === 0;
     if (!isFine) await keep(directory, log, violations, recorder);
     const kept = isFine ? undefined : directory;
     const tookMs = performance.now() - startedMs;
-    const totals = { registers: registers.names.length, publications: recorder.publications.length };
-    const operations = countOperations(recorder);
-    if (retires) operations.add('decision at a reader of the stream', readers.received);
+    const registers = new Set(recorder.calls.map(({ register }) => register)).size;
+    const totals = { registers, publications: recorder.publications.length };
+    operations.addAll(countOperations(recorder));
+    for (const { gapsMs } of traffic.clients.flatMap(({ watched }) => watched)) {
+      operations.add('gap at a watch', gapsMs.length);
+    }
     return { seed, tookMs, operations, faults, violations, kept, ...totals };
   } finally {
     await undo.all();
@@ -104,22 +112,74 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
   }
 }
 
-function bringFaults(lastsMs: number, dice: Dice) {
-  return async (world: World) => {
-    const before = dice.between(0.4, 0.6);
-    await torment(world, dice.fork(), lastsMs * before);
+/** There is no stream and no other load, because their repairs and timeouts would hide what the fault does. */
+async function runQuiet({ world, traffic }: Stage, { name, endsWithinMs, strike }: SingleFault): Promise<void> {
+  await world.untilServing();
+  await traffic.start(QUIET_PER_SECOND);
+  await world.wait(BEFORE_FAULT_MS);
+  world.say(name);
+  world.count(name);
+  await strike(world, async () => {
+    await world.wait(AFTER_FAULT_MS);
+    world.options.violations.push(...(await traffic.judge(endsWithinMs)));
+  });
+  await heal(world);
+  traffic.stop();
+}
+
+/** Brings faults under load. Then it settles what is unknown, and reads all registers and the stream. */
+async function runStorm(stage: Stage, { seed, lastsMs, script }: EpisodeOptions): Promise<void> {
+  const { world, connections, operations, dice, undo } = stage;
+  const { recorder, observer, servers } = world.options;
+  await createStream(world);
+  await world.untilServing();
+  const registers = new Registers(`t${seed}`, dice.fork());
+  const retires = script === undefined;
+  const readers = new Readers(registers.prefix, new Dice(seed), recorder);
+  undo.add(() => readers.stop());
+  if (retires) readers.start(connections);
+  const load = startLoad({ connections, clientsEach: CLIENTS_EACH, dice: dice.fork(), registers, recorder, retires });
+  try {
+    await (script === undefined ? bringFaults(stage, lastsMs, dice.fork()) : script(world));
     await heal(world);
+  } finally {
+    await load.stop();
+  }
+  await Promise.all(load.applications.map((application) => application.settle()));
+  const client = new PlainClient({ name: 'settle', nats: observer, dice: dice.fork(), registers, recorder });
+  await settleAll(client, recorder, registers.names);
+  world.say(`settled the unknown writes, and read ${registers.names.length} registers back`);
+  await Promise.all(load.applications.map((application) => application.endWaits()));
+  await judgeStream(world, registers.names);
+  if (!retires) return;
+  await readers.judge(servers.kills > 0);
+  operations.add('decision at a reader of the stream', readers.received);
+}
+
+/** Brings two spells of random faults with at most one lost disk, and judges each operation in the calm after each. */
+async function bringFaults({ world, traffic }: Stage, lastsMs: number, dice: Dice): Promise<void> {
+  const { violations, hosts } = world.options;
+  const spell = async (faults: () => Promise<void>) => {
     // What is broken already tells nothing more by being broken further.
-    if (world.options.violations.length > 0) return;
+    if (violations.length > 0) return;
+    await traffic.excusing(() => faults().then(() => heal(world)));
+    violations.push(...(await traffic.judge(SLOW_MS)));
+  };
+  const before = dice.between(0.4, 0.6);
+  await traffic.start(STORMY_PER_SECOND);
+  await spell(() => torment(world, dice.fork(), lastsMs * before));
+  await spell(async () => {
     if (dice.chance(0.9)) await loseADisk(world, dice.fork());
     await torment(world, dice.fork(), lastsMs * (1 - before));
-    if (!dice.chance(0.5)) return;
-    await heal(world);
-    if (world.options.violations.length > 0) return;
-    world.say('all members: SIGKILL, to see what they read from their disks');
-    world.count('kill -9 of all members');
-    for (const host of world.options.hosts) await host.kill();
-  };
+  });
+  if (dice.chance(0.5)) {
+    await spell(async () => {
+      world.say('all members: SIGKILL, to see what they read from their disks');
+      world.count('kill -9 of all members');
+      for (const host of hosts) await host.kill();
+    });
+  }
+  traffic.stop();
 }
 
 /** Every wire and server is well, and every member that may run does, and serves. */

@@ -9,10 +9,12 @@ export interface FailingCalls {
   end(): Promise<number>;
 }
 
+const INJECTED = { fail: 'error=EIO', hang: 'delay_enter=600s' };
+
 let traces = 0;
 
 /**
- * Makes system calls of a running process on its database fail with EIO from now on, by strace attached to it.
+ * Makes system calls of a running process on its database fail with EIO or hang from now on, by strace attached to it.
  * @returns undefined where the process cannot be attached to.
  */
 export async function failCalls(
@@ -20,13 +22,14 @@ export async function failCalls(
   running: Running,
   dataDir: string,
   calls: string,
+  how: keyof typeof INJECTED = 'fail',
 ): Promise<FailingCalls | undefined> {
   traces += 1;
   const output = join(world.options.directory, `strace-${traces}`);
-  const file = join(dataDir, 'stele.sqlite');
-  const paths = ['-P', file, '-P', `${file}-wal`];
+  const files = ['stele.sqlite', ...(how === 'hang' ? ['stele-index.sqlite'] : [])].map((name) => join(dataDir, name));
+  const paths = files.flatMap((file) => ['-P', file, '-P', `${file}-wal`]);
   const args = ['-f', '-y', '-o', output, '-p', String(running.child.pid), ...paths];
-  const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:error=EIO:when=1+`];
+  const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:${INJECTED[how]}:when=1+`];
   const tracer = startChild('strace', [...args, ...inject], { stdio: ['ignore', 'ignore', 'pipe'] });
   let said = '';
   tracer.process.stderr?.setEncoding('utf8').on('data', (text: string) => {

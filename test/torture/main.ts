@@ -1,9 +1,10 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ensureNatsServer } from '../../src/cli/dev/network.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
-import { findCapabilities } from './capabilities.ts';
-import { type Episode, runEpisode } from './episode.ts';
+import { type Capabilities, findCapabilities } from './capabilities.ts';
+import { CONNECTIONS, type Episode, type EpisodeOptions, runEpisode } from './episode.ts';
 import { outline, summarize } from './report.ts';
+import { singleFaultsOf } from './single-faults.ts';
 
 interface Flags {
   readonly minutes: number;
@@ -12,6 +13,8 @@ interface Flags {
   readonly regions?: true;
   readonly members: number;
   readonly episodeSeconds: number;
+  readonly singleFaults?: string | true;
+  readonly slackSeconds: number;
   readonly quiet: boolean;
 }
 
@@ -23,6 +26,13 @@ names; about half way, one member may lose its disk. Then the faults stop, what 
 the history of all that clients saw is checked by test/simulation/history, which knows nothing of stele's own code. A stream
 of decisions is there all along: it must come to hold each decided register that is not retired, once. Readers of every kind
 must get each of those, and are sent back only if the stream has lost its end.
+
+Steady traffic through the library goes on throughout, and each of its operations is judged. Once a spell of faults is over,
+each write, read and list must end within 8 s, and each watch must yield each won write or a gap within 10 s.
+
+With --single-faults the episodes are quiet: each has only the steady traffic and one fault. In turn, each connection is
+reset, each member and each server of a NATS cluster is killed, each disk hangs, and each link between regions is reset or cut.
+The same bounds hold while the fault lasts, and one of 3 s after the reset of a connection.
 
 With --regions the NATS servers are those of deploy/nats/regions, without TLS. Each region has a member and clients, the first
 has the stream, and links between regions and whole regions fail too. That needs Linux.
@@ -39,10 +49,12 @@ Examples:
   npm run torture -- --minutes 2 --nats 3 --members 5
   npm run torture -- --minutes 10 --regions
   npm run torture -- --minutes 0 --seed 17
+  npm run torture -- --single-faults --nats 3
+  npm run torture -- --single-faults 'disk of n2' --regions
 
 Exit codes: 0 no violation, 1 violations, 2 bad usage, 130 ended early by Ctrl-C.`;
 
-const flags = new Command('torture')
+const command = new Command('torture')
   .description(
     'Runs real members, real NATS servers and real files through faults of every kind, and checks what clients saw.',
   )
@@ -52,11 +64,22 @@ const flags = new Command('torture')
   .addOption(new Option('--regions', 'three regions, joined by gateways, in every episode').conflicts('nats'))
   .option('--members <number>', 'members of each cluster', wholeNumber, 3)
   .option('--episode-seconds <number>', 'how long the faults of an episode go on', nonNegative, 30)
+  .addOption(
+    new Option(
+      '--single-faults [text]',
+      'one quiet episode for each fault, or for each whose name has the text',
+    ).conflicts(['minutes', 'episodeSeconds']),
+  )
+  .option(
+    '--slack-seconds <number>',
+    'added to the bounds for each operation; raise it on a busy machine',
+    nonNegative,
+    2,
+  )
   .option('--quiet', 'print a line an episode, not what happens in it', false)
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
-  .parse()
-  .opts<Flags>();
+  .parse();
 
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -67,30 +90,49 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 await ensureNatsServer((sentence) => console.log(sentence));
-process.exitCode = await run(flags, interrupted.signal);
+process.exitCode = await run(command.opts<Flags>(), interrupted.signal);
 
 async function run(given: Flags, signal: AbortSignal) {
-  const { minutes, seed, members, episodeSeconds, quiet } = given;
-  const endMs = performance.now() + minutes * 60_000;
+  const { members, episodeSeconds, slackSeconds, quiet } = given;
   const capabilities = findCapabilities((sentence) => console.log(sentence));
   const print = (line: string) => quiet || console.log(line);
   const episodes: Episode[] = [];
-  do {
-    const next = seed + episodes.length;
-    const servers = serversOf(next, given);
-    console.log(`episode ${episodes.length + 1}, seed ${next}: ${members} members, NATS servers: ${servers}`);
+  for (const plan of given.singleFaults === undefined ? storms(given) : quietEpisodes(given, capabilities)) {
+    if (signal.aborted) break;
+    const { seed, servers, fault } = plan;
+    const about = `${members} members, NATS servers: ${servers}${fault === undefined ? '' : `; ${fault.name}`}`;
+    console.log(`episode ${episodes.length + 1}, seed ${seed}: ${about}`);
     try {
-      const shape = { members, servers, lastsMs: episodeSeconds * 1_000 };
-      const episode = await runEpisode({ seed: next, ...shape, capabilities, print, signal });
+      const shape = { members, lastsMs: episodeSeconds * 1_000, slackMs: slackSeconds * 1_000 };
+      const episode = await runEpisode({ ...plan, ...shape, capabilities, print, signal });
       console.log(outline(episode));
       episodes.push(episode);
     } catch (error) {
       if (!signal.aborted) throw error;
     }
-  } while (!signal.aborted && performance.now() < endMs);
+  }
   for (const line of summarize(episodes)) console.log(line);
   if (signal.aborted) return 130;
   return episodes.every(({ violations }) => violations.length === 0) ? 0 : 1;
+}
+
+type Plan = Pick<EpisodeOptions, 'seed' | 'servers' | 'fault'>;
+
+function* storms(given: Flags): Generator<Plan> {
+  const endMs = performance.now() + given.minutes * 60_000;
+  for (let { seed } = given; seed === given.seed || performance.now() < endMs; seed += 1) {
+    yield { seed, servers: serversOf(seed, given) };
+  }
+}
+
+function quietEpisodes(given: Flags, capabilities: Capabilities): Plan[] {
+  const { seed, members, singleFaults } = given;
+  if (members < 3) command.error('error: with fewer than three members, a single fault can leave no majority');
+  const servers = serversOf(seed, given);
+  const all = singleFaultsOf({ members, servers, connections: CONNECTIONS, capabilities });
+  const chosen = all.filter(({ name }) => typeof singleFaults !== 'string' || name.includes(singleFaults));
+  if (chosen.length === 0) command.error(`error: no such fault. There are:\n${all.map(({ name }) => name).join('\n')}`);
+  return chosen.map((fault) => ({ seed, servers, fault }));
 }
 
 /** Chooses by the seed, unless a flag does, so that the same seed alone is the same episode. */

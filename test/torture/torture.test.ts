@@ -3,21 +3,26 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { Dice } from '../simulation/dice.ts';
+import { ENDS } from '../simulation/service/operations/operation-judge.ts';
+import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { findCapabilities } from './capabilities.ts';
 import { copyAndStartTwice } from './double-faults.ts';
 import { embed } from './embedding-faults.ts';
 import { type Episode, type EpisodeOptions, runEpisode } from './episode.ts';
 import { changePassword } from './nats-faults.ts';
 import { carryLittle } from './network-faults.ts';
+import { resetConnection, type SingleFault } from './single-faults.ts';
 import type { World } from './world.ts';
 
 const TIMEOUT_MS = 400_000;
+/** Other tests share the machine. An operation that other traffic starves misses any bound. */
+const SLACK_MS = 60_000;
 const WITHOUT_LOCK = fileURLToPath(new URL('./without-lock.ts', import.meta.url));
 
 async function torture(options: Partial<EpisodeOptions>): Promise<{ episode: Episode; log: string }> {
   const lines: string[] = [];
   const print = (line: string) => void lines.push(line);
-  const shape = { seed: 1, lastsMs: 8_000, members: 3, servers: 1, ...options };
+  const shape = { seed: 1, lastsMs: 8_000, slackMs: SLACK_MS, members: 3, servers: 1, ...options };
   const capabilities = findCapabilities(print);
   const episode = await runEpisode({ ...shape, capabilities, print, signal: new AbortController().signal });
   return { episode, log: lines.join('\n') };
@@ -67,6 +72,26 @@ describe('clusters of real processes', () => {
     expect(timesOf(episode, 'read decided')).toBeGreaterThan(50);
     expect(episode.publications).toBeGreaterThan(50);
     expect(episode.operations.entries().some(([key]) => key.startsWith('retire'))).toBe(true);
+  });
+
+  test.skipIf(!CAN_FIND_DIALER)(
+    'in regions end and announce each write after a reset at the home (needs Linux)',
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const { episode, log } = await torture({ servers: 'regions', fault: resetConnection('n1') });
+      expect(episode.violations, log).toEqual([]);
+      expect(timesOf(episode, 'write won')).toBeGreaterThan(20);
+    },
+  );
+
+  test('whose operations do not end are found out', { timeout: TIMEOUT_MS }, async () => {
+    const strike: SingleFault['strike'] = async (world, judge) => {
+      for (const host of world.options.hosts.slice(1)) await host.kill();
+      await judge();
+    };
+    const { episode } = await torture({ slackMs: 0, fault: { name: 'a lost majority', endsWithinMs: 3_000, strike } });
+    expect(episode.violations.map(({ property }) => property)).toContain(ENDS);
+    if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
   });
 
   test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
