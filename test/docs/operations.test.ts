@@ -11,7 +11,7 @@ test('the example of an embedded member runs as it stands', async () => {
   const { url } = await natsServer();
   await initStore({ dataDir, member: 'n1', members: ['n1'] });
   const example = blocksOf('docs/GUIDE.md', 'ts').find((text) => text.includes('createNode')) ?? '';
-  const text = example.replace('nats://127.0.0.1:4222', url).replace('./n1', dataDir);
+  const text = example.replace('nats://127.0.0.1:4222', url).replace('./data/n1', dataDir);
   const running = await startText(text);
   const env = { STELE_NATS: url, STELE_PREFIX: 'shop' };
   expect(await run(['write', 'embedded', 'v', '--timeout', '15000'], { env })).toMatchObject({ code: 0 });
