@@ -85,7 +85,10 @@ class KeyedCall {
     return (await this.#steps.find(next)) ?? Promise.reject(this.#reused());
   }
 
-  /** Claims a released key. Another request takes a chain of its own, so that the first never gets its result. */
+  /**
+   * Claims a released key. A call with a different payload starts a new chain, so that a retry of the first call never
+   * gets its result.
+   */
   #afterRelease({ number }: Step): Promise<Step> {
     if (this.#hasRun) return this.#follow(number + 1);
     if (this.#isSame) return this.#claim(number + 1);
