@@ -46,6 +46,7 @@ test.each<[string, Origin[]]>([
   ['a store that was never enrolled', [origin('a1', 0, '-1 a2 a3'), origin('b2', 1, B)]],
   ['all stores replaced', [origin('a1', 0, A, lacking('b2')), origin('b2', 3, B)]],
   ['an observer of unknown stores', [A1, origin('b2', NO_EPOCH, 'b1 b3')]],
+  ['an empty observer', [A1, origin('b2', NO_EPOCH, 'b1 b3', { commits: 0 })]],
   ['two observers', [origin('a1', NO_EPOCH, 'a3'), origin('b2', NO_EPOCH, 'b3')]],
   [
     'an observer with a part of the members',

@@ -58,8 +58,8 @@ function differenceInHistory(one: Origin, other: Origin): string | undefined {
 }
 
 /** Returns whether a store is as `stele init` left it, as after the loss of a disk. It adds nothing to a merge. */
-function isBlank({ commits, storeId, replicas }: Origin): boolean {
-  return commits === 0 && replicas.every((one) => one.storeId !== storeId);
+function isBlank({ epoch, commits, storeId, replicas }: Origin): boolean {
+  return epoch === 0 && commits === 0 && replicas.every((one) => one.storeId !== storeId);
 }
 
 /** The id of a store is random, so no two clusters know the same one. */
