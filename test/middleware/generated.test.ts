@@ -3,8 +3,8 @@ import { type Releases, startReleases } from './releases.ts';
 import { KITS, scenarioOf } from './scenario.ts';
 import { violationIn } from './trial.ts';
 
-// `npm run test:middleware -- --seed <n> --minutes 0` plays one of these alone. The last two have a failing serializer.
-const SEEDS = [...Array.from({ length: 200 }, (_, index) => index + 1), 5_042, 5_062];
+// `npm run test:middleware -- --seed <n> --minutes 0` plays one of these alone. The last three have rare errors.
+const SEEDS = [...Array.from({ length: 200 }, (_, index) => index + 1), 5_042, 5_062, 30_502];
 
 let releases: Releases;
 beforeAll(async () => {

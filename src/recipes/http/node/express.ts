@@ -48,7 +48,6 @@ const isError = (given: unknown) => Boolean(given) && given !== 'route' && given
  * key, because the page of an error handler would otherwise be taken for the handler's response.
  */
 class ExpressRun implements RouteWatcher {
-  readonly #request: { next?: Next };
   readonly #passage: Pick<NodePassage, 'layers' | 'isRouted' | 'isInterrupted'>;
   readonly #attempt: Attempt;
   /** The run of an earlier idempotency middleware with another scope. */
@@ -57,7 +56,6 @@ class ExpressRun implements RouteWatcher {
   #onward: Next;
   /** Passes on the errors that came after the outcome. Undefined once the guard has answered. */
   #late: (() => void)[] | undefined = [];
-  #routerNext: Next | undefined;
   /** Whether an error of the handler is on its way to an error handler of the same route. */
   #isRecovering = false;
 
@@ -67,18 +65,17 @@ class ExpressRun implements RouteWatcher {
     attempt: Attempt,
     next: Next,
   ) {
-    this.#request = request;
     this.#passage = passage;
     this.#attempt = attempt;
     this.#onward = next;
     this.#outer = watchRoutes(request, this) as ExpressRun | undefined;
     passage.isRouted = false;
+    this.#watchRouterNext(request);
   }
 
   onCall(call: RouteCall): unknown {
     if (this.#late === undefined || (call.isErrorHandler && !this.#isRecovering)) return call.invoke(call.next);
     if (!call.isCatchAll) this.#setRouted();
-    this.#watchRouterNext();
     return this.#passage.layers.enter((layer) => this.#invoke(call, layer));
   }
 
@@ -134,12 +131,13 @@ class ExpressRun implements RouteWatcher {
     if (this.#outer !== undefined) this.#outer.#setRouted();
   }
 
-  /** `render`, `sendFile` and `format` report their errors to `request.next`, past the route. */
-  #watchRouterNext(): void {
-    const { next } = this.#request;
-    if (next === undefined || next === this.#routerNext) return;
-    this.#routerNext = (given) =>
-      isError(given) && this.#passage.layers.isInHandler ? this.#fail(given, next) : next(given);
-    this.#request.next = this.#routerNext;
+  /** `render`, `sendFile` and `format` report their errors to `request.next`, past the route. Each router replaces it. */
+  #watchRouterNext(request: { next?: Next }): void {
+    let watched: Next | undefined;
+    const set = (next: Next = () => undefined) => {
+      watched = (given) => (isError(given) && this.#passage.layers.isInHandler ? this.#fail(given, next) : next(given));
+    };
+    set(request.next);
+    Object.defineProperty(request, 'next', { configurable: true, enumerable: true, get: () => watched, set });
   }
 }
