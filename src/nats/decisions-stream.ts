@@ -23,7 +23,7 @@ import {
   type DecisionPublisherOptions,
 } from './decision-publisher.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
-import { StreamApi } from './stream-api.ts';
+import { type Refusable, StreamApi } from './stream-api.ts';
 import {
   sentenceOfFailedDelete,
   sentenceOfFault,
@@ -223,8 +223,10 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
 
   async delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {
     const request = { seq: sequence, no_erase: how === 'unlink' };
-    const { error } = await this.#api.call(`STREAM.MSG.DELETE.${this.#api.name}`, request);
-    if (error === undefined) return true;
+    const { data } = await this.#api.askInBatch(`STREAM.MSG.DELETE.${this.#api.name}`, request);
+    const { error, success }: Refusable & { readonly success?: boolean } = Object(jsonIn(data));
+    if (success === true) return true;
+    if (error === undefined) throw new Error('The answer to a request to delete a decision is not from JetStream.');
     if (error.err_code === JETSTREAM_CODES.sequenceNotFound || NOTHING_TO_DELETE.test(error.description)) return false;
     const sentence = sentenceOfFailedDelete(this.#api.name, error.description);
     // JetStream gives the reason only here. It leaves the decisions that it can no longer store unanswered.

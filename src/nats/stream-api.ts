@@ -6,8 +6,10 @@ import type { Subjects } from '../contract/subjects.ts';
 import { ask } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { SharedInbox } from './shared-inbox.ts';
 
 const ANSWER_TIMEOUT_MS = 5_000;
+const NO_RESPONDERS = 503;
 
 export interface StreamApiOptions {
   readonly connection: NatsConnection;
@@ -18,7 +20,7 @@ export interface StreamApiOptions {
 }
 
 /** The part of an answer of JetStream that reports a refusal. */
-interface Refusable {
+export interface Refusable {
   readonly error?: { readonly err_code: number; readonly description: string };
 }
 
@@ -27,10 +29,15 @@ export class StreamApi {
   /** The name of the stream of decisions. */
   readonly name: string;
   readonly #options: StreamApiOptions;
+  readonly #inbox: SharedInbox;
 
   constructor(options: StreamApiOptions) {
     this.name = options.address.name;
     this.#options = options;
+    const { connection, subjects, member, onFailure } = options;
+    // The further token keeps these subjects apart from those between members.
+    const subjectOf = (token: string) => subjects.answerTo(member, `batch.${token}`);
+    this.#inbox = new SharedInbox(connection, subjectOf, (error) => onFailure(subjectOf('>'), error));
   }
 
   /**
@@ -49,6 +56,18 @@ export class StreamApi {
       if (natsFaultOf(error) !== 'timeout') throw error;
       throw new Error(`JetStream gave no answer. ${this.permit(permission)}`, { cause: error });
     }
+  }
+
+  /** Like `ask`, for the requests that are sent by the hundred. Its errors are sentences, and not those of NATS. */
+  async askInBatch(verb: string, body: object): Promise<Msg> {
+    const answer = await this.#inbox.request(
+      `${this.#options.address.api}.${verb}`,
+      JSON.stringify(body),
+      ANSWER_TIMEOUT_MS,
+    );
+    if (answer === undefined) throw new Error(`JetStream gave no answer. ${this.permit(verb)}`);
+    if (answer.headers?.code === NO_RESPONDERS) throw new Error(`The stream ${this.name} is out of reach.`);
+    return answer;
   }
 
   /** Like `ask`, for the requests that JetStream answers in JSON. */

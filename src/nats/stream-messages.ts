@@ -70,7 +70,7 @@ export class StreamMessages {
 
   #askDirectly(wanted: Wanted): Promise<Msg> {
     const verb = `DIRECT.GET.${this.#api.name}`;
-    if ('seq' in wanted) return this.#api.ask(verb, wanted);
+    if ('seq' in wanted) return this.#api.askInBatch(verb, wanted);
     return this.#api.ask(`${verb}.${wanted.last_by_subj}`, undefined, { permission: `${verb}.>` });
   }
 

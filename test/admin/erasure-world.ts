@@ -136,6 +136,10 @@ export class ErasureWorld {
     const connection = new MemoryConnection(this.#broker, this.clock);
     const request = connection.request.bind(connection);
     connection.request = (subject, ...rest) => request(this.#route(process, subject), ...rest);
+    const publish = connection.publish.bind(connection);
+    // A batch times out by the real clock, so it is told at once that nobody answers.
+    connection.publish = (subject, ...rest) =>
+      publish(this.#route(process, subject) === subject ? subject : 'nobody', ...rest);
     return connection as unknown as NatsConnection;
   }
 

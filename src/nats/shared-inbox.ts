@@ -1,0 +1,49 @@
+import { randomUUID } from 'node:crypto';
+import type { Msg, NatsConnection, Subscription } from 'nats';
+import type { OnFailure } from '../timing/timers.ts';
+import { receiveOn } from './connection.ts';
+
+/**
+ * Sends requests whose answers share one subscription, which lasts while any of them waits. Outside its own inbox the
+ * library subscribes for each request, and all NATS servers hear of that. It doubles the cost of a batch.
+ */
+export class SharedInbox {
+  readonly #connection: NatsConnection;
+  readonly #prefix: string;
+  readonly #onFailure: OnFailure;
+  readonly #waiting = new Map<string, (answer: Msg) => void>();
+  #subscription: Subscription | undefined;
+  #requests = 0;
+
+  /** @param subjectOf returns a subject that ends in a token, and to which the connection may subscribe. */
+  constructor(connection: NatsConnection, subjectOf: (token: string) => string, onFailure: OnFailure) {
+    this.#connection = connection;
+    this.#prefix = subjectOf(randomUUID());
+    this.#onFailure = onFailure;
+  }
+
+  /** Returns the first answer, which may be a status of NATS. Undefined if there is none in time. */
+  async request(subject: string, payload: string, timeoutMs: number): Promise<Msg | undefined> {
+    const receive = (answer: Msg) => this.#waiting.get(answer.subject)?.(answer);
+    this.#subscription ??= receiveOn(this.#connection, `${this.#prefix}.*`, receive, this.#onFailure);
+    this.#requests += 1;
+    const reply = `${this.#prefix}.${this.#requests}`;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    try {
+      return await new Promise<Msg | undefined>((resolve) => {
+        this.#waiting.set(reply, resolve);
+        timer = setTimeout(() => resolve(undefined), timeoutMs);
+        // A process whose connection is closed need not wait for it.
+        timer.unref();
+        this.#connection.publish(subject, payload, { reply });
+      });
+    } finally {
+      clearTimeout(timer);
+      this.#waiting.delete(reply);
+      if (this.#waiting.size === 0) {
+        this.#subscription?.unsubscribe();
+        this.#subscription = undefined;
+      }
+    }
+  }
+}
