@@ -14,7 +14,7 @@ async function takeAway(members: readonly MemberHost[], how: 'kill' | 'freeze' |
   for (const member of members) member.start();
 }
 
-async function lose({ nats }: ServiceWorld, durationMs: number, isLost: (from: string, to: string) => boolean) {
+export async function lose({ nats }: ServiceWorld, durationMs: number, isLost: (from: string, to: string) => boolean) {
   nats.losses.add(isLost);
   await sleep(durationMs);
   nats.losses.delete(isLost);

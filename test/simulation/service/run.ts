@@ -50,10 +50,17 @@ const underFaults: Scene = async (world, client) => {
     working.push(client.process.call(operate));
   }
   const traffic = await startTraffic(world, STEADY_PER_SECOND, ['>']);
-  const outages = outagesIn(await bringFaults(world, FAULTY_MS), world.hasDuplicates);
+  const faults = await bringFaults(world, FAULTY_MS);
+  const outages = outagesIn(faults, world.hasDuplicates);
+  const hiddenLosses = faults.filter(({ name }) => name === 'lost answers');
   await world.heal();
   isOver = true;
-  await traffic.judge({ endsWithinMs: ENDS_WITHIN_MS, watchedWithinMs: WATCHED_WITHIN_MS, outagesOf: () => outages });
+  await traffic.judge({
+    endsWithinMs: ENDS_WITHIN_MS,
+    watchedWithinMs: WATCHED_WITHIN_MS,
+    outagesOf: () => outages,
+    hiddenLosses,
+  });
   await Promise.all(working);
   const [name, scene] = world.dice.pick(Object.entries(SCENES));
   world.note(`SCENE ${name}`);

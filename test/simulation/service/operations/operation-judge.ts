@@ -20,6 +20,8 @@ export interface Terms {
   readonly watchedWithinMs: number;
   /** Returns the outages of a client, in the order in which they began. */
   readonly outagesOf: (client: string, duty: 'operation' | 'watch') => readonly Outage[];
+  /** The times in which announcements were lost where no member can see it, beside other faults: see LIMITS.md. */
+  readonly hiddenLosses?: readonly Outage[];
 }
 
 /** Something that must happen by a deadline. */
@@ -45,7 +47,7 @@ export async function judgeOperations(clients: readonly SteadyClient[], terms: T
     open = open.filter((one) => dutiesOf(one).some(isOpen));
     return open.length === 0;
   }, Number.POSITIVE_INFINITY);
-  const missed = begun.flatMap(dutiesOf).filter(({ metMs, dueMs }) => metMs === undefined || metMs > dueMs);
+  const missed = begun.flatMap(dutiesOf).filter(({ metMs = performance.now(), dueMs }) => metMs > dueMs);
   return missed.map(({ violation }) => violation);
 }
 
@@ -58,6 +60,7 @@ function dutyToEnd(client: string, { kind, name, beganMs, endedMs }: Operation, 
 function dutiesToYield(client: string, watched: Watched, operation: Operation, terms: Terms): Duty[] {
   const { name, beganMs, endedMs, hasWon } = operation;
   if (!hasWon || endedMs === undefined || !matcherOf(watched.pattern)(name)) return [];
+  if (terms.hiddenLosses?.some(({ fromMs, toMs }) => fromMs <= endedMs && beganMs <= toMs)) return [];
   const dueMs = deadlineOf(endedMs, terms.watchedWithinMs, terms.outagesOf(client, 'watch'));
   const timesMs = [watched.decisionsMs.get(name) ?? [], watched.gapsMs.find((atMs) => atMs > beganMs) ?? []].flat();
   const metMs = timesMs.length === 0 ? undefined : Math.min(...timesMs);

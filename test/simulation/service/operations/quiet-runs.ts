@@ -7,11 +7,13 @@ import { type Terms, WATCHED_WITHIN_MS } from './operation-judge.ts';
 import {
   CUT_MS,
   crash,
+  deafClient,
   diskFaults,
   hostOf,
   kindOf,
   linkFaults,
   messageFaults,
+  oneWayLink,
   reset,
   type SingleFault,
 } from './single-faults.ts';
@@ -83,12 +85,22 @@ function survey(occasion: Occasion, report: (faults: readonly SingleFault[]) => 
         report(diskFaults(name, call));
         return false;
       };
-      if (occasion === 'in steady traffic') report([crash(name), ...(regions === undefined ? [] : linkFaults(name))]);
     }
+    if (occasion === 'in steady traffic') report(lastingFaults(regions !== undefined));
     report(nats.sockets.map(({ process }) => reset(process.name)));
     onStruck();
   };
   return { name: NO_FAULT, arm };
+}
+
+function lastingFaults(hasRegions: boolean): SingleFault[] {
+  const members = ['n1', 'n2', 'n3'];
+  return [
+    deafClient('c1'),
+    ...members.map(crash),
+    ...members.flatMap((from) => members.flatMap((to) => (from === to ? [] : oneWayLink(from, to)))),
+    ...(hasRegions ? members.flatMap(linkFaults) : []),
+  ];
 }
 
 function sceneOf(occasion: Occasion, fault: SingleFault): Scene {

@@ -1,5 +1,6 @@
 import { PeerCodec } from '../../../../src/nats/peer-codec.ts';
 import { sleep } from '../clients/sleep.ts';
+import { lose } from '../faults.ts';
 import type { DiskCall } from '../hanging-disk.ts';
 import type { MemberHost } from '../member-host.ts';
 import type { Published } from '../nats/wire.ts';
@@ -80,6 +81,21 @@ export function reset(process: string): SingleFault {
     for (const socket of nats.sockets) if (socket.process.name === process) nats.drop(socket);
   };
   return { name: `the connection of ${process} is reset`, arm: duringWrite(drop) };
+}
+
+/** Returns the fault in which a client gets nothing for a while and stays connected, as behind a leaf node. */
+export function deafClient(client: string): SingleFault {
+  const arm = duringWrite((world) => lose(world, LATE_MS, (_, to) => to === client));
+  return { name: `${client} gets nothing for a while`, endsWithinMs: SLOW_MS, isHiddenFromMembers: true, arm };
+}
+
+/** Returns the fault in which the link between two members loses everything in one direction. */
+export function oneWayLink(sender: string, recipient: string): SingleFault {
+  const arm = duringWrite((world) => {
+    const placeOf = (process: string) => world.regions?.of(process) ?? process;
+    void lose(world, CUT_MS, (from, to) => placeOf(from) === placeOf(sender) && placeOf(to) === placeOf(recipient));
+  });
+  return { name: `nothing gets from ${sender} to ${recipient}`, endsWithinMs: SLOW_MS, arm };
 }
 
 export function crash(member: string): SingleFault {
