@@ -6,6 +6,7 @@ import {
   fingerprintOfUtf8,
   isBytes,
 } from '../idempotent/fingerprint.ts';
+import { warnOnce } from '../warnings.ts';
 
 /** The body of a request: its bytes, or what a parser has made of them, with the bytes if they are still known. */
 export type Body =
@@ -29,11 +30,16 @@ export async function fingerprintsOf(body: Body): Promise<Fingerprints> {
     }
   }
   const fingerprint = await fingerprintOf(body.bytes);
-  const [, quoted, boundary = quoted] = BOUNDARY.exec(body.type ?? '') ?? [];
+  const boundary = boundaryIn(body.type);
   if (boundary === undefined) return { fingerprint };
   // A client draws a new boundary each time that it sends a form.
   const parts = split(body.bytes, UTF8.encode(`--${boundary}`));
   return { fingerprint, alias: await fingerprintOfTexts(await eachFingerprint(parts)) };
+}
+
+export function boundaryIn(type = ''): string | undefined {
+  const [, quoted, boundary = quoted] = BOUNDARY.exec(type) ?? [];
+  return boundary;
 }
 
 async function fingerprintsOfParsed(parsed: unknown, bytes: Uint8Array | undefined): Promise<Fingerprints> {
@@ -78,5 +84,12 @@ export function bodyIsGone(cause?: unknown): BadInputError {
   return new BadInputError(
     'The handler did not run: the body of the request was read before, so a retry cannot be compared with it. Pass the option payloadOf, which returns the parsed body with its files, or read the body later.',
     cause,
+  );
+}
+
+/** This is no error, because a correct parser may drop parts that the handler never sees. */
+export function warnOfHiddenFiles(): void {
+  warnOnce(
+    'A multipart body was parsed before the idempotency middleware, which finds only its fields. If the parser keeps files elsewhere, a request with another file gets a replay. Pass the option payloadOf, which returns the fields and the content or a hash of each file.',
   );
 }

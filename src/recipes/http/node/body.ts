@@ -78,7 +78,7 @@ export class RequestBody {
     const bytes = request.readableDidRead ? peeked.get(request) : new Uint8Array();
     if (bytes !== undefined && (bytes.length === 0 || !(isParsed && request.readableEnded))) return { bytes, type };
     const raw = rawBodyIn(request, parsed);
-    if (isParsed) return { parsed: /^multipart\//i.test(type) ? formIn(parsed) : parsed.body, raw };
+    if (isParsed) return { parsed: /^multipart\//i.test(type) ? formIn(parsed, request.headers) : parsed.body, raw };
     if (raw === undefined) throw bodyIsGone();
     return { bytes: raw, type };
   }
