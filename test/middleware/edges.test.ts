@@ -5,11 +5,12 @@ import { text } from 'node:stream/consumers';
 import express from 'express';
 import fastify, { type FastifyInstance, type RouteHandlerMethod } from 'fastify';
 import { Hono } from 'hono';
+import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import * as recipes from '../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
 import { FRAMEWORKS, listenerOf } from '../recipes/frameworks.ts';
-import { clientOf } from '../recipes/http-client.ts';
+import { clientOf, formOf } from '../recipes/http-client.ts';
 import { Bank } from './bank.ts';
 import { fail } from './kits/kit.ts';
 
@@ -228,6 +229,66 @@ test('a handler of Fastify may respond through a function that a hook has bound 
     );
   const send = await onFastify(async (request) => Object(await Promise.resolve(request)).created(), bind);
   await expectReplayed(send, { status: 201, body: 'paid' });
+});
+
+describe('a function that a hook of Fastify has bound to the reply', () => {
+  const options = { ...OPTIONS, waitMs: 0 };
+  const bind = (app: FastifyInstance) =>
+    app.addHook('onRequest', async (request, reply) => {
+      const answer = (status: number) => reply.code(status).send('bound');
+      for (const holder of [request, reply]) Object.assign(holder, { answer });
+    });
+
+  describe.each([true, false])('awaited: %s', (isAwaited) => {
+    test.each([
+      ['reply', 502, { status: 502, body: 'bound', isReplay: true }],
+      ['request', 402, { status: 402, body: 'bound', isReplay: true }],
+      ['request', 502, { status: 409, isReplay: false }],
+    ] as const)('on the %s, its %i is not replayed as a success', async (holder, status, expected) => {
+      const handler: RouteHandlerMethod = async (request, reply) => {
+        reply.code(await Promise.resolve(201));
+        const sending = Object({ request, reply }[holder]).answer(status);
+        if (isAwaited) await sending;
+      };
+      const send = await onFastify(handler, bind, expected.isReplay ? OPTIONS : options);
+      expect(await send()).toMatchObject({ status, body: 'bound' });
+      expect(await send()).toMatchObject(expected);
+    });
+  });
+
+  test('leaves the key leased if its response is lost to a timeout', async () => {
+    const bank = new Bank();
+    const handler: RouteHandlerMethod = async (request, reply) => {
+      reply.code(201);
+      setImmediate(() => Object(request).answer(504));
+      await bank.work('');
+      Object(request).answer(402);
+    };
+    const send = await onFastify(handler, bind, options);
+    expect([(await send()).status, (await send()).status]).toEqual([504, 409]);
+    bank.openAll();
+    expect(await send()).toMatchObject({ status: 409 });
+  });
+});
+
+test('a multipart parser that diverts files runs, with one warning', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  const divert: express.RequestHandler = (request, _, next) => {
+    if (request.query.divert) request.files = undefined;
+    next();
+  };
+  const guard = recipes.expressIdempotency(registers, OPTIONS);
+  const send = await clientOf(
+    express().post('/pay', multer().any(), divert, guard, (_, response) => void response.send('paid')),
+  );
+  const fields = formOf('');
+  fields.set('scan', 'Grüße');
+  await send({ key: 'fields', body: fields });
+  await send({ key: 'file', body: formOf('a') });
+  expect(warn).not.toHaveBeenCalled();
+  for (const key of ['a', 'b'])
+    expect(await send({ key, query: '?divert=1', body: formOf(key) })).toMatchObject({ body: 'paid' });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('payloadOf'), 'SteleWarning']]);
 });
 
 test('an async handler of Fastify may send without returning the reply, and fail afterwards', async () => {

@@ -26,7 +26,10 @@ export class HandlerRun implements ProxyHandler<Reply> {
   #head: { readonly status: number; readonly headers: ReturnType<Reply['getHeaders']> };
   #sent: { readonly payload: unknown; readonly status: number } | undefined;
   #usesRaw = false;
-  #holdsOldRaw = false;
+  /** Whether the handler is just calling a function that a hook has put on the reply, and may have bound to it. */
+  #callsHelper = false;
+  /** The signs that the handler has responded past the proxy. `weak`: a status of its own outweighs them. */
+  #bypassSigns: 'none' | 'weak' | 'strong' = 'none';
   #hasFallback = false;
   readonly #awaitingReply: (() => void)[] = [];
 
@@ -40,7 +43,7 @@ export class HandlerRun implements ProxyHandler<Reply> {
 
   /** The status with which the handler has called `send`. Undefined if it has not. */
   get sentStatus(): number | undefined {
-    return this.#sent?.status;
+    return this.#sent?.status ?? (this.#callsHelper ? this.#reply.statusCode : undefined);
   }
 
   /** Whether the handler has asked for the response of Node. */
@@ -75,8 +78,12 @@ export class HandlerRun implements ProxyHandler<Reply> {
     this.#hasFallback = true;
   }
 
-  /** Lets the handler go on with a spare reply. */
-  moveToSpare(): void {
+  /**
+   * Lets the handler go on with a spare reply.
+   * @param isForeign whether the response that the client gets is known not to be the handler's.
+   */
+  moveToSpare(isForeign: boolean): void {
+    this.#watchForBypass(this.#reply, isForeign);
     const spare = spareReply(this.#request, this.#reply, spareResponse(this.#request.raw));
     new Capture(spare.raw, { isHandler: () => true, onEnd: (raw) => this.attempt.respond({ ...raw, form: 'raw' }) });
     setHead(spare, this.#head.status, pairsOf(this.#head.headers));
@@ -84,7 +91,6 @@ export class HandlerRun implements ProxyHandler<Reply> {
     for (const reply of [this.#reply, spare]) addCookies(reply, cookies);
     this.#reply = spare;
     this.#spare = spare;
-    this.#holdsOldRaw = this.#usesRaw;
     // Its response was still in a `preSerialization` hook.
     if (this.#sent !== undefined) spare.send(this.#sent.payload);
   }
@@ -94,7 +100,10 @@ export class HandlerRun implements ProxyHandler<Reply> {
     if (name === 'sent') return this.#sent !== undefined || this.attempt.hasOutcome || this.#reply.sent;
     if (name === 'raw') this.#usesRaw = true;
     const value = Reflect.get(this.#reply, name);
-    if (name !== 'send' && !HEAD_WRITERS.has(name)) return value;
+    if (name !== 'send' && !HEAD_WRITERS.has(name)) {
+      if (typeof value === 'function' && Object.hasOwn(this.#reply, name)) this.#noteHelper();
+      return value;
+    }
     // The handler may replace a method with one that calls it, so the method is the one of this moment.
     const owner = this.#reply;
     return (...args: unknown[]) => {
@@ -102,7 +111,7 @@ export class HandlerRun implements ProxyHandler<Reply> {
       if (name === 'send') this.#send(args[0], method);
       else {
         Reflect.apply(method, this.#reply, args);
-        this.#head = headOf(this.#reply);
+        this.#noteHead();
       }
       return proxy;
     };
@@ -110,8 +119,39 @@ export class HandlerRun implements ProxyHandler<Reply> {
 
   set(_: Reply, name: PropertyKey, value: unknown): boolean {
     const isSet = Reflect.set(this.#reply, name, value);
-    if (name === 'statusCode') this.#head = headOf(this.#reply);
+    if (name === 'statusCode') this.#noteHead();
     return isSet;
+  }
+
+  #noteHead(): void {
+    // A handler that still changes its status has not responded.
+    if (this.#reply.statusCode !== this.#head.status && this.#bypassSigns === 'strong') this.#bypassSigns = 'weak';
+    this.#head = headOf(this.#reply);
+  }
+
+  #noteHelper(): void {
+    this.#callsHelper = true;
+    queueMicrotask(() => {
+      this.#callsHelper = false;
+    });
+  }
+
+  /** A handler that ends together with a response has probably sent it. So has one whose old reply is sent again. */
+  #watchForBypass(reply: Reply, isForeign: boolean): void {
+    const { send } = reply;
+    let isSentAgain = false;
+    reply.send = (payload) => {
+      isSentAgain ||= reply.sent;
+      if (isSentAgain) this.#bypassSigns = 'strong';
+      return send.call(reply, payload);
+    };
+    if (this.#usesRaw) this.#bypassSigns = 'weak';
+    if (isForeign) return;
+    this.#bypassSigns = 'strong';
+    const weaken = () => {
+      if (!isSentAgain) this.#bypassSigns = 'weak';
+    };
+    reply.raw.once('close', () => setImmediate(weaken));
   }
 
   async #finish(result: PromiseLike<unknown>): Promise<void> {
@@ -120,7 +160,8 @@ export class HandlerRun implements ProxyHandler<Reply> {
       const reply = this.#reply;
       if (this.#sent !== undefined || reply.raw.headersSent) return;
       // Returning nothing is an empty response, unless the handler may have responded past the proxy.
-      const mayHaveResponded = (this.#hasFallback || this.#holdsOldRaw) && reply.statusCode === 200;
+      const signs = this.#bypassSigns;
+      const mayHaveResponded = signs === 'strong' || (signs === 'weak' && reply.statusCode === 200);
       if (payload !== undefined || !mayHaveResponded) this.#send(payload);
     } catch (error) {
       this.#fail(error);

@@ -73,13 +73,14 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
       return;
     }
     const isSerializing = this.#state === 'open' && run?.sentStatus !== undefined && !run.attempt.hasOutcome;
-    if (isSerializing && Object(error).code !== 'FST_ERR_HANDLER_TIMEOUT') {
+    const isTimeout = Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
+    if (isSerializing && !isTimeout) {
       this.#proceedWithError = done;
       run.attempt.fail(error);
       return;
     }
     if (this.#isWritingRaw) return;
-    this.#interrupt();
+    this.#interrupt(isTimeout);
     this.#replay = undefined;
     done();
   }
@@ -143,11 +144,11 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
     }
   }
 
-  #interrupt(): void {
+  #interrupt(isForeign = false): void {
     if (this.#state !== 'open') return;
     this.#state = 'interrupted';
     this.#capture?.restore();
-    if (this.#run?.attempt.hasOutcome === false) this.#run.moveToSpare();
+    if (this.#run?.attempt.hasOutcome === false) this.#run.moveToSpare(isForeign);
   }
 
   /** Ends the hold on the response. Returns whether the client is still to be answered. */
