@@ -98,6 +98,7 @@ test.each([
   ['home', 'n3', present(['n1', 'n2'], ['n3']), 'yes', ''],
   ['home', 'n2', present(['n1', 'n2'], ['n3']), 'yes', ''],
   ['replace', 'n2', present(['n1', 'n2'], ['n3'], ['n2']), 'unknown', 'Start n3 first'],
+  ['replace', 'n2', present(['n1', 'n2', 'n3'], ['n4', 'n5'], ['n2']), 'unknown', 'Start n4, n5 first'],
   ['replace', 'n1', present(['n1'], [], ['n1']), 'unknown', 'Start another member first'],
   ['remove', 'n3', present(['n1'], ['n2', 'n3']), 'unknown', 'Only 1 of n1, n2, n3 serve'],
   ['remove', 'n1', present(['n1', 'n2'], ['n3']), 'no', 'Only 1 of n2, n3 would be up'],

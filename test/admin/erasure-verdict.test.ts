@@ -31,6 +31,12 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
   ['only the tool finds it', [{}], true, unknown('do not reach it')],
   ['only the tool may look', [{}, { denial: 'denied' }], true, unknown('denied')],
   ['one member has erased it', [found(0), found(2), found(1), { error: 'away' }, undefined], false, ERASED],
+  [
+    'a member of 0.2 is as far as the others',
+    [OF_RELEASE_0_2, found(0)],
+    false,
+    { state: 'erasing', erasedEntries: 0 },
+  ],
   ['a member of 0.2 cannot erase it', [OF_RELEASE_0_2, found(2)], false, ERASED],
   [
     'no member can erase it',

@@ -23,6 +23,7 @@ test.each([
   ['a quorum at one ballot is a decision', 'A b2 b2', 'differences', []],
   ['a majority at two ballots is none', 'A b2 b3', 'contradicted', ['n2', 'n3']],
   ['a majority of round 0 without the home is none', 'A b0 b0', 'contradicted', ['n2', 'n3']],
+  ['a majority of round 0 with the home is one', 'b0 b0 A', 'differences', []],
   ['the decision of an observer counts', 'A A A B', 'differences', []],
   ['an observer is no part of a quorum', '- - a1 a1', 'undecided', []],
   ['a register that nobody holds is no finding', '- - -', undefined, []],

@@ -16,6 +16,30 @@ const CHECKED_AGAIN = 'The keeps would be checked again, with the same result.';
 const WITH_VALUES = 'The page would bring values that are not needed, and list the same registers.';
 
 export const HARMLESS: Reasons = {
+  'admin/change/checks.ts': {
+    mayChange: [
+      [
+        'A majority serves here, so only a removal can leave too few members up.',
+        'id === member && needsLearner(change) ⟶ id === member || needsLearner(change)',
+        'id === member ⟶ true',
+      ],
+    ],
+    canChange: [['Any text that is no id of a member stands for a new store.', `'' ⟶ "Stryker was here!"`]],
+  },
+  'admin/recovery/loss.ts': {
+    lossOf: [
+      [UNMATCHED, ...Array<string>(4).fill('[] ⟶ ["Stryker was here"]')],
+      [TYPE_ERROR, 'latest[0]?.identity ⟶ latest[0].identity'],
+    ],
+  },
+  'admin/stream/erasure-verdict.ts': {
+    streamProgressIn: [
+      [
+        'Of two members that are equally far, either will do.',
+        'b.erasedEntries > a.erasedEntries ⟶ b.erasedEntries >= a.erasedEntries',
+      ],
+    ],
+  },
   'protocol/acceptor.ts': {
     onRequest: [[EXHAUSTIVE, 'default: return unreachable(request); ⟶ default:']],
     onAccept: [

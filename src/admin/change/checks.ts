@@ -50,7 +50,7 @@ export function mayChange(change: ChangeKind, member: MemberId, present: Present
     );
   }
   if (canChange(change, member, present, up)) return YES;
-  const down = ids.filter((id) => !up.includes(id) && id !== member);
+  const down = ids.filter((id) => !up.includes(id));
   return unknown(
     `Too few of the members that stay are up to pass the registers on. Nothing was changed. Start ${down.join(', ') || 'another member'} first.`,
   );
