@@ -38,7 +38,7 @@ beforeEach(async () => {
 
 /** Makes a page of a journal of so many commits. */
 function pageOf(commit: number, commits: number, registers: number, valueBytes = 10): Pulled {
-  const sender = { cluster: 'stele', storeId: 's1', epoch: 0, incarnation: 1, session: 'x', commits };
+  const sender = { cluster: 'stele', storeId: 'store-of-n1', epoch: 0, incarnation: 1, session: 'x', commits };
   const value = Buffer.alloc(valueBytes, 'x');
   return {
     type: 'pulled',
