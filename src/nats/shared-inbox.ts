@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection, Subscription } from 'nats';
+import { send } from '../nats-libraries/sending.ts';
 import type { OnFailure } from '../timing/timers.ts';
 import { receiveOn } from './connection.ts';
 
@@ -30,12 +31,13 @@ export class SharedInbox {
     const reply = `${this.#prefix}.${this.#requests}`;
     let timer: ReturnType<typeof setTimeout> | undefined;
     try {
-      return await new Promise<Msg | undefined>((resolve) => {
+      return await new Promise<Msg | undefined>((resolve, reject) => {
         this.#waiting.set(reply, resolve);
-        timer = setTimeout(() => resolve(undefined), timeoutMs);
+        timer = setTimeout(resolve, timeoutMs, undefined);
         // A process whose connection is closed need not wait for it.
         timer.unref();
-        this.#connection.publish(subject, payload, { reply });
+        const failure = send(this.#connection, subject, payload, { reply });
+        if (failure !== undefined) reject(failure);
       });
     } finally {
       clearTimeout(timer);

@@ -143,7 +143,8 @@ export class Feed {
     const hold = () => this.#unacknowledged.hold();
     // If that fails, JetStream delivers the messages again.
     this.#holding = setInterval(attempt, HOLD_MS, hold, () => undefined);
-    if (this.#consumer.isShared) this.#sharing = setInterval(() => this.#share().catch(() => undefined), SHARE_MS);
+    const share = () => this.#share();
+    if (this.#consumer.isShared) this.#sharing = setInterval(attempt, SHARE_MS, share, () => undefined);
   }
 
   #pass(message: Message): void {

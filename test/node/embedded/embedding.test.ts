@@ -1,4 +1,4 @@
-import type { NatsConnection, ServicesAPI } from 'nats';
+import type { NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { StoreFailedError } from '../../../src/contract/errors.ts';
 import { Denials } from '../../../src/nats/denials.ts';
@@ -61,10 +61,10 @@ describe('nothing is left of a node that could not be made', () => {
   });
 
   /** What createNode asks of a connection after its store is open, in that order. */
-  const steps: readonly (readonly [string, () => object])[] = [
+  const steps: readonly (readonly [string, (nats: NatsConnection) => object])[] = [
     ['the status of the connection', () => ({ status: failing })],
     ['the first subscription', () => ({ subscribe: failing })],
-    ['the service', () => ({ services: new FailingServices() })],
+    ['the service', withoutService],
     ['the end of the connection', () => ({ closed: failing })],
     ['the list of the options of the connection', () => new FailingOptions()],
   ];
@@ -72,7 +72,7 @@ describe('nothing is left of a node that could not be made', () => {
   test.each(steps)('where %s fails', async (_, broken) => {
     const nats = await embedding.connect();
     const before = subscriptionsOf(nats);
-    const connection = overlaid(nats, broken());
+    const connection = overlaid(nats, broken(nats));
     await expect(embedding.node(connection)).rejects.toThrow('it does not work');
     expect(subscriptionsOf(nats)).toBe(before);
     await embedding.servesAgain();
@@ -81,9 +81,7 @@ describe('nothing is left of a node that could not be made', () => {
   test('where the service fails, not even what follows the status of the connection', async () => {
     const nats = await embedding.connect();
     const before = followersOf(nats);
-    await expect(embedding.node(overlaid(nats, { services: new FailingServices() }))).rejects.toThrow(
-      'it does not work',
-    );
+    await expect(embedding.node(overlaid(nats, withoutService(nats)))).rejects.toThrow('it does not work');
     await expect.poll(() => followersOf(nats)).toBe(before);
   });
 
@@ -267,9 +265,11 @@ describe('a listener of an embedded node', () => {
   });
 });
 
-class FailingServices implements ServicesAPI {
-  add = async () => failing();
-  client = failing;
+/** Fails the first subscription of the service. */
+function withoutService(nats: NatsConnection): Pick<NatsConnection, 'subscribe'> {
+  return {
+    subscribe: (subject, options) => (subject.startsWith('$SRV.') ? failing() : nats.subscribe(subject, options)),
+  };
 }
 
 /** Not a part of the connection's type: the library keeps them there. */
