@@ -37,8 +37,9 @@ test('no timer of a member, of the library or of the command line can end the pr
   expect((await strayCalls('.', TIMERS)).sort()).toEqual([
     // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
     './observe/listeners.ts: setImmediate(',
-    // Recipes cannot import the guard. These only resolve a promise, or add listeners to a stream and resume it.
+    // Recipes cannot import the guard. These only resolve a promise, set a field, or add listeners to a stream and resume it.
     './recipes/http/drain.ts: setTimeout(',
+    './recipes/http/fastify/handler-run.ts: setImmediate(',
     './recipes/http/guard.ts: setTimeout(',
     './recipes/http/node/body.ts: setTimeout(',
     // This callback catches its own errors.
