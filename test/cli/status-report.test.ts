@@ -45,6 +45,13 @@ test('three that serve: a quorum, each with its lag behind the fullest', () => {
   expect(tableOf(report).split('\n').at(-1)).toBe('quorum: yes, 3 of 3 members up');
 });
 
+test('members whose disks hang are not ready, and make no quorum', () => {
+  const hung = { savingMs: 42_000, notReady: ['disk'] };
+  const report = reportOf([answer('n1'), answer('n2', hung), answer('n3', hung)]);
+  expect(report).toMatchObject({ quorum: false, serving: 1 });
+  expect(report.members.map(({ notReady }) => notReady)).toEqual([undefined, ['disk'], ['disk']]);
+});
+
 test('a member that holds all decisions has no lag, though others also hold registers that were never decided', () => {
   const report = reportOf([
     answer('n1'),

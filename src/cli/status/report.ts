@@ -31,6 +31,8 @@ export interface MemberRow extends RegionFields {
    * others report about it. Scripts compare it, so new facts get fields of their own.
    */
   readonly note: string;
+  /** The checks of `/readyz` that fail. Absent if none does, or if the member does not say. */
+  readonly notReady?: readonly string[] | undefined;
   readonly takesWrites: boolean | null;
   /** Whether its writes take one round trip. Null unless it takes the writes, and for releases before 0.2.0. */
   readonly oneRoundTrip: boolean | null;
@@ -69,7 +71,9 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
   const answers = all.filter((answer) => answer.epoch === epoch);
   const members = distinct(answers.flatMap((answer) => answer.members));
   const fullest = Math.max(...answers.map(({ registers }) => registers));
-  const serving = distinct(answers.filter(isServingMember).map(({ member }) => member)).length;
+  // A member that hears no majority may still vote, but one whose disk hangs cannot.
+  const voting = answers.filter(({ notReady }) => !notReady?.includes('disk'));
+  const serving = distinct(voting.filter(isServingMember).map(({ member }) => member)).length;
   const clash = clashAmong(answers);
   const rows = distinct([...members, ...all.map(({ member }) => member)]).flatMap((member) => {
     const own = all.filter((answer) => answer.member === member);
@@ -102,10 +106,6 @@ function floorAmong(answers: readonly ServiceStatus[]): string | null {
   return floors.length === 0 ? null : formatBallot(floors.reduce(higherBallot));
 }
 
-function readinessNotes({ state, notReady }: Answer): string[] {
-  return state === 'serving' && notReady !== undefined ? ['not ready'] : [];
-}
-
 function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number): MemberRow {
   const { member, members, storeId, state, takesWrites, incarnation, registers, pending, peers, savingMs = 0 } = status;
   const isNonVoter = status.epoch === NO_EPOCH;
@@ -118,7 +118,6 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     ...(takesWrites ? [chargeNote(status)] : []),
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
-    ...readinessNotes(status),
     ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
   ];
@@ -134,6 +133,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     lag,
     pending,
     note: notes.join('; '),
+    notReady: status.notReady,
     takesWrites,
     oneRoundTrip: takesWrites ? (status.oneRoundTrip ?? null) : null,
     ...regionFieldsOf(status),
