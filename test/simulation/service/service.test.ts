@@ -33,7 +33,7 @@ test.each(SERVICE_MISTAKES)('the judge finds $name', async (mistake) => {
 
 test('the same seed gives the same run', async () => {
   const everything = async () => {
-    const { world } = await simulateService(6);
+    const { world } = await simulateService(2);
     return [world.timeline.moments, ...world.log, ...world.recorder.calls.map(formatCall)];
   };
   expect(await everything()).toEqual(await everything());
