@@ -45,10 +45,10 @@ test('three that serve: a quorum, each with its lag behind the fullest', () => {
   expect(tableOf(report).split('\n').at(-1)).toBe('quorum: yes, 3 of 3 members up');
 });
 
-test('members whose disks hang are reported as not ready', () => {
+test('members whose disks hang are not ready, and make no quorum', () => {
   const hung = { savingMs: 42_000, notReady: ['disk'] };
   const report = reportOf([answer('n1'), answer('n2', hung), answer('n3', hung)]);
-  expect(report).toMatchObject({ serving: 3 });
+  expect(report).toMatchObject({ quorum: false, serving: 1 });
   expect(report.members.map(({ notReady }) => notReady)).toEqual([undefined, ['disk'], ['disk']]);
 });
 

@@ -71,7 +71,9 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
   const answers = all.filter((answer) => answer.epoch === epoch);
   const members = distinct(answers.flatMap((answer) => answer.members));
   const fullest = Math.max(...answers.map(({ registers }) => registers));
-  const serving = distinct(answers.filter(isServingMember).map(({ member }) => member)).length;
+  // A member that hears no majority may still vote, but one whose disk hangs cannot.
+  const voting = answers.filter(({ notReady }) => !notReady?.includes('disk'));
+  const serving = distinct(voting.filter(isServingMember).map(({ member }) => member)).length;
   const clash = clashAmong(answers);
   const rows = distinct([...members, ...all.map(({ member }) => member)]).flatMap((member) => {
     const own = all.filter((answer) => answer.member === member);
