@@ -1,6 +1,6 @@
 import cookie from '@fastify/cookie';
 import session from '@fastify/session';
-import fastify from 'fastify';
+import fastify, { type preHandlerHookHandler } from 'fastify';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { clientOf } from '../recipes/http-client.ts';
 import { builtRelease } from '../upgrade/releases.ts';
@@ -130,6 +130,23 @@ test('a session that 0.4.1 stored does not replace one that the client has, and 
   const [own = ''] = (await now({ key: 'login' })).headers.getSetCookie();
   const replay = await now({ headers: { Cookie: own.replace(/;.*/, '') } });
   expect([replay.isReplay, replay.headers.getSetCookie()]).toEqual([true, []]);
+});
+
+test.each<[string, preHandlerHookHandler, number]>([
+  ['goes on', (_request, _reply, done) => done(), 200],
+  ['responds', (_, reply) => void reply.code(403).send('no'), 403],
+  ['returns its response', async (_, reply) => reply.code(403).send('no'), 403],
+])('a hook after an unawaited plugin that %s runs once and knows the run, as in 0.4.1', async (_, hook, status) => {
+  for (const { recipes, registers } of [await oldRelease(), releases.present]) {
+    const attempts: number[] = [];
+    const note = async (request: object) => void attempts.push(recipes.idempotentRunOf(request).attempt);
+    const handler = vi.fn(async () => 'paid');
+    const app = fastify().register(recipes.fastifyIdempotency(registers, newOptions()));
+    await app.post('/pay', { preHandler: [note, hook] }, handler).ready();
+    const send = await clientOf(app.routing);
+    for (const isReplay of [false, true]) expect(await send()).toMatchObject({ status, isReplay });
+    expect([attempts, handler.mock.calls.length]).toEqual([[1], status === 200 ? 1 : 0]);
+  }
 });
 
 test.each([{}, { keep: '1d' }])(

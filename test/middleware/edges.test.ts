@@ -3,7 +3,7 @@ import { type IncomingMessage, request as requestOf } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import express from 'express';
-import fastify, { type FastifyInstance, type RouteHandlerMethod } from 'fastify';
+import fastify, { type FastifyInstance, type FastifyReply, type RouteHandlerMethod } from 'fastify';
 import { Hono } from 'hono';
 import multer from 'multer';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -97,6 +97,20 @@ test("Fastify's close waits for a handler before any onClose hook of the service
   await bank.begun.opened;
   await app.close();
   expect(seen).toEqual([true, true]);
+});
+
+test.each<[string, (reply: FastifyReply) => unknown, number]>([
+  ['responds and returns nothing', (reply) => void reply.code(403).send({}), 403],
+  ['gives up and returns nothing', (reply) => void reply.code(503).send({}), 503],
+  ['throws', fail, 500],
+])('the handler does not run if a hook after an unawaited plugin %s', async (_, end, status) => {
+  const handler = vi.fn(async () => 'paid');
+  const app = fastify().register(recipes.fastifyIdempotency(registers, OPTIONS));
+  app.all('/pay', { preHandler: async (_request, reply) => end(reply) }, handler);
+  for (const method of ['POST', 'GET'] as const) {
+    const response = await app.inject({ method, url: '/pay', headers: { 'Idempotency-Key': 'k' } });
+    expect([response.statusCode, handler.mock.calls]).toEqual([status, []]);
+  }
 });
 
 test('an empty caller runs, with a warning', async () => {

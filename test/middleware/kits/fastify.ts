@@ -121,7 +121,7 @@ function handlerOf(copy: Copy) {
 export const fastifyKit: Kit = {
   parts,
   endings,
-  mounts: ['app', 'twice', 'after the routes'],
+  mounts: ['app', 'twice', 'after the routes', 'not awaited'],
   hasHttp2: true,
   async build(copy) {
     const { stele, scenario } = copy;
@@ -136,11 +136,13 @@ export const fastifyKit: Kit = {
       );
     }
     for (const mount of before) await mount(app);
-    if (scenario.mount !== 'after the routes') await guard(app);
+    if (scenario.mount === 'app' || scenario.mount === 'twice') await guard(app);
     for (const mount of after) await mount(app);
     await app.register(async (child) => {
       if (scenario.mount === 'twice') await guard(child);
-      child.post(copy.path, handlerOf(copy));
+      if (scenario.mount === 'not awaited') void guard(child);
+      // Without `await`, the route's own hook comes after the plugin.
+      child.post(copy.path, { preHandler: async () => undefined }, handlerOf(copy));
     });
     if (scenario.mount === 'after the routes') await guard(app);
     await app.ready();

@@ -192,5 +192,5 @@ export class HandlerRun implements ProxyHandler<Reply> {
   }
 }
 
-const isThenable = (value: unknown): value is PromiseLike<unknown> => typeof Object(value).then === 'function';
+export const isThenable = (value: unknown): value is PromiseLike<unknown> => typeof Object(value).then === 'function';
 const headOf = (reply: Reply) => ({ status: reply.statusCode, headers: reply.getHeaders() });

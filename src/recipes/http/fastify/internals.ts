@@ -1,6 +1,6 @@
 import { BadInputError } from '../../../index.ts';
 import type { NodeResponse } from '../node/response.ts';
-import type { Reply } from './reply.ts';
+import type { Done, Reply } from './reply.ts';
 
 /*
  * This file has all that the plugin knows beyond the public interfaces of Fastify and @fastify/cookie. Those offer no
@@ -8,9 +8,12 @@ import type { Reply } from './reply.ts';
  * serialize a result after a timeout.
  */
 
+export type Hook = (request: object, reply: Reply, done: Done) => unknown;
+
 /** Fastify's record of a route. It reads the handler and the hooks from here for each request. */
 export interface RouteContext {
   handler(request: object, reply: Reply): unknown;
+  preHandler: readonly Hook[] | null;
   onError: unknown[] | null;
   readonly onSend: unknown[];
   readonly Reply: new (raw: NodeResponse, request: object, log: unknown) => Reply;

@@ -5,7 +5,8 @@ import type { NodeRequest } from '../node/request.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
 import type { Handler } from './handler-run.ts';
-import { type RouteContext, routeOf } from './internals.ts';
+import { type Hook, type RouteContext, routeOf } from './internals.ts';
+import { afterHooks, stelePlaceholder, takeLaterHooks } from './later-hooks.ts';
 import { FastifyPassage } from './passage.ts';
 import { tapBody } from './raw-body.ts';
 import type { Done, Reply } from './reply.ts';
@@ -25,7 +26,7 @@ const wrappings = new WeakMap<RouteContext, { handler: Handler; wrappers: ((hand
 
 /**
  * Returns a plugin for Fastify that runs the handlers of its context once for each `Idempotency-Key`, and replays their
- * responses. It comes after all `preHandler` hooks and before all `onSend` hooks. `close` waits for its handlers.
+ * responses. Await its registration, so that it comes after all `preHandler` hooks. `close` waits for its handlers.
  * @throws BadInputError for an invalid option.
  * @example
  * await app.register(fastifyIdempotency(registers, { scope: 'payments', callerOf }));
@@ -39,9 +40,10 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   const slot = Symbol('stele.passage');
   const passageOf = (request: object): FastifyPassage<Request> | undefined => Reflect.get(request, slot);
   const wrap =
-    (handler: Handler): Handler =>
+    (laterHooks: readonly Hook[], inner: Handler): Handler =>
     (given, reply) => {
       const request = given as Request;
+      const handler = afterHooks(laterHooks, reply, inner);
       if (guard.passes(request.raw.method)) {
         ensureRun(request);
         return handler(request, reply);
@@ -55,18 +57,28 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
     if (passage === undefined) done();
     else passage[name](reply, value, done);
   };
-  const cover = (route: RouteContext) => {
+  const covered = new WeakSet<RouteContext>();
+  const declaredAfter = Symbol('stele.declaredAfter');
+  const cover = (request: Request) => {
+    const route = routeOf(request);
+    if (covered.has(route)) return;
+    covered.add(route);
+    const laterHooks = takeLaterHooks(route, declaredAfter in request.routeOptions.config);
     const { handler, wrappers } = wrappings.get(route) ?? { handler: route.handler, wrappers: [] };
-    if (wrappers.includes(wrap)) return;
-    wrappings.set(route, { handler, wrappers: [...wrappers, wrap] });
-    route.handler = wrappers.reduceRight((inner, wrapper) => wrapper(inner), wrap(handler));
+    wrappers.push((inner) => wrap(laterHooks, inner));
+    wrappings.set(route, { handler, wrappers });
+    route.handler = wrappers.reduceRight((inner, wrapper) => wrapper(inner), handler);
     route.onError = [firstHook('onError'), ...(route.onError ?? [])];
     route.onSend.unshift(firstHook('onSend'));
   };
   const hooks = {
+    onRoute(route: { config?: object }) {
+      route.config = { ...route.config, [declaredAfter]: true };
+    },
+    preHandler: stelePlaceholder,
     // Each route is covered at its first request, because `onRoute` misses those declared before the plugin has loaded.
     onRequest(request: Request, _: Reply, done: Done) {
-      if (!request.is404) cover(routeOf(request));
+      if (!request.is404) cover(request);
       if (options.payloadOf === undefined && !guard.passes(request.raw.method)) tapBody(request.raw);
       done();
     },
