@@ -7,7 +7,7 @@ import type { JsonTestResults } from 'vitest/reporters';
 import { VERSION } from '../../src/version.ts';
 import prepareTests from '../support/global-setup.ts';
 import { checkOut, commitIn } from '../upgrade/release.ts';
-import { CORRECTED, LAST_RELEASE, LAST_VERSION } from './last-release.ts';
+import { ADAPTED, CORRECTED, LAST_RELEASE, LAST_VERSION } from './last-release.ts';
 import { verdictOn } from './old-results.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -27,6 +27,9 @@ const REPLACED = [
   'client/index',
   'contract/errors',
   'version',
+  // Tests make a member fail through the prototypes of these classes.
+  'store/sqlite-store',
+  'nats/denials',
 ];
 
 /** Adds to the settings of the release that Node loads the build as it is, without Vitest's transformations. */
@@ -40,6 +43,12 @@ async function transplant(folder: string): Promise<void> {
   for (const module of REPLACED) {
     const built = relative(dirname(`src/${module}`), `dist/${module}.js`);
     await writeFile(join(folder, `src/${module}.ts`), `export * from ${JSON.stringify(built)};\n`);
+  }
+  for (const { file, from, to } of ADAPTED) {
+    const text = await readFile(join(folder, file), 'utf8');
+    const adapted = text.replaceAll(from, to);
+    if (adapted === text) throw new Error(`${file} of the release does not have ${from}.`);
+    await writeFile(join(folder, file), adapted);
   }
   await writeFile(join(folder, 'transplanted.config.ts'), CONFIG);
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
