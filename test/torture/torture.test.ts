@@ -32,10 +32,16 @@ function timesOf({ operations }: Episode, outcome: string): number {
   return operations.entries().find(([key]) => key === outcome)?.[1] ?? 0;
 }
 
+/** Waits until over 50 writes have won, which a fault could lose. A fixed time would be too short on a busy machine. */
+async function untilBusy(world: World): Promise<void> {
+  const { calls } = world.options.recorder;
+  while (calls.filter(({ outcome }) => outcome === 'won').length <= 50) await world.wait(100);
+}
+
 /** Two members copy their stores, one after the other, while clients write, and each time a second process tries to start. */
 function copyStores(planted?: string) {
   return async (world: World): Promise<void> => {
-    await world.wait(1_500);
+    await untilBusy(world);
     for (const _ of [1, 2]) {
       expect(await copyAndStartTwice(world, planted)).toBe(true);
       await world.untilServing();
@@ -47,7 +53,7 @@ function copyStores(planted?: string) {
 /** What the service promises against, and no protocol can prevent: every member comes back on an empty disk. */
 async function loseEveryDisk(world: World): Promise<void> {
   const { hosts } = world.options;
-  await world.wait(1_500);
+  await untilBusy(world);
   await Promise.all(hosts.map((host) => host.kill()));
   for (const { id, dataDir } of hosts) {
     await rm(dataDir, { recursive: true });
@@ -58,7 +64,7 @@ async function loseEveryDisk(world: World): Promise<void> {
 /** Passwords that are wrong for a while, twice, and a host that listens badly and stops in any order. */
 async function misuse(world: World): Promise<void> {
   const embedded = embed(world, new Dice(7));
-  await world.wait(1_500);
+  await untilBusy(world);
   await changePassword(world, [2_500, 80]);
   await embedded;
 }
@@ -97,12 +103,11 @@ describe('clusters of real processes', () => {
   test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
     const { episode, log } = await torture({
       script: async (world) => {
-        await world.wait(1_500);
+        await untilBusy(world);
         expect(await carryLittle(world, world.options.dice, 2_048)).toBe(true);
       },
     });
     expect(episode.violations, log).toEqual([]);
-    expect(timesOf(episode, 'write won')).toBeGreaterThan(10);
   });
 
   test('outlast wrong passwords and a host that stops in any order', {
@@ -110,13 +115,11 @@ describe('clusters of real processes', () => {
   }, async () => {
     const { episode, log } = await torture({ script: misuse });
     expect(episode.violations, log).toEqual([]);
-    expect(timesOf(episode, 'write won')).toBeGreaterThan(50);
   });
 
   test('whose hosts copy the stores that they have open keep them to themselves', { timeout: TIMEOUT_MS }, async () => {
     const { episode, log } = await torture({ script: copyStores() });
     expect(episode.violations, log).toEqual([]);
-    expect(timesOf(episode, 'write won')).toBeGreaterThan(50);
   });
 
   test('whose stores have no lock but that of SQLite are found out', { timeout: TIMEOUT_MS }, async () => {
@@ -129,7 +132,7 @@ describe('clusters of real processes', () => {
   test('with a message in the stream that is no decision are found out', { timeout: TIMEOUT_MS }, async () => {
     const { episode } = await torture({
       script: async (world) => {
-        await world.wait(1_500);
+        await untilBusy(world);
         world.options.observer.publish('register.decided.t1.of.nobody', 'x');
       },
     });

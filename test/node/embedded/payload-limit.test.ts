@@ -105,7 +105,9 @@ test('three members outlive a server that carries less than before, and say what
   await vi.waitFor(async () => expect(await ask(client, 'register.read.small')).toMatchObject({ text: 'v' }), 20_000);
 
   for (const verb of ['$SRV.PING', '$SRV.INFO', '$SRV.STATS']) await ask(client, verb);
-  const read = await ask(client, 'register.read.large');
+  // A member that had not learned the decision times out, because no vote with that value fits any more.
+  let read = await ask(client, 'register.read.large');
+  while (read.code === '504') read = await ask(client, 'register.read.large');
   expect(read).toMatchObject({ outcome: 'unavailable', code: '413', winner: 'op-1', text: '' });
   expect(read.error).toMatch(
     /decided, but the value of 60000 bytes does not fit in a reply, because NATS carries 2048 bytes/,
