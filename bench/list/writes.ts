@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createRegisters } from '../../src/index.ts';
 import { type Cluster, startCluster } from '../../test/support/cluster.ts';
-import { MAIN } from '../../test/support/command.ts';
+import { SHIPPED_MAIN } from '../../test/support/command.ts';
 import type { Site } from '../harness/site.ts';
 import { nameOf, untilIndexed, VALUE } from './stores.ts';
 
@@ -37,7 +37,7 @@ export async function measureWrites(site: Site, writes: number, rounds: number):
 }
 
 async function startVariant(site: Site, variant: Variant): Promise<Cluster> {
-  const urlOf = (path: string) => JSON.stringify(new URL(path, pathToFileURL(MAIN)));
+  const urlOf = (path: string) => JSON.stringify(new URL(path, pathToFileURL(SHIPPED_MAIN)));
   const main = join(site.directory, `${variant}.mjs`);
   const lines = [
     `import { BACKLOG_MAX, Indexer } from ${urlOf('../store/names/indexer.js')};`,

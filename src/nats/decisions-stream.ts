@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   type StreamCheck,
   type StreamCheckRequest,

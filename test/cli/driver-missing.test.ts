@@ -1,30 +1,16 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { chmod, cp, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import ts from 'typescript';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { chmod, cp, mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
 import { initStore } from '../../src/node/index.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { temporaryDirectory } from './support.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
-/** The directory of the compiled package. Another test checks the types. */
-let built: string;
-
-beforeAll(async () => {
-  built = join(await temporaryDirectory(), 'dist');
-  const { module, target } = { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 };
-  const compilerOptions = { module, target, verbatimModuleSyntax: true, rewriteRelativeImportExtensions: true };
-  for (const name of await readdir(join(ROOT, 'src'), { recursive: true })) {
-    if (!name.endsWith('.ts')) continue;
-    const { outputText } = ts.transpileModule(await readFile(join(ROOT, 'src', name), 'utf8'), { compilerOptions });
-    const path = join(built, name.replace(/ts$/, 'js'));
-    await mkdir(dirname(path), { recursive: true });
-    await writeFile(path, outputText);
-  }
-});
+/** Leaves out declarations, source maps and the CommonJS build, which are most of the files. */
+const isRun = (path: string) => !/\.(c?ts|map|cjs)$/.test(path);
 
 /** Installs stele with all its dependencies but one. `make` may put something else in its place. */
 async function installedWithout(missing: string, make?: (directory: string) => Promise<void>): Promise<string> {
@@ -32,7 +18,7 @@ async function installedWithout(missing: string, make?: (directory: string) => P
   const modules = join(project, 'node_modules');
   const stele = join(modules, 'stele');
   await mkdir(stele, { recursive: true });
-  await cp(built, join(stele, 'dist'), { recursive: true });
+  await cp(join(ROOT, 'dist'), join(stele, 'dist'), { recursive: true, filter: isRun });
   await cp(join(ROOT, 'package.json'), join(stele, 'package.json'));
   for (const name of await readdir(join(ROOT, 'node_modules'))) {
     if (name === missing || name.startsWith('.')) continue;

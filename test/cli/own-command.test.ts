@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { steleCommand } from '../../src/cli/dev/own-command.ts';
-import { MAIN } from '../support/command.ts';
+import { SHIPPED_MAIN } from '../support/command.ts';
 import { temporaryDirectory } from './support.ts';
 
 test('the hints of stele dev name a command that another terminal has', async () => {
@@ -18,5 +18,5 @@ test('the hints of stele dev name a command that another terminal has', async ()
   expect(steleCommand(import.meta.dirname, '')).toBe('npx stele');
   expect(steleCommand(join(project, 'src'), ofNpx)).toBe('npx stele');
   expect(steleCommand(elsewhere, [ofNpx, global].join(delimiter))).toBe('stele');
-  expect(steleCommand(elsewhere, ofNpx)).toBe(`node "${MAIN}"`);
+  expect(steleCommand(elsewhere, ofNpx)).toBe(`node "${SHIPPED_MAIN}"`);
 });

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { test } from 'vitest';
 import { freePort, start, temporaryDirectory } from '../cli/support.ts';
-import { MAIN } from '../support/command.ts';
+import { SHIPPED_MAIN } from '../support/command.ts';
 import { undo } from '../support/undo.ts';
 import { useFeatures } from './features.ts';
 
@@ -20,7 +20,7 @@ test('`npm start` offers what the pages offer, to anybody on this machine', asyn
       return connection;
     },
     async operate(commands) {
-      const script = `stele() { '${process.execPath}' '${MAIN}' "$@"; }\n${commands}`;
+      const script = `stele() { '${process.execPath}' '${SHIPPED_MAIN}' "$@"; }\n${commands}`;
       const { stdout, stderr } = await promisify(execFile)('sh', ['-c', script], { env });
       return stdout + stderr;
     },

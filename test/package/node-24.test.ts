@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { natsServer, startScript, temporaryDirectory } from '../cli/support.ts';
 import { ROOT } from '../docs/page.ts';
-import { MAIN } from '../support/command.ts';
+import { SHIPPED_MAIN } from '../support/command.ts';
 import { needNode24 } from '../support/programs.ts';
 import { undo } from '../support/undo.ts';
 
@@ -26,7 +26,7 @@ test('under Node 24, a member of the built package serves the library and the co
   const node = needNode24();
   const { url } = await natsServer();
   const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
-  const stele = (...args: string[]) => startScript(MAIN, args, environment, node);
+  const stele = (...args: string[]) => startScript(SHIPPED_MAIN, args, environment, node);
   expect(await stele('init', '--id', 'n1', '--members', 'n1').ended).toMatchObject({ code: 0 });
   const member = stele('node', '--log-format', 'json');
   undo.add(() => member.process.kill('SIGKILL'));
@@ -47,7 +47,7 @@ test('without sqlite3 a member uses node:sqlite and says so, and each driver ope
   const { url } = await natsServer();
   const environment = { STELE_NATS: url, STELE_DATA: await temporaryDirectory() };
   const builtin = { ...environment, NODE_OPTIONS: `--require "${join(ROOT, 'test/support/without-sqlite3.cjs')}"` };
-  const init = startScript(MAIN, ['init', '--id', 'n1', '--members', 'n1'], builtin, node);
+  const init = startScript(SHIPPED_MAIN, ['init', '--id', 'n1', '--members', 'n1'], builtin, node);
   expect(await init.ended).toMatchObject({ code: 0 });
   const nats = await connect({ servers: url });
   undo.add(() => nats.close());
@@ -61,7 +61,7 @@ test('without sqlite3 a member uses node:sqlite and says so, and each driver ope
     [environment, 'SIGTERM'],
   ] as const;
   for (const [life, [variables, signal]] of lives.entries()) {
-    const member = startScript(MAIN, ['node', '--log-format', 'json'], variables, node);
+    const member = startScript(SHIPPED_MAIN, ['node', '--log-format', 'json'], variables, node);
     undo.add(() => member.process.kill('SIGKILL'));
     await member.untilPrinted(/"state":"serving"/);
     for (let earlier = 0; earlier < life; earlier += 1) expect(await registers.read(`life.${earlier}`)).toBe(earlier);

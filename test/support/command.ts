@@ -1,13 +1,15 @@
 import { dirname, join } from 'node:path';
 import { compiled } from './compiled.ts';
 
-/**
- * The command line as it is shipped. `global-setup.ts` compiles it before the tests: to do that at each start of one of the
- * hundreds of commands would take minutes.
- */
-export const MAIN = join(import.meta.dirname, '../../dist/cli/main.js');
-
 const PROJECT = join(import.meta.dirname, '../../');
+
+/** The command line as it is shipped. `global-setup.ts` builds it before the tests. */
+export const SHIPPED_MAIN = join(PROJECT, 'dist/cli/main.js');
+
+/** The same code in a bundle, which starts in half the time. Only Vitest makes it. */
+export const BUNDLED_MAIN = join(PROJECT, 'node_modules/.cache/stele/command/main.mjs');
+
+export const MAIN = process.env.VITEST === undefined ? SHIPPED_MAIN : BUNDLED_MAIN;
 
 /** Returns the arguments for Node to run a file, of either language. */
 export function nodeArguments(file: string): string[] {

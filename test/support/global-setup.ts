@@ -3,6 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { ensureNatsServer } from '../../src/cli/dev/network.ts';
 import { requireDrivers } from '../../src/store/sqlite/driver.ts';
+import { bundleCommand } from './bundled-command.ts';
+import { BUNDLED_MAIN, SHIPPED_MAIN } from './command.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -15,4 +17,5 @@ export default async function setup(): Promise<void> {
   requireDrivers();
   await ensureNatsServer((sentence) => console.log(sentence));
   await promisify(execFile)(process.execPath, ['scripts/build.mjs', '--if-changed'], { cwd: ROOT });
+  await bundleCommand(SHIPPED_MAIN, BUNDLED_MAIN);
 }

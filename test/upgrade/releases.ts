@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { bundleCommand } from '../support/bundled-command.ts';
 import { skipWithout } from '../support/programs.ts';
 import { COMMITS, type Version } from './commits.ts';
 import { commitIn, compile, extract } from './release.ts';
@@ -27,6 +28,8 @@ export async function builtRelease(version: Version): Promise<string> {
   await mkdir(draft, { recursive: true });
   await extract(commit, draft);
   await compile(draft);
+  const main = join(draft, 'dist/cli/main.js');
+  await bundleCommand(main, main);
   await rename(draft, folder).catch(async (error: unknown) => {
     await rm(draft, { recursive: true });
     if (!existsSync(folder)) throw error;

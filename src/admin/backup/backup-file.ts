@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
-import { z } from 'zod';
+import * as z from 'zod';
 import { BadInputError } from '../../contract/errors.ts';
 import { decodePulled, encodePulled, type Pulled } from '../../formats/journal.ts';
 import { isOfSystem } from '../../protocol/register.ts';

@@ -1,5 +1,5 @@
 import { createInbox, type NatsConnection } from 'nats';
-import { z } from 'zod';
+import * as z from 'zod';
 import { RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';

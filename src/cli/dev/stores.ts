@@ -1,6 +1,6 @@
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { BadInputError, StoreExistsError } from '../../contract/errors.ts';
 import { findCause } from '../../store/failures.ts';
 import { ifThere, storeFileOf } from '../../store/files.ts';

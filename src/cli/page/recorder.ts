@@ -1,5 +1,5 @@
 import { createInbox, type Msg, type NatsConnection } from 'nats';
-import { z } from 'zod';
+import * as z from 'zod';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { type RecordedEvent, type RecordingHeader, trimmed } from '../../formats/recording.ts';

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { isIP } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 import { systemReason } from '../../admin/files/system-reason.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { asError } from '../../contract/thrown.ts';

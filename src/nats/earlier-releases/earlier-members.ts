@@ -1,5 +1,5 @@
 import type { NatsConnection } from 'nats';
-import { z } from 'zod';
+import * as z from 'zod';
 import { jsonIn } from '../../contract/json-bytes.ts';
 import { SERVICE_NAME, type Subjects } from '../../contract/subjects.ts';
 import { send } from '../../nats-libraries/sending.ts';
