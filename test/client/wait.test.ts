@@ -120,7 +120,8 @@ describe('waitFor', () => {
   });
 
   test('finds a decision that is made while its NATS server is away', async () => {
-    const waiting = registers.waitFor('orders.17');
+    // The answer to a read may be lost with the server, and a patient client would wait long for it.
+    const waiting = createRegisters(world.client).waitFor('orders.17');
     await untilRead();
     await world.server.kill();
     world.member.hold('orders.17', '1');
