@@ -1,5 +1,4 @@
 import type { Stamp } from '../../contract/announcement-stamp.ts';
-import { RecentNames } from '../../contract/recent-names.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Announcing, Clock, Random, Store } from '../../ports.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
@@ -7,6 +6,7 @@ import type { Decide } from '../../protocol/messages.ts';
 import { type Decision, isOfSystem } from '../../protocol/register.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
+import { AnnouncedNames } from './announced-names.ts';
 import { Samples } from './samples.ts';
 import { Stamps } from './stamps.ts';
 
@@ -53,7 +53,7 @@ export class Announcer implements Announcing {
   readonly #parts: AnnouncerParts;
   readonly #stamps: Stamps;
   readonly #samples = new Samples();
-  readonly #announced = new RecentNames(ANNOUNCED_NAMES);
+  readonly #announced = new AnnouncedNames(ANNOUNCED_NAMES);
   /** The found decisions, the oldest first. */
   readonly #waiting = new Map<string, Found>();
   #waitingBytes = 0;
@@ -85,12 +85,12 @@ export class Announcer implements Announcing {
   }
 
   onChosen(decides: readonly Decide[]): void {
-    for (const decide of decides) if (!isOfSystem(decide.name)) this.#announce(decide);
-    this.#sample(decides[0]);
+    for (const decide of decides) if (!isOfSystem(decide.name)) this.#publish(decide);
+    this.onTold(decides);
   }
 
   onTold(decides: readonly Decide[]): void {
-    for (const { name } of decides) this.#noteAnnounced(name);
+    this.#noteAnnounced(decides.map(({ name }) => name));
     this.#sample(decides[0]);
   }
 
@@ -183,14 +183,18 @@ export class Announcer implements Announcing {
     }
   }
 
-  #announce({ name, decision }: Decide): void {
-    this.#noteAnnounced(name);
+  #announce(decide: Decide): void {
+    this.#noteAnnounced([decide.name]);
+    this.#publish(decide);
+  }
+
+  #publish({ name, decision }: Decide): void {
     this.#parts.publish(name, decision, this.#stamps.next(name));
   }
 
-  #noteAnnounced(name: string): void {
-    this.#announced.add(name);
-    if (this.#waiting.size > 0) this.#remove(name);
+  #noteAnnounced(names: readonly string[]): void {
+    this.#announced.add(names);
+    if (this.#waiting.size > 0) for (const name of names) this.#remove(name);
   }
 
   #remove(name: string): void {
