@@ -9,7 +9,8 @@ const GIB_BYTES = 1_073_741_824;
 export function machineWords(): string {
   const [first] = cpus();
   const memory = Math.round(totalmem() / GIB_BYTES);
-  return `${cpus().length} × ${first?.model ?? 'unknown processor'}, ${memory} GiB, ${process.platform} ${release()}, Node ${process.versions.node}`;
+  const [kernel] = release().split('-');
+  return `${cpus().length} × ${first?.model ?? 'unknown processor'}, ${memory} GiB, ${process.platform} ${kernel}, Node ${process.versions.node}`;
 }
 
 /** Asks a program for its version; undefined when it cannot be run. */
