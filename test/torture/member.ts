@@ -2,8 +2,8 @@ import { createWriteStream, type WriteStream } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compiled } from '../support/compiled.ts';
 import { type Child, type Exit, startChild } from './children.ts';
+import { commandLine } from './command-line.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
 const PRELOADED = [
   fileURLToPath(new URL('./jumping-clock.ts', import.meta.url)),
   fileURLToPath(new URL('./copying-host.ts', import.meta.url)),
@@ -37,7 +37,7 @@ export class Running {
     this.id = id;
     const preloaded = planted === undefined ? PRELOADED : [...PRELOADED, planted];
     const imports = preloaded.flatMap((file) => ['--import', pathToFileURL(compiled(file)).href]);
-    const args = [...imports, compiled(MAIN), 'node'];
+    const args = [...imports, commandLine(), 'node'];
     const flags = ['--data', dataDir, '--nats', urls.join(), '--log-format', 'json'];
     this.child = startChild(process.execPath, [...args, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#log = createWriteStream(logFile, { flags: 'a' });

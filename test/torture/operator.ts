@@ -1,11 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { Dice } from '../simulation/dice.ts';
-import { compiled } from '../support/compiled.ts';
 import { type Exit, startChild } from './children.ts';
+import { commandLine } from './command-line.ts';
 import type { World } from './world.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
 /** Done; makes no sense at present, or too few members are up; no answer to rely on. */
 const EXITS: ReadonlySet<Exit> = new Set([0, 2, 3]);
 
@@ -22,7 +20,7 @@ export interface Command {
 export function startCommand(world: World, args: readonly string[]): Command {
   const nats = ['--nats', world.options.servers.urls.join()];
   const stdio = ['ignore', 'pipe', 'pipe'] as const;
-  const child = startChild(process.execPath, [compiled(MAIN), ...args, ...nats], { stdio: [...stdio] });
+  const child = startChild(process.execPath, [commandLine(), ...args, ...nats], { stdio: [...stdio] });
   let said = '';
   let hasEnded = false;
   for (const stream of [child.process.stdout, child.process.stderr]) {

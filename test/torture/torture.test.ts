@@ -32,10 +32,23 @@ function timesOf({ operations }: Episode, outcome: string): number {
   return operations.entries().find(([key]) => key === outcome)?.[1] ?? 0;
 }
 
-/** Waits until over 50 writes have won, which a fault could lose. A fixed time would be too short on a busy machine. */
+/** Expects over 50 further writes to win. A fixed time for them would be too short on a busy machine. */
 async function untilBusy(world: World): Promise<void> {
   const { calls } = world.options.recorder;
-  while (calls.filter(({ outcome }) => outcome === 'won').length <= 50) await world.wait(100);
+  const wins = () => calls.filter(({ outcome }) => outcome === 'won').length;
+  await expect.poll(wins).toBeGreaterThan(wins() + 50);
+}
+
+/** Runs a script, and expects that it breaks no promise and that writes win again after it. */
+async function expectToOutlive(script: (world: World) => Promise<void>): Promise<void> {
+  const { episode, log } = await torture({
+    script: async (world) => {
+      await script(world);
+      await world.untilServing();
+      await untilBusy(world);
+    },
+  });
+  expect(episode.violations, log).toEqual([]);
 }
 
 /** Two members copy their stores, one after the other, while clients write, and each time a second process tries to start. */
@@ -101,25 +114,20 @@ describe('clusters of real processes', () => {
   });
 
   test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
-    const { episode, log } = await torture({
-      script: async (world) => {
-        await untilBusy(world);
-        expect(await carryLittle(world, world.options.dice, 2_048)).toBe(true);
-      },
+    await expectToOutlive(async (world) => {
+      await untilBusy(world);
+      expect(await carryLittle(world, world.options.dice, 2_048)).toBe(true);
     });
-    expect(episode.violations, log).toEqual([]);
   });
 
   test('outlast wrong passwords and a host that stops in any order', {
     timeout: TIMEOUT_MS,
   }, async () => {
-    const { episode, log } = await torture({ script: misuse });
-    expect(episode.violations, log).toEqual([]);
+    await expectToOutlive(misuse);
   });
 
   test('whose hosts copy the stores that they have open keep them to themselves', { timeout: TIMEOUT_MS }, async () => {
-    const { episode, log } = await torture({ script: copyStores() });
-    expect(episode.violations, log).toEqual([]);
+    await expectToOutlive(copyStores());
   });
 
   test('whose stores have no lock but that of SQLite are found out', { timeout: TIMEOUT_MS }, async () => {

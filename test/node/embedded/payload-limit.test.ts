@@ -106,8 +106,11 @@ test('three members outlive a server that carries less than before, and say what
 
   for (const verb of ['$SRV.PING', '$SRV.INFO', '$SRV.STATS']) await ask(client, verb);
   // A member that had not learned the decision times out, because no vote with that value fits any more.
-  let read = await ask(client, 'register.read.large');
-  while (read.code === '504') read = await ask(client, 'register.read.large');
+  const read = await vi.waitFor(async () => {
+    const answer = await ask(client, 'register.read.large');
+    expect(answer.code).not.toBe('504');
+    return answer;
+  }, 60_000);
   expect(read).toMatchObject({ outcome: 'unavailable', code: '413', winner: 'op-1', text: '' });
   expect(read.error).toMatch(
     /decided, but the value of 60000 bytes does not fit in a reply, because NATS carries 2048 bytes/,
