@@ -33,8 +33,9 @@ export const CORRECTED: readonly Correction[] = [
 
 /** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
-  // These two take the package from `src/`, and this build is in `dist/`.
+  // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: 'cp(built,', to: "cp(join(ROOT, 'dist')," },
+  { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },
   {
     file: 'test/client/browser.test.ts',
     from: 'Object.keys(bundle.metafile.inputs)',
