@@ -109,7 +109,9 @@ async function untilFulfilled(
     const serving = present.members.filter(({ state }) => state === 'serving');
     if (serving.length >= majority(present.members.length) && isServed(wanted, present)) return present;
     const names = serving.map(({ member }) => member).join(', ');
-    tell(`epoch ${present.epoch} begins: ${names || 'none'} of ${present.members.length} members votes`);
+    tell(
+      `epoch ${present.epoch} begins: ${serving.length} of ${present.members.length} members voting${names && ` (${names})`}`,
+    );
   }
   throw new UnavailableError(
     `The change did not complete within ${timeoutMs / 1_000} s. Nothing is lost, and it may still complete: check with "stele members list". ${why}`,
