@@ -258,7 +258,10 @@ export async function assemble(
     streamLifetime.run(keeper.run());
     streamLifetime.run(eraser.run());
   });
-  member.listeners.on('charge', ({ takesWrites }) => subscriptions.set('isInCharge', takesWrites));
+  member.listeners.on('charge', ({ takesWrites }) => {
+    if (takesWrites) announcer.onTakeOver();
+    subscriptions.set('isInCharge', takesWrites);
+  });
   const problem = problemWithLasting(nats.connection);
   if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   const { fallback } = sqliteDriver();

@@ -127,3 +127,18 @@ test('in regions, the restart of a member shows in later stamps', async () => {
   announcer.onChosen([decide('a')]);
   expect(stamps).toMatchObject([{ suspectedMs: 500 }]);
 });
+
+test.each([
+  { cluster: 'an empty cluster does not show', registers: 0, ages: [undefined, undefined, undefined] },
+  { cluster: 'a used cluster shows after the handover', registers: 1, ages: [undefined, 2_000, 3_000] },
+])('in later stamps, taking the writes of $cluster', async ({ registers, ages }) => {
+  const { announcer, during, stamps, store } = await world();
+  Object.defineProperty(store, 'registers', { value: registers });
+  announcer.onTakeOver();
+  for (const name of ['a', 'b', 'c']) {
+    await during(1_000);
+    announcer.onChosen([decide(name)]);
+  }
+  expect(stamps.map(({ suspectedMs }) => suspectedMs)).toEqual(ages);
+  expect(stamps[2]?.series).toBe(stamps[1]?.series);
+});

@@ -22,6 +22,8 @@ import { Stamps } from './stamps.ts';
 const REVIEW_MS = 500;
 /** How long a found decision waits for word from the member that got it chosen. */
 const GRACE_MS = 1_500;
+/** How long the member that took the writes before may still be completing them. */
+const HANDOVER_MS = 1_500;
 /** A process whose review is this late was suspended, and NATS may have dropped it. */
 const SUSPENDED_MS = 5_000;
 /** The pause between two reports of a loss that goes on. */
@@ -32,7 +34,7 @@ const WAITING_BYTES_MAX = 16_777_216;
 const ANNOUNCED_NAMES = 16_384;
 
 export interface AnnouncerParts {
-  readonly store: Pick<Store, 'identity' | 'retired'>;
+  readonly store: Pick<Store, 'identity' | 'registers' | 'retired'>;
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Random;
   readonly publish: (name: string, decision: Decision, stamp: Stamp) => void;
@@ -65,6 +67,7 @@ export class Announcer implements Announcing {
   /** Whether its NATS cluster has a name, so that there may be links between servers. */
   #hasRegion = false;
   #restarts = 0;
+  #tookOverMs: number | undefined;
   #isReportDue = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
 
@@ -113,9 +116,18 @@ export class Announcer implements Announcing {
     if (this.#isSpread) this.#isReportDue = true;
   }
 
+  /** A watcher notices a loss by the next number, and none follows the last announcements of the member before. */
+  onTakeOver(): void {
+    if (this.#parts.store.registers > 0) this.#tookOverMs = this.#parts.clock.now();
+  }
+
   #review(): void {
     const { clock, store } = this.#parts;
     this.#lookAround();
+    if (this.#tookOverMs !== undefined && clock.now() - this.#tookOverMs >= HANDOVER_MS) {
+      this.#stamps.suspectLoss(this.#tookOverMs);
+      this.#tookOverMs = undefined;
+    }
     let budgetBytes = BUDGET_BYTES;
     for (const { decide, dueMs, kind } of this.#waiting.values()) {
       if (dueMs > clock.now()) break;

@@ -17,9 +17,9 @@ export class Stamps {
     this.#random = random;
   }
 
-  /** Makes all further stamps say that earlier announcements may not have arrived. */
-  suspectLoss(): void {
-    this.#suspectedAtMs = this.#clock.now();
+  /** Makes all further stamps say that announcements before a time may not have arrived. */
+  suspectLoss(atMs = this.#clock.now()): void {
+    this.#suspectedAtMs = Math.max(atMs, this.#suspectedAtMs ?? atMs);
     this.#series = undefined;
     this.#numbers.clear();
   }

@@ -53,10 +53,19 @@ test.each([
     plant: () => vi.spyOn(LossDetector.prototype, 'lostForMs').mockReturnValue(undefined),
     property: IS_WATCHED,
   },
-])('if $fault.name, the judge finds nothing but $mistake', async ({ fault, occasion, plant, property }) => {
+  {
+    fault: messageFaults('decided')[0],
+    occasion: 'while the home changes' as const,
+    hasRegions: false,
+    mistake: 'a new home that trusts the last announcements of the old one',
+    plant: () => vi.spyOn(Announcer.prototype, 'onTakeOver').mockReturnValue(),
+    property: IS_WATCHED,
+  },
+])('if $fault.name, the judge finds nothing but $mistake', async (control) => {
+  const { fault, occasion, hasRegions = true, plant, property } = control;
   assert(fault !== undefined);
-  expect([...explainService(await quietRun(1, true, fault, occasion))]).toEqual([]);
+  expect([...explainService(await quietRun(1, hasRegions, fault, occasion))]).toEqual([]);
   plant();
-  const { violations } = await quietRun(1, true, fault, occasion);
+  const { violations } = await quietRun(1, hasRegions, fault, occasion);
   expect(violations.map((violation) => violation.property)).toContain(property);
 });
