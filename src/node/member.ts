@@ -162,6 +162,7 @@ export class Member {
     this.#peers.start();
     this.#homecoming.start();
     this.#presence.start();
+    if (this.#presence.hasServed) this.readiness.watchWhileJoining();
     this.#reconfiguration.start();
     this.#markMover.wake();
     if (this.#context.store.identity.epoch === NO_EPOCH) this.#journals.catchUp.start();

@@ -48,6 +48,16 @@ export class Readiness {
     return clock.now() - this.#peers.overtakenMs < settings.peerSilentMs && this.failing.includes('disk');
   }
 
+  /** Lets a member give up the subscriptions of its last epoch, while its hung disk keeps it from joining the next. */
+  watchWhileJoining(): void {
+    const { life, lifetime, settings, withdraw } = this.#context;
+    lifetime.after(settings.probeDelayMs, () => {
+      if (life.state !== 'joining') return;
+      withdraw?.(this.isStranded);
+      this.watchWhileJoining();
+    });
+  }
+
   /** Lets an observer leave its reads to the members that it hears, while it cannot serve. For voters see `InCharge`. */
   watchAsObserver(): void {
     const { lifetime, settings, withdraw } = this.#context;

@@ -36,6 +36,13 @@ test.each([
     property: ENDS,
   },
   {
+    fault: diskFaults('n3', 'savePeer')[0],
+    occasion: 'while the home changes' as const,
+    mistake: 'a member that keeps its subscriptions while it cannot join',
+    plant: () => vi.spyOn(Readiness.prototype, 'watchWhileJoining').mockReturnValue(),
+    property: ENDS,
+  },
+  {
     fault: linkFaults('n1')[1],
     mistake: 'a member that does not announce what it finds',
     plant: () => vi.spyOn(Announcer.prototype, 'onFound').mockReturnValue(),
