@@ -121,6 +121,16 @@ describe('a write that is answered won', () => {
   });
 });
 
+test('in regions, the latest chosen values are announced again after a reconnect', async () => {
+  const { announcer, during } = await world({ region: 'west' });
+  announcer.onChosen([decide('a.1')]);
+  await during(3_000);
+  announcer.onChosen([decide('a.2'), decide('a.3')]);
+  await during(1_000);
+  announcer.onReconnect();
+  expect(await during(10_000)).toEqual(['a.3', 'a.2', 'loss on a.2']);
+});
+
 test('in regions, the restart of a member shows in later stamps', async () => {
   const { announcer, during, stamps } = await world({ region: 'west' });
   await during(1_000, { peers: [{ member: 'n1', up: true, incarnation: 2, silentMs: 0 }] });

@@ -22,6 +22,8 @@ import { Stamps } from './stamps.ts';
 const REVIEW_MS = 500;
 /** How long a found decision waits for word from the member that got it chosen. */
 const GRACE_MS = 1_500;
+/** After this time, a member that waited for word of a chosen value has announced it. */
+const AWAITED_MS = 2 * GRACE_MS;
 /** How long the member that took the writes before may still be completing them. */
 const HANDOVER_MS = 1_500;
 /** A process whose review is this late was suspended, and NATS may have dropped it. */
@@ -59,6 +61,8 @@ export class Announcer implements Announcing {
   /** The found decisions, the oldest first. */
   readonly #waiting = new Map<string, Found>();
   #waitingBytes = 0;
+  /** In regions, the values that this member got chosen within `AWAITED_MS`. */
+  #chosen: { readonly decides: readonly Decide[]; readonly atMs: number }[] = [];
   /** What a decision that is found now counts as. */
   #finds: Found['kind'] = 'after start';
   #absentMs = Number.NEGATIVE_INFINITY;
@@ -90,6 +94,7 @@ export class Announcer implements Announcing {
   onChosen(decides: readonly Decide[]): void {
     for (const decide of decides) if (!isOfSystem(decide.name)) this.#publish(decide);
     this.onTold(decides);
+    if (this.#isSpread) this.#chosen.push({ decides, atMs: this.#parts.clock.now() });
   }
 
   onTold(decides: readonly Decide[]): void {
@@ -108,12 +113,18 @@ export class Announcer implements Announcing {
     else this.#announce({ type: 'decide', name, decision });
   }
 
-  /** What was sent last may be lost. So were the answers behind it, and their clients will ask again. */
+  /**
+   * What was sent last may be lost. So were the answers behind it, and their clients will ask again. In regions, however,
+   * another member has answered, and may yet be told over the new connection. So the latest values are announced again.
+   */
   onReconnect(): void {
     this.#hasReconnected = true;
     this.#announced.clear();
     this.#noteAbsence();
     if (this.#isSpread) this.#isReportDue = true;
+    const latest = this.#chosen.splice(0).flatMap(({ decides }) => decides);
+    const live = latest.filter(({ name }) => !isOfSystem(name) && !this.#parts.store.retired.covers(name));
+    for (const decide of withinBudget(live.reverse())) this.#announce(decide);
   }
 
   /** A watcher notices a loss by the next number, and none follows the last announcements of the member before. */
@@ -124,10 +135,8 @@ export class Announcer implements Announcing {
   #review(): void {
     const { clock, store } = this.#parts;
     this.#lookAround();
-    if (this.#tookOverMs !== undefined && clock.now() - this.#tookOverMs >= HANDOVER_MS) {
-      this.#stamps.suspectLoss(this.#tookOverMs);
-      this.#tookOverMs = undefined;
-    }
+    this.#endHandover();
+    this.#chosen = this.#chosen.filter(({ atMs }) => clock.now() - atMs < AWAITED_MS);
     let budgetBytes = BUDGET_BYTES;
     for (const { decide, dueMs, kind } of this.#waiting.values()) {
       if (dueMs > clock.now()) break;
@@ -156,6 +165,12 @@ export class Announcer implements Announcing {
     const restarts = [store.identity, ...peers].reduce((sum, { incarnation }) => sum + (incarnation ?? 1) - 1, 0);
     if (restarts !== this.#restarts) this.#stamps.suspectLoss();
     this.#restarts = restarts;
+  }
+
+  #endHandover(): void {
+    if (this.#tookOverMs === undefined || this.#parts.clock.now() - this.#tookOverMs < HANDOVER_MS) return;
+    this.#stamps.suspectLoss(this.#tookOverMs);
+    this.#tookOverMs = undefined;
   }
 
   #noteAbsence(): void {
@@ -188,10 +203,8 @@ export class Announcer implements Announcing {
     this.#isReportDue = false;
     this.#reportedMs = this.#parts.clock.now();
     this.#stamps.suspectLoss();
-    let budgetBytes = BUDGET_BYTES;
-    for (const sample of this.#samples.all) {
-      if (budgetBytes > 0) this.#parts.publish(sample.name, sample.decision, this.#stamps.repeated());
-      budgetBytes -= bytesOf(sample);
+    for (const { name, decision } of withinBudget(this.#samples.all)) {
+      this.#parts.publish(name, decision, this.#stamps.repeated());
     }
   }
 
@@ -222,6 +235,15 @@ export class Announcer implements Announcing {
   #isOwn({ ballot }: Decision): boolean {
     const { member, incarnation } = this.#parts.store.identity;
     return ballot.member === member && ballot.incarnation === incarnation;
+  }
+}
+
+function* withinBudget(decides: readonly Decide[]): Generator<Decide> {
+  let budgetBytes = BUDGET_BYTES;
+  for (const decide of decides) {
+    if (budgetBytes <= 0) return;
+    budgetBytes -= bytesOf(decide);
+    yield decide;
   }
 }
 

@@ -5,8 +5,8 @@ import { Stamps } from '../../../../src/core/announcer/stamps.ts';
 import { Readiness } from '../../../../src/node/readiness.ts';
 import { explainService } from '../command.ts';
 import { ENDS, IS_WATCHED } from './operation-judge.ts';
-import { quietRun, quietRuns } from './quiet-runs.ts';
-import { diskFaults, linkFaults, messageFaults } from './single-faults.ts';
+import { IS_ANNOUNCED, quietRun, quietRuns } from './quiet-runs.ts';
+import { diskFaults, linkFaults, messageFaults, reset } from './single-faults.ts';
 
 /* A sample of `npm run simulate -- --one-fault`. */
 
@@ -68,11 +68,18 @@ test.each([
     plant: () => vi.spyOn(Announcer.prototype, 'onTakeOver').mockReturnValue(),
     property: IS_WATCHED,
   },
+  {
+    fault: reset('n1'),
+    seed: 3,
+    mistake: 'an opener that trusts what it sent before a reconnect',
+    plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
+    property: IS_ANNOUNCED,
+  },
 ])('if $fault.name, the judge finds nothing but $mistake', async (control) => {
-  const { fault, occasion, hasRegions = true, plant, property } = control;
+  const { fault, occasion, seed = 1, hasRegions = true, plant, property } = control;
   assert(fault !== undefined);
-  expect([...explainService(await quietRun(1, hasRegions, fault, occasion))]).toEqual([]);
+  expect([...explainService(await quietRun(seed, hasRegions, fault, occasion))]).toEqual([]);
   plant();
-  const { violations } = await quietRun(1, hasRegions, fault, occasion);
+  const { violations } = await quietRun(seed, hasRegions, fault, occasion);
   expect(violations.map((violation) => violation.property)).toContain(property);
 });

@@ -25,7 +25,7 @@ import { startTraffic, type Traffic } from './traffic.ts';
  * then run again for each of them.
  */
 
-const IS_ANNOUNCED = 'a won write is announced';
+export const IS_ANNOUNCED = 'a won write is announced';
 const ENDS_WITHIN_MS = 3_000;
 /** The bound while an operator moves the writes, which pauses them even without a fault. */
 const MOVING_MS = 8_000;
