@@ -44,8 +44,8 @@ export class SimulatedNats {
   readonly losses = new Set<(from: string, to: string, subject: string) => boolean>();
   /** Returns the delay of each copy of a message to one recipient; undefined for one copy in the usual time. */
   delaysOf: ((message: Published) => readonly number[] | undefined) | undefined;
-  /** How often the decision of each register has been published. */
-  readonly announcements = new Map<string, number>();
+  /** The ballot of each published decision, by register. */
+  readonly announcements = new Map<string, string[]>();
   readonly #options: NatsOptions;
   /** The subscriptions of each open connection, by their ids. */
   readonly #clients = new Map<Socket, Map<string, Subscription>>();
@@ -142,8 +142,7 @@ export class SimulatedNats {
     const { route = (_, subscribers) => subscribers } = this.#options;
     const { subject, reply } = message;
     const from = sender.process.name;
-    const [, decided] = /^register\.decided\.(.+)/.exec(subject) ?? [];
-    if (decided !== undefined) this.announcements.set(decided, 1 + (this.announcements.get(decided) ?? 0));
+    this.#noteAnnouncement(message);
     const subscribers = route(subject, this.#subscribersOf(subject, sender));
     const queues = new Set(subscribers.map(({ queue }) => queue));
     const recipients = [...queues].flatMap((queue) => {
@@ -155,6 +154,14 @@ export class SimulatedNats {
     if (recipients.length > 0 || isForJetStream || reply === undefined) return;
     const inbox = this.#subscribersOf(reply, sender).find(({ socket, queue }) => socket === sender && !queue);
     if (inbox !== undefined) this.#deliver(noResponders(reply), inbox);
+  }
+
+  #noteAnnouncement({ subject, bytes, headerBytes }: Published): void {
+    const [, name] = /^register\.decided\.(.+)/.exec(subject) ?? [];
+    if (name === undefined) return;
+    const [, ballot = ''] =
+      /Register-Ballot: (.*)/.exec(new TextDecoder().decode(bytes.subarray(0, headerBytes))) ?? [];
+    this.announcements.set(name, [...(this.announcements.get(name) ?? []), ballot]);
   }
 
   /** Returns the subscribers of a queue group that get a message. */

@@ -146,7 +146,12 @@ async function judge({ nats, recorder }: ServiceWorld, traffic: Traffic, terms: 
 async function judgeCalm({ nats, recorder }: ServiceWorld, { clients }: Traffic): Promise<void> {
   const property = 'without faults, each decision is announced once and there is no gap';
   await sleep(WATCHED_WITHIN_MS);
-  for (const [name, times] of nats.announcements) if (times > 1) recorder.flag(property, `${times} times`, name);
+  for (const [name, ballots] of nats.announcements) {
+    // A call that races with the first write can get the same value chosen again, at a higher ballot.
+    const calls = recorder.calls.filter(({ register }) => register === name).length;
+    const timesMax = calls > 1 ? new Set(ballots).size : 1;
+    if (ballots.length > timesMax) recorder.flag(property, `at ${ballots.join(', ')}`, name);
+  }
   for (const { name, watched } of clients) {
     if (watched.some(({ gapsMs }) => gapsMs.length > 0)) recorder.flag(property, `${name} got a gap`);
   }
