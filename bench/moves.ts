@@ -53,4 +53,7 @@ async function measure(marks: number): Promise<string> {
   }
 }
 
-console.log((await Promise.all(MARKS.map(measure))).join('\n'));
+const runs = MARKS.map(measure);
+// A failure ends this process, which would leave the members of the other cluster running.
+await Promise.allSettled(runs);
+console.log((await Promise.all(runs)).join('\n'));
