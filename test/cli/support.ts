@@ -112,8 +112,8 @@ export async function temporaryDirectory(): Promise<string> {
 /** Each worker has its own ports, below those that the system hands out to servers and connections (from 32768 on). */
 const PORTS_PER_WORKER = 1_000;
 const FIRST_PORT = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 20) * PORTS_PER_WORKER;
-/** Two runs of the tests on one machine begin at different ports. */
-let portsTaken = process.pid;
+/** Two runs of the tests on one machine begin far apart, even if their process ids are close. */
+let portsTaken = process.pid * 381;
 
 /** Finds a port that nothing listens on now, and that no other test gets meanwhile. */
 export async function freePort(): Promise<number> {
