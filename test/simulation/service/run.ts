@@ -33,6 +33,8 @@ const PAUSE_MAX_MS = 150;
 const STEADY_PER_SECOND = 4;
 /** The bound for each steady operation, from its start or from the end of the last outage. */
 const ENDS_WITHIN_MS = 10_000;
+/** The time that the backlog of a storm may take, one operation at a time. Some runs let a member take only two at once. */
+const BACKLOG_MS = 60_000;
 
 /** Applications and plain clients work through random faults, and with an even seed an operator retires names while readers follow the stream. One of the scenes follows. */
 const underFaults: Scene = async (world, client) => {
@@ -56,7 +58,7 @@ const underFaults: Scene = async (world, client) => {
   await world.heal();
   isOver = true;
   await traffic.judge({
-    endsWithinMs: ENDS_WITHIN_MS,
+    endsWithinMs: Math.max(ENDS_WITHIN_MS, BACKLOG_MS / world.settings.pendingOperationsMax),
     watchedWithinMs: WATCHED_WITHIN_MS,
     outagesOf: () => outages,
     hiddenLosses,
