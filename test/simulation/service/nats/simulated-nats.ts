@@ -63,7 +63,8 @@ export class SimulatedNats {
   /** Connects the current process. The connection never gives up. */
   async connect(): Promise<NatsConnection> {
     const lasting = { maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, waitOnFirstConnect: true };
-    return await NatsConnectionImpl.connect({ ...lasting, reconnectTimeWait: 200 });
+    // The timeout is the one that the guide advises. A handshake that a restart interrupts lasts that long.
+    return await NatsConnectionImpl.connect({ ...lasting, reconnectTimeWait: 200, timeout: 5_000 });
   }
 
   /** Creates the stream of decisions, unless it exists. */
