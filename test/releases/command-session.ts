@@ -31,7 +31,9 @@ export async function runSession(main: string): Promise<Session> {
     const variables = { STELE_NATS: cluster.url, STELE_TIMEOUT: '60000' };
     const { code, stdout } = await startScript(main, args[0] === 'export' ? args : [...args, '--json'], variables)
       .ended;
-    const lines = stdout.replaceAll(directory, '~').split('\n').filter(Boolean);
+    // A change ends once a majority serves, so another member may still be joining.
+    const settled = /^members (add|replace|home) /.test(line) ? stdout.replace('"joining"', '"serving"') : stdout;
+    const lines = settled.replaceAll(directory, '~').split('\n').filter(Boolean);
     return { code, lines: lines.map((text) => JSON.parse(text)) };
   };
   /** Runs commands side by side. */
