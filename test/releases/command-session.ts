@@ -15,6 +15,13 @@ interface Printed {
 /** The results of a session, by command line. */
 export type Session = Readonly<Record<string, Printed>>;
 
+/** A change ends once its member and a majority serve. Another may still be joining, so only the others' ids count. */
+function withoutBystanders(line: string, printed: { readonly members?: readonly { member: string }[] }): object {
+  const [, id] = /^members (?:add|replace|home) (\w+)/.exec(line) ?? [];
+  if (id === undefined) return printed;
+  return { ...printed, members: printed.members?.map((one) => (one.member === id ? one : one.member)) };
+}
+
 /** Runs every command that prints JSON, with the command line `main`, on a new cluster of the same release. */
 export async function runSession(main: string): Promise<Session> {
   const jetStream = await jetStreamConfig();
@@ -31,10 +38,8 @@ export async function runSession(main: string): Promise<Session> {
     const variables = { STELE_NATS: cluster.url, STELE_TIMEOUT: '60000' };
     const { code, stdout } = await startScript(main, args[0] === 'export' ? args : [...args, '--json'], variables)
       .ended;
-    // A change ends once a majority serves, so another member may still be joining.
-    const settled = /^members (add|replace|home) /.test(line) ? stdout.replace('"joining"', '"serving"') : stdout;
-    const lines = settled.replaceAll(directory, '~').split('\n').filter(Boolean);
-    return { code, lines: lines.map((text) => JSON.parse(text)) };
+    const lines = stdout.replaceAll(directory, '~').split('\n').filter(Boolean);
+    return { code, lines: lines.map((text) => withoutBystanders(line, JSON.parse(text))) };
   };
   /** Runs commands side by side. */
   const record = (...lines: string[]) =>
