@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { createInbox } from 'nats';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
@@ -30,14 +32,18 @@ const PROGRAMS = {
 } as const;
 const releases = Object.entries(PROGRAMS);
 
-/** Waits until somebody hears of decisions, and has had time to notice that the connection is back: one who hears says nothing. */
+/** Waits until somebody subscribes to decisions, and has had time to read them or to notice that it is connected again. */
 async function untilWatched(name: string): Promise<void> {
   const { connection } = cluster;
   const ask = async () => {
-    await connection.flush();
-    await connection.request(`register.decided.${name}`, '', { timeout: 500 });
+    const inbox = connection.subscribe(createInbox(), { callback: () => undefined });
+    connection.publish(`register.decided.${name}`, '', { reply: inbox.getSubject() });
+    // The server reports "no responders" before it answers the flush.
+    await connection.flush().finally(() => inbox.unsubscribe());
+    return inbox.getReceived();
   };
-  await expect.poll(() => ask().catch(({ code }) => code)).toBe('TIMEOUT');
+  await expect.poll(() => connection.flush().then(ask)).toBe(0);
+  await setTimeout(500);
 }
 
 let cluster: Cluster;
@@ -69,6 +75,8 @@ test.each(releases)('a program written for the client of %s prints what it did',
   const scope = release === '38a8a40' ? 'news' : 'papers';
   await untilWatched(`${scope}.0`);
   await registers.write(`${scope}.1`, { text: 'one' });
+  // The server may answer the writer before it sends the decision to the program, and is killed next.
+  await untilWatched(`${scope}.0`);
   await cluster.restartNats();
   await untilWatched(`${scope}.0`);
   await registers.write(`${scope}.2`, { text: 'two' });
