@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from '../client/connection.ts';
 import { type Attempt, inDoubt, notStarted } from '../client/requests/attempt.ts';
-import { Requester } from '../client/requests/requester.ts';
+import type { Requester } from '../client/requests/requester.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { matcherOf, problemWithPattern } from '../contract/patterns.ts';
 import { subjectsOf } from '../contract/subjects.ts';
+import { PatientRequester } from './patient-requester.ts';
 
 /** How a write fails. `pattern` limits the fault to matching registers, as in `watch`. */
 export type WriteFault =
@@ -18,7 +19,7 @@ const REFUSED = notStarted(429, 'The test asked for this with failNextWrite.', f
 const SUBJECTS = subjectsOf();
 
 /** Sends the requests of a client, and fails those writes for which a test has planned a fault. */
-export class FaultyRequester extends Requester {
+export class FaultyRequester extends PatientRequester {
   /** Test registers have a cluster of their own, so the writes of an earlier test say nothing about theirs. */
   override readonly realm = randomUUID();
   readonly #untilReady: () => Promise<unknown>;

@@ -41,6 +41,8 @@ export class MemoryCluster implements Backend {
   /** A process may end while the member is idle, but not while a client waits for an answer. */
   readonly #memberClock = new StoppableClock({ keepsAlive: false });
   readonly #streamClock = new StoppableClock({ keepsAlive: false });
+  /** It times the delays that readers ask for, which pass with the time of the test. */
+  readonly #delayClock = new StoppableClock({ keepsAlive: false });
   readonly #clientClock = new StoppableClock({ keepsAlive: true });
   readonly #ofMember: MemoryConnection;
   readonly #stream: MemoryStream;
@@ -54,7 +56,7 @@ export class MemoryCluster implements Backend {
     const broker = new Broker(inLaterTurn);
     const subjects = subjectsOf();
     const [name, subject] = [decisionsStreamOf(subjects), subjects.decidedOf('>')];
-    this.#stream = new MemoryStream(broker, this.#streamClock, name, subject, this.#memberClock);
+    this.#stream = new MemoryStream(broker, this.#streamClock, name, subject, this.#delayClock);
     this.#ofMember = new MemoryConnection(broker, this.#memberClock);
     // A busy machine must not fail a test, so only a frozen member lets a request time out.
     this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
@@ -75,12 +77,17 @@ export class MemoryCluster implements Backend {
     await this.ready;
     // A delay that was asked for before now begins before the shift.
     await new Promise<void>(inLaterTurn);
-    const shift = () => {
-      this.#aheadMs += byMs;
+    const shiftMonotonic = () => {
       if (byMs > 0) this.#memberClock.skip(byMs);
     };
+    const shift = () => {
+      this.#aheadMs += byMs;
+      if (byMs > 0) this.#delayClock.skip(byMs);
+      shiftMonotonic();
+    };
     const isStill = () => this.#ofMember.isPaused || this.#ofMember.isClosed();
-    await shiftWithMarks(shift, () => (this.#member === undefined || isStill() ? [] : [this.#member.status()]));
+    const statuses = () => (this.#member === undefined || isStill() ? [] : [this.#member.status()]);
+    await shiftWithMarks({ shift, shiftMonotonic, statuses });
   }
 
   async close(): Promise<void> {
@@ -88,6 +95,7 @@ export class MemoryCluster implements Backend {
     const service = await this.ready;
     this.#memberClock.stop();
     this.#streamClock.stop();
+    this.#delayClock.stop();
     this.#clientClock.stop();
     // It would wait for ever for requests that are under way.
     void service.stop();

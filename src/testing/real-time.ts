@@ -4,6 +4,7 @@ import type { Clock } from '../ports.ts';
 
 // Taken at the import, so that the fake timers of a test do not stop the member.
 const { setImmediate, setTimeout, clearTimeout } = timers;
+const monotonicMs = performance.now.bind(performance);
 
 /** Calls back in a later turn of the event loop, as a message from a socket would. */
 export function inLaterTurn(callback: () => void): void {
@@ -12,7 +13,7 @@ export function inLaterTurn(callback: () => void): void {
 
 /** Returns the time since 1970, whatever a test has done to `Date`. */
 export function realTimeMs(): number {
-  return performance.timeOrigin + performance.now();
+  return performance.timeOrigin + monotonicMs();
 }
 
 /** Waits for a real time. */
@@ -38,7 +39,7 @@ export class StoppableClock implements Clock {
   }
 
   now(): number {
-    return performance.now() + this.#skippedMs;
+    return monotonicMs() + this.#skippedMs;
   }
 
   setTimeout(callback: () => void, delayMs: number): unknown {

@@ -71,8 +71,14 @@ export function createTestRegisters(
   const dispose = client[Symbol.asyncDispose].bind(client);
   return Object.assign(client, {
     failNextWrite: (fault: WriteFault) => requester.plan(fault),
-    loseMajority: () => backend.loseMajority(),
-    restoreMajority: () => backend.restoreMajority(),
+    loseMajority() {
+      requester.hasMajority = false;
+      return backend.loseMajority();
+    },
+    restoreMajority() {
+      requester.hasMajority = true;
+      return backend.restoreMajority();
+    },
     async passTime(durationMs: number) {
       assertPassable(durationMs);
       globals.shift(durationMs);

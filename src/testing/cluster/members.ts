@@ -66,10 +66,11 @@ export class Members {
   shiftTime(byMs: number): Promise<void> {
     const statuses = () => Array.from(this.#running.values(), ({ node }) => node.status());
     return this.#change(() =>
-      shiftWithMarks(
-        () => this.#globals.shift(byMs),
-        () => (this.#running.size === this.#ids.length ? statuses() : []),
-      ),
+      shiftWithMarks({
+        shift: () => this.#globals.shift(byMs),
+        shiftMonotonic: () => this.#globals.shiftMonotonic(byMs),
+        statuses: () => (this.#running.size === this.#ids.length ? statuses() : []),
+      }),
     );
   }
 

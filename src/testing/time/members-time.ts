@@ -42,15 +42,35 @@ export class MembersTime {
   }
 }
 
+interface ShiftedMembers {
+  /** Moves all of their clocks. */
+  readonly shift: () => void;
+  /** Moves only their monotonic clocks, by the same time. */
+  readonly shiftMonotonic: () => void;
+  /** Returns the statuses of the members that can move marks. */
+  readonly statuses: () => readonly MemberStatus[];
+}
+
 /**
  * Shifts the clocks of some members, and waits until their marks of retirement lag no more than before.
- * @param statuses returns those of the members that can move marks.
+ *
+ * The monotonic time since a mark last moved limits its next move. A short move that was under way during the shift
+ * resets that time, so the members are given it again.
  */
-export async function shiftWithMarks(shift: () => void, statuses: () => readonly MemberStatus[]): Promise<void> {
+export async function shiftWithMarks({ shift, shiftMonotonic, statuses }: ShiftedMembers): Promise<void> {
   const lagMs = () => Math.max(0, ...statuses().map(({ retirement }) => retirement?.markLagMs ?? 0));
   const beforeMs = lagMs();
-  const areAlike = () => new Set(statuses().map(({ retirement }) => retirement?.entries)).size <= 1;
+  const entries = () => statuses().map(({ retirement }) => retirement?.entries ?? 0);
+  const areAlike = () => new Set(entries()).size <= 1;
+  let entriesAtShift = Math.min(...entries());
   shift();
   const endMs = realTimeMs() + MARKS_MS_MAX;
-  while ((lagMs() > beforeMs || !areAlike()) && realTimeMs() < endMs) await sleep(2);
+  while ((lagMs() > beforeMs || !areAlike()) && realTimeMs() < endMs) {
+    const applied = Math.min(...entries());
+    if (areAlike() && applied > entriesAtShift) {
+      entriesAtShift = applied;
+      shiftMonotonic();
+    }
+    await sleep(2);
+  }
 }

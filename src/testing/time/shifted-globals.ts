@@ -15,6 +15,10 @@ export class ShiftedGlobals {
   /** Moves both clocks. Only `Date` can go back. */
   shift(byMs: number): void {
     this.#date.add(byMs);
+    this.shiftMonotonic(byMs);
+  }
+
+  shiftMonotonic(byMs: number): void {
     this.#performance.add(Math.max(0, byMs));
   }
 
