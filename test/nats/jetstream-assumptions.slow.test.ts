@@ -12,7 +12,8 @@ import { undoAfterFile } from '../support/undo.ts';
 /* Each test is a row of "What stele assumes of JetStream" in docs/internals/RELIABILITY.md. They need no member. */
 
 const PATIENT = { timeout: 90_000, interval: 100 };
-const HOUR_NS = 3.6e12;
+const SECOND_NS = 1e9;
+const HOUR_NS = 3_600 * SECOND_NS;
 
 describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
   let jetStream: JetStreamServers;
@@ -39,10 +40,12 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
 
   /**
    * Gives readers a backlog of live decisions around retired ones, of which they hold the first without acknowledging it.
+   * @param comesAgain what makes JetStream send the held decision again.
    * @returns the patterns of the readers that do not get all of them after the removal.
    */
   async function harmedBy(
     settings: object,
+    comesAgain: 'nak' | 'ack_wait',
     remove: (stream: Awaited<ReturnType<typeof newStream>>) => Promise<unknown>,
   ) {
     const stream = await newStream(settings);
@@ -50,21 +53,28 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
     const hasSeveralFilters = !jetStream.nats.info?.version.startsWith('2.9.');
     const readers = [['>'], ['users.>'], ...(hasSeveralFilters ? [['users.17.a', 'users.*.name']] : [])];
     for (const register of ['users.1.name', 'users.17.a', 'users.2.name', 'users.17.b']) await publish(register);
+    const waitNs = comesAgain === 'nak' ? HOUR_NS : SECOND_NS;
     const held = [];
     for (const [at, patterns] of readers.entries()) {
       const filters = patterns.map(subjects.decidedOf);
       const filter = filters.length === 1 ? { filter_subject: filters[0] } : { filter_subjects: filters };
-      const config = { durable_name: `r${at}`, ack_policy: 'explicit', ack_wait: HOUR_NS, ...filter };
+      const config = { durable_name: `r${at}`, ack_policy: 'explicit', ack_wait: waitNs, ...filter };
       await askJetStream(jetStream.nats, `CONSUMER.DURABLE.CREATE.${name}.r${at}`, { stream_name: name, config });
       held.push(await pull(client, `r${at}`));
     }
     await remove(stream);
     await publish('users.3.name');
-    for (const { reply = '' } of held) await jetStream.nats.request(reply, '-NAK', PATIENT);
-    const isHarmed = async (consumer: string) => {
+    const givenBack = comesAgain === 'nak' ? held : [];
+    for (const { reply = '' } of givenBack) await jetStream.nats.request(reply, '-NAK', PATIENT);
+    const readAll = async (consumer: string) => {
       const names = new Set<string>();
       while (!names.has('users.3.name')) names.add(subjects.nameIn((await pull(client, consumer)).subject));
-      return [...names].sort().join() !== 'users.1.name,users.2.name,users.3.name';
+      return [...names].sort().join();
+    };
+    const isHarmed = async (consumer: string) => {
+      // Nothing is acknowledged, so the second round has all that the consumer still owes.
+      if (comesAgain === 'ack_wait') await readAll(consumer);
+      return (await readAll(consumer)) !== 'users.1.name,users.2.name,users.3.name';
     };
     const verdicts = await Promise.all(readers.map((_, at) => isHarmed(`r${at}`)));
     return readers.filter((_, at) => verdicts[at]).map((patterns) => patterns.join(' '));
@@ -81,7 +91,7 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
   });
 
   test('deleting a message moves no consumer, and leaves the unacknowledged ones', async () => {
-    const harmed = await harmedBy({}, async ({ ask }) => {
+    const harmed = await harmedBy({}, 'nak', async ({ ask }) => {
       await ask('STREAM.MSG.DELETE', { seq: 2 });
       await ask('STREAM.MSG.DELETE', { seq: 4, no_erase: true });
     });
@@ -90,7 +100,8 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
 
   test('a purge harms readers exactly on the servers where stele does not purge', async () => {
     let removal = '';
-    const harmed = await harmedBy({ deny_delete: true, deny_purge: false }, async ({ ask, subjects }) => {
+    // On 2.15.1 a purge can make a consumer ignore a NAK, which delays the decision but does not lose it.
+    const harmed = await harmedBy({ deny_delete: true, deny_purge: false }, 'ack_wait', async ({ ask, subjects }) => {
       ({ removal } = storageOf((await ask('STREAM.INFO')) as unknown as StreamInfo));
       await ask('STREAM.PURGE', { filter: subjects.decidedOf('users.17.>') });
     });
