@@ -1,5 +1,5 @@
 import { subjectsOf } from '../../../src/contract/subjects.ts';
-import { sleep } from './clients/sleep.ts';
+import { sleep, until } from './clients/sleep.ts';
 import type { MemberHost } from './member-host.ts';
 import type { Outage } from './operations/operation-judge.ts';
 import type { ServiceWorld } from './service-world.ts';
@@ -7,10 +7,16 @@ import type { ServiceWorld } from './service-world.ts';
 /** Strikes, and undoes what it did after `durationMs`. `member` is mostly the one that takes the writes. */
 type Fault = (world: ServiceWorld, member: MemberHost, durationMs: number) => Promise<void> | void;
 
+/** A drain may have to wait for the end of a freeze or of a hung disk. */
+const DRAIN_MAX_MS = 30_000;
+
 /** Takes members away in one of three ways, and starts them again. */
 async function takeAway(members: readonly MemberHost[], how: 'kill' | 'freeze' | 'drain', durationMs: number) {
   for (const member of members) member[how]();
   await sleep(durationMs);
+  // A member that is still draining would miss its start, and stay down after the fault has ended.
+  if (how === 'drain' && !(await until(() => !members.some(({ isDraining }) => isDraining), DRAIN_MAX_MS)))
+    throw new Error('A drain did not end.');
   for (const member of members) member.start();
 }
 

@@ -22,6 +22,7 @@ export class MemberHost {
   readonly #disk: Disk;
   #process: VirtualProcess | undefined;
   #node: SteleNode | undefined;
+  #draining: VirtualProcess | undefined;
 
   constructor(world: ServiceWorld, name: string, members: readonly string[]) {
     this.name = name;
@@ -32,6 +33,11 @@ export class MemberHost {
   /** Whether its process is neither down nor frozen. */
   get isRunning(): boolean {
     return this.#process?.isAlive === true && !this.#process.isFrozen;
+  }
+
+  /** Whether its process was asked to leave, and has not ended yet. */
+  get isDraining(): boolean {
+    return this.#draining?.isAlive === true;
   }
 
   /** Undefined while it is down or starting. */
@@ -65,6 +71,8 @@ export class MemberHost {
 
   /** Asks the member to leave in order. */
   drain(): void {
+    if (this.#node === undefined) return;
+    this.#draining = this.#process;
     this.#process?.enter(() => void this.#node?.drain());
   }
 
