@@ -207,8 +207,11 @@ export class Member {
 
   status(): MemberStatus {
     const notReady = this.readiness.failing;
-    return statusOf(this.#context.store, {
-      state: this.state,
+    const { store, credentials } = this.#context;
+    // The store is in the next epoch a moment before another `Member` replaces this one, and begins to join it.
+    const isEntering = this.state === 'serving' && store.identity.epoch !== credentials().epoch;
+    return statusOf(store, {
+      state: isEntering ? 'joining' : this.state,
       takesWrites: this.#inCharge.takesWrites,
       ...this.#writePath(),
       pending: this.requests.pending.count,

@@ -18,6 +18,7 @@ let embedding: Embedding;
 let connection: NatsConnection;
 /** The member whose disk takes nothing, as that of a frozen file system does. */
 let hung: string | undefined;
+let onEntered: ((member: string) => void) | undefined;
 
 beforeAll(async () => {
   for (const method of WRITES) {
@@ -25,7 +26,8 @@ beforeAll(async () => {
     const spy = vi.spyOn(SqliteStore.prototype, method);
     spy.mockImplementation(async function (this: SqliteStore, ...args: never[]) {
       while (this.identity.member === hung) await new Promise((resolve) => setTimeout(resolve, 50));
-      return await real.apply(this, args);
+      await real.apply(this, args);
+      if (method === 'enter') onEntered?.(this.identity.member);
     } as never);
     undo.add(async () => spy.mockRestore());
   }
@@ -68,7 +70,11 @@ test('status and readiness say that the disk does not answer', async () => {
 });
 
 test('the others make another member the home, and take out the one whose disk hangs', async () => {
+  // A store shows its new epoch before it has saved its peers. A change that ended then would make the next one fail.
+  const states: unknown[] = [];
+  onEntered = (member) => states.push(nodes.get(member)?.status().state);
   expect(await change('home', 'n2')).toEqual(['n2', 'n1', 'n3']);
+  expect(new Set(states)).toEqual(new Set(['joining']));
   expect(await change('remove', 'n1')).toEqual(['n2', 'n3']);
   expect(await createRegisters(connection, { timeoutMs: 20_000 }).read('orders.1')).toBe('alice');
   hung = undefined;
