@@ -11,6 +11,7 @@ export class LossDetector {
   readonly #last = remembering<{ readonly number: number; readonly atMs: number }>();
   /** The start of the watch, or its last gap. Losses before that need no gap. */
   #coveredMs = performance.now();
+  #hasReconnected = false;
 
   constructor(pattern: string) {
     this.#getsAll = coversFamilies(pattern);
@@ -23,9 +24,17 @@ export class LossDetector {
     this.#series.set(series, true);
     const key = `${series} ${familyOf(name)}`;
     const last = this.#last.get(key);
-    if (this.#getsAll && number !== REPEATED) this.#last.set(key, { number, atMs });
+    if (number !== REPEATED) this.#last.set(key, { number, atMs });
+    const mustContinue = this.#hasReconnected;
+    this.#hasReconnected = false;
+    if (mustContinue && last?.number !== number - 1) return atMs - this.#coveredMs;
     if (isNewSeries && suspectedMs !== undefined && atMs - suspectedMs > this.#coveredMs) return atMs - this.#coveredMs;
-    return last !== undefined && number > last.number + 1 ? atMs - last.atMs : undefined;
+    return this.#getsAll && last !== undefined && number > last.number + 1 ? atMs - last.atMs : undefined;
+  }
+
+  /** Its NATS server has the subscription again. Only an announcement shows that the other servers have it too. */
+  onReconnect(): void {
+    this.#hasReconnected = true;
   }
 
   onGap(): void {

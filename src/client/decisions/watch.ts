@@ -123,7 +123,10 @@ export function startWatch(
     onRefused: (error) => end({ error }),
   });
   const unfollow = ConnectionWatch.of(connection).follow({
-    onBack: (downSinceMs = startedMs) => putGap(downSinceMs),
+    onBack: (downSinceMs = startedMs) => {
+      losses.onReconnect();
+      putGap(downSinceMs);
+    },
     onClosed: (error) => end({ error }),
   });
   const endAbort = onAbort(signal, () => end({ error: signal?.reason }));
