@@ -94,7 +94,8 @@ async function startServers({ servers, directory }: BuildOptions, undo: Undo): P
 }
 
 async function connected(urls: string[], undo: Undo): Promise<NatsConnection> {
-  const connection = await connect({ servers: urls, maxReconnectAttempts: -1, reconnectTimeWait: 100 });
+  // The timeout is the one that the guide advises. A handshake that a partition interrupts lasts that long.
+  const connection = await connect({ servers: urls, maxReconnectAttempts: -1, reconnectTimeWait: 100, timeout: 5_000 });
   undo.add(() => connection.close());
   return connection;
 }

@@ -26,6 +26,7 @@ async function live(round: number): Promise<void> {
     ignoreAuthErrorAbort: true,
     waitOnFirstConnect: true,
     reconnectTimeWait: 50,
+    timeout: 5_000,
   });
   const settings = { drainTimeoutMs: DRAIN_TIMEOUT_MS };
   const node = await createNode({ nats, dataDir, prefix: PREFIX, settings });

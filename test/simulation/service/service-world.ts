@@ -33,6 +33,9 @@ export interface ClientHost {
   readonly plain: PlainClient;
 }
 
+/** With small messages, lists have several pages, and replies leave values out. */
+export const SMALL_PAYLOAD_BYTES = 8_192;
+
 /** Once faults have stopped, all members serve within this time. */
 const RECOVERY_MAX_MS = 30_000;
 
@@ -81,8 +84,7 @@ export class ServiceWorld {
       duplicates: this.hasDuplicates,
       timeline: this.timeline,
       dice: dice.fork(),
-      // With small messages, lists have several pages, and replies leave values out.
-      payloadBytesMax: dice.pick([8_192, 1_048_576]),
+      payloadBytesMax: dice.pick([SMALL_PAYLOAD_BYTES, 1_048_576]),
       delayMaxMs: dice.pick([0.3, 2, 10]),
       count: (fault) => this.count(fault),
       route: route && ((subject, subscribers) => route(subject, subscribers, this)),

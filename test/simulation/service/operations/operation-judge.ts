@@ -19,7 +19,7 @@ export interface Terms {
   /** The time from `won` until each watch yields the write or a gap. It starts again after an outage. */
   readonly watchedWithinMs: number;
   /** Returns the outages of a client, in the order in which they began. */
-  readonly outagesOf: (client: string, duty: 'operation' | 'watch') => readonly Outage[];
+  readonly outagesOf: (client: string, duty: Operation['kind'] | 'watch') => readonly Outage[];
   /** The times in which announcements were lost where no member can see it, beside other faults: see LIMITS.md. */
   readonly hiddenLosses?: readonly Outage[];
 }
@@ -52,7 +52,7 @@ export async function judgeOperations(clients: readonly SteadyClient[], terms: T
 }
 
 function dutyToEnd(client: string, { kind, name, beganMs, endedMs }: Operation, terms: Terms): Duty {
-  const dueMs = deadlineOf(beganMs, terms.endsWithinMs, terms.outagesOf(client, 'operation'));
+  const dueMs = deadlineOf(beganMs, terms.endsWithinMs, terms.outagesOf(client, kind));
   const detail = `the ${kind} of ${client} began at ${show(beganMs)}, was due at ${show(dueMs)}, and ended at ${show(endedMs)}`;
   return { dueMs, metMs: endedMs, violation: { property: ENDS, register: name, detail } };
 }
