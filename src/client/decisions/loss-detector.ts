@@ -27,7 +27,7 @@ export class LossDetector {
     if (number !== REPEATED) this.#last.set(key, { number, atMs });
     const mustContinue = this.#hasReconnected;
     this.#hasReconnected = false;
-    if (mustContinue && last?.number !== number - 1) return atMs - this.#coveredMs;
+    if (mustContinue && last?.number !== number - 1) return atMs - (last?.atMs ?? this.#coveredMs);
     if (isNewSeries && suspectedMs !== undefined && atMs - suspectedMs > this.#coveredMs) return atMs - this.#coveredMs;
     return this.#getsAll && last !== undefined && number > last.number + 1 ? atMs - last.atMs : undefined;
   }
