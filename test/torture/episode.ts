@@ -107,8 +107,11 @@ export async function runEpisode(options: EpisodeOptions): Promise<Episode> {
   } finally {
     await undo.all();
     // One that failed, or was not brought to its end, says where what is left of it lies.
-    if (isFine || signal.aborted) await rm(directory, { recursive: true, force: true });
-    else log.say(`kept ${directory}`);
+    if (isFine) await rm(directory, { recursive: true, force: true });
+    else {
+      await writeFile(join(directory, 'episode.log'), `${log.lines.join('\n')}\n`);
+      log.say(`kept ${directory}`);
+    }
   }
 }
 

@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ensureNatsServer } from '../../src/cli/dev/network.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
@@ -5,6 +6,9 @@ import { type Capabilities, findCapabilities } from './capabilities.ts';
 import { CONNECTIONS, type Episode, type EpisodeOptions, runEpisode } from './episode.ts';
 import { outline, summarize } from './report.ts';
 import { singleFaultsOf } from './single-faults.ts';
+
+/** An episode that outlasts its faults by this much counts as stuck. */
+const OVERTIME_SECONDS = 300;
 
 interface Flags {
   readonly minutes: number;
@@ -52,7 +56,7 @@ Examples:
   npm run torture -- --single-faults --nats 3
   npm run torture -- --single-faults 'disk of n2' --regions
 
-Exit codes: 0 no violation, 1 violations, 2 bad usage, 130 ended early by Ctrl-C.`;
+Exit codes: 0 no violation, 1 violations or a stuck episode, 2 bad usage, 130 ended early by Ctrl-C.`;
 
 const command = new Command('torture')
   .description(
@@ -97,26 +101,37 @@ async function run(given: Flags, signal: AbortSignal) {
   const capabilities = findCapabilities((sentence) => console.log(sentence));
   const print = (line: string) => quiet || console.log(line);
   const episodes: Episode[] = [];
+  let isOverdue = false;
   for (const plan of given.singleFaults === undefined ? storms(given) : quietEpisodes(given, capabilities)) {
     if (signal.aborted) break;
-    const { seed, servers, fault } = plan;
-    const about = `${members} members, NATS servers: ${servers}${fault === undefined ? '' : `; ${fault.name}`}`;
-    console.log(`episode ${episodes.length + 1}, seed ${seed}: ${about}`);
+    const { seed } = plan;
+    console.log(`episode ${episodes.length + 1}, seed ${seed}: ${describe(plan, members)}`);
+    const deadline = AbortSignal.timeout(Math.ceil((episodeSeconds + 2 * slackSeconds + OVERTIME_SECONDS) * 1_000));
+    const ending = AbortSignal.any([signal, deadline]);
     try {
       const shape = { members, lastsMs: episodeSeconds * 1_000, slackMs: slackSeconds * 1_000 };
-      const episode = await runEpisode({ ...plan, ...shape, capabilities, print, signal });
+      const episode = await runEpisode({ ...plan, ...shape, capabilities, print, signal: ending });
       console.log(outline(episode));
       episodes.push(episode);
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (!ending.aborted) throw error;
+      isOverdue = deadline.aborted;
+      console.log(`seed ${seed}: NOT FINISHED, so not judged. Its files are in ${tmpdir()}/stele-torture-${seed}-*`);
+      break;
     }
   }
   for (const line of summarize(episodes)) console.log(line);
   if (signal.aborted) return 130;
-  return episodes.every(({ violations }) => violations.length === 0) ? 0 : 1;
+  if (isOverdue || episodes.some(({ violations }) => violations.length > 0)) return 1;
+  console.log('no violation');
+  return 0;
 }
 
 type Plan = Pick<EpisodeOptions, 'seed' | 'servers' | 'fault'>;
+
+function describe({ servers, fault }: Plan, members: number): string {
+  return `${members} members, NATS servers: ${servers}${fault === undefined ? '' : `; ${fault.name}`}`;
+}
 
 function* storms(given: Flags): Generator<Plan> {
   const endMs = performance.now() + given.minutes * 60_000;

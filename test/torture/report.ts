@@ -58,7 +58,6 @@ export function* summarize(episodes: readonly Episode[]): Generator<string> {
   for (const { property } of failed.flatMap((episode) => episode.violations)) violations.add(property);
   yield* table('violations', violations.entries());
   for (const { seed, kept } of failed) yield `the files of seed ${seed} are in ${kept}`;
-  if (failed.length === 0) yield 'no violation';
 }
 
 function* table(title: string, rows: readonly (readonly [string, number])[]): Generator<string> {
