@@ -16,7 +16,9 @@ const MEMBERS_MIN = 3;
 const ENDS_WITHIN_MS = 60_000;
 /** A process that does not start counts as a disturbance, but not for ever. */
 const STARTS_WITHIN_MS = 120_000;
-const NOTHING = 'once faults stop, a change of members ends';
+export const CHANGE_ENDS = 'once faults stop, a change of members ends';
+
+class OverdueError extends Error {}
 
 /**
  * What an operator does with `stele members` while everything else goes on. Each change is asked for again until it is done, also
@@ -37,6 +39,10 @@ function alone(name: string, weight: number, change: Fault['strike']): Fault {
     world.isChanging = true;
     try {
       return await change(world, dice);
+    } catch (error) {
+      if (!(error instanceof OverdueError)) throw error;
+      world.flag(CHANGE_ENDS, error.message);
+      return true;
     } finally {
       world.isChanging = false;
     }
@@ -62,8 +68,9 @@ export async function replaceLostDisk(world: World, dice: Dice): Promise<boolean
 }
 
 async function move(world: World, dice: Dice): Promise<boolean> {
+  // stele refuses to move one of three members while another is down.
+  if (lostIn(world) !== undefined) return await replaceLostDisk(world, dice);
   const host = dice.pick(world.options.hosts);
-  if (host.isOut || host.hasDamagedDisk) return false;
   const { storeId } = await startLearner(world, dice, host.id);
   host.isLeaving = true;
   await untilChanged(world, dice, 'replace', host.id, storeId);
@@ -104,11 +111,21 @@ function lostIn({ options }: World): Host | undefined {
   return options.hosts.find(({ isOut, hasDamagedDisk }) => isOut || hasDamagedDisk);
 }
 
+/** Gives the change up, with all its later steps, once it has had its time. */
+function requireTime(world: World, step: string): void {
+  if (world.undisturbedForMs <= ENDS_WITHIN_MS && world.calmForMs <= STARTS_WITHIN_MS + ENDS_WITHIN_MS) return;
+  const hosts = world.options.hosts.map(
+    ({ id, isRunning, running }) => `${id} ${isRunning ? 'runs' : 'has ended'} (${running?.lastWords})`,
+  );
+  throw new OverdueError([step, ...hosts].join('; '));
+}
+
 /** Makes a store without a vote, and starts it. */
 async function startLearner(world: World, dice: Dice, id: string): Promise<{ storeId: string }> {
   const { directory, smallDisk, hosts, newHost } = world.options;
   const isRoomy = smallDisk === undefined || hosts.some(({ dataDir }) => dataDir.startsWith(smallDisk));
   for (;;) {
+    requireTime(world, `stele init --learner --id ${id}`);
     world.stores += 1;
     const dataDir = join(isRoomy ? directory : smallDisk, `${id}-${world.stores}`);
     const args = ['init', '--learner', '--id', id, '--data', dataDir, '--json'];
@@ -132,8 +149,7 @@ async function untilChanged(world: World, dice: Dice, change: ChangeKind, id: st
     const present = await lookAt(world.options.observer, { prefix: 'register' }).catch(() => undefined);
     // A command that was killed may have done all there was to do, and the next one then finds nothing to change.
     if (present !== undefined && isDone(present)) return world.say(`${name}: done, in epoch ${present.epoch}`);
-    const isOverdue = world.undisturbedForMs > ENDS_WITHIN_MS || world.calmForMs > STARTS_WITHIN_MS + ENDS_WITHIN_MS;
-    if (isOverdue) return world.flag(NOTHING, `${name}: ${JSON.stringify(present)}`);
+    requireTime(world, `${name}: ${JSON.stringify(present)}`);
     const command = startCommand(world, ['members', change, id, '--timeout', '20000']);
     const striking = strikeCoordinator(world, dice.fork(), command.said, present);
     await endOf(world, command, name, dice);
@@ -168,9 +184,7 @@ async function strikeCoordinator(world: World, dice: Dice, said: () => string, p
 /** Waits until the process of a store that has no vote any more has ended by itself. */
 async function untilLeft(world: World, host: Host): Promise<void> {
   while (!(await world.until(() => !host.isTaken && !host.isRunning, 1_000))) {
-    if (world.undisturbedForMs < ENDS_WITHIN_MS) continue;
-    world.flag('the process of a member that was taken out ends by itself', `${host.id} runs on`);
-    await host.kill();
+    requireTime(world, `${host.id} was taken out, and its process runs on`);
   }
   world.say(`${host.id}: has left, and its directory is deleted`);
   await dismiss(world, host);

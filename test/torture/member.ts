@@ -31,6 +31,8 @@ export class Running {
   readonly #log: WriteStream;
   #tail = '';
   #hasEnded = false;
+  #hasOpened = false;
+  #hasServed = false;
   #copies = 0;
 
   constructor({ id, dataDir, urls, logFile, planted }: RunOptions, onExit: (running: Running, exit: Exit) => void) {
@@ -57,7 +59,7 @@ export class Running {
 
   /** It opened its store, and said which start of it this is. */
   get hasOpened(): boolean {
-    return /"incarnation":\d+,"state"/.test(this.#tail);
+    return this.#hasOpened;
   }
 
   /** How often it copied the files of its store, because of a SIGURG. */
@@ -66,7 +68,7 @@ export class Running {
   }
 
   get hasServed(): boolean {
-    return /"state":"serving"/.test(this.#tail);
+    return this.#hasServed;
   }
 
   /** What it said last when it stopped by itself; else the last line of all. */
@@ -91,6 +93,9 @@ export class Running {
   #hear(text: string): void {
     this.#log.write(text);
     if (text.includes('copied the files of the store')) this.#copies += 1;
-    this.#tail = (this.#tail + text).slice(-TAIL_CHARACTERS);
+    const heard = this.#tail + text;
+    this.#hasOpened ||= /"incarnation":\d+,"state"/.test(heard);
+    this.#hasServed ||= /"state":"serving"/.test(heard);
+    this.#tail = heard.slice(-TAIL_CHARACTERS);
   }
 }

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { Dice } from '../simulation/dice.ts';
 import { ENDS } from '../simulation/service/operations/operation-judge.ts';
@@ -9,6 +9,7 @@ import { findCapabilities } from './capabilities.ts';
 import { copyAndStartTwice } from './double-faults.ts';
 import { embed } from './embedding-faults.ts';
 import { type Episode, type EpisodeOptions, runEpisode } from './episode.ts';
+import { CHANGE_ENDS, MEMBER_CHANGES } from './member-changes.ts';
 import { changePassword } from './nats-faults.ts';
 import { carryLittle } from './network-faults.ts';
 import { resetConnection, type SingleFault } from './single-faults.ts';
@@ -82,6 +83,12 @@ async function misuse(world: World): Promise<void> {
   await embedded;
 }
 
+async function moveMember(world: World): Promise<void> {
+  world.setCalm(true);
+  const move = MEMBER_CHANGES.find(({ name }) => name.startsWith('a member moves'));
+  expect(await move?.strike(world, new Dice(1))).toBe(true);
+}
+
 describe('clusters of real processes', () => {
   test('keep every promise through faults of many kinds', { timeout: TIMEOUT_MS }, async () => {
     const { episode, log } = await torture({ seed: 4, servers: 3 });
@@ -111,6 +118,38 @@ describe('clusters of real processes', () => {
     const { episode } = await torture({ slackMs: 0, fault: { name: 'a lost majority', endsWithinMs: 3_000, strike } });
     expect(episode.violations.map(({ property }) => property)).toContain(ENDS);
     if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
+  });
+
+  test('replace a lost disk before they move a member', { timeout: TIMEOUT_MS }, async () => {
+    await expectToOutlive(async (world) => {
+      for (const host of world.take(1)) {
+        await host.kill();
+        host.isOut = true;
+        world.giveBack([host]);
+      }
+      await moveMember(world);
+      expect(world.options.hosts.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
+    });
+  });
+
+  test('whose change of members is overdue are found out', { timeout: TIMEOUT_MS }, async () => {
+    const { episode } = await torture({
+      script: async (world) => {
+        vi.spyOn(world, 'undisturbedForMs', 'get').mockReturnValue(TIMEOUT_MS);
+        await moveMember(world);
+      },
+    });
+    expect(episode.violations.map(({ property }) => property)).toEqual([CHANGE_ENDS]);
+    if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
+  });
+
+  test('count as started, however much they have logged since', { timeout: TIMEOUT_MS }, async () => {
+    await expectToOutlive(async (world) => {
+      const running = world.options.hosts[0]?.running;
+      await expect.poll(() => running?.hasServed).toBe(true);
+      running?.child.process.stdout?.emit('data', 'a line\n'.repeat(20_000));
+      expect([running?.hasOpened, running?.hasServed]).toEqual([true, true]);
+    });
   });
 
   test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
