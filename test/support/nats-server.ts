@@ -110,7 +110,7 @@ async function portsFile(child: ChildProcess, dir: string): Promise<string> {
   throw new Error(`nats-server did not listen within ten seconds:\n${said}`);
 }
 
-/** Waits until the server logs the end of a reload, or has ended. */
+/** Waits until the server logs the end of a reload, or has ended. Throws if it has refused the reload. */
 async function reloaded(child: ChildProcess): Promise<void> {
   let said = '';
   const hear = (text: string) => {
@@ -119,6 +119,8 @@ async function reloaded(child: ChildProcess): Promise<void> {
   child.stderr?.on('data', hear);
   while (isRunning(child) && !/reload(ed)? server configuration/i.test(said)) await sleep(10);
   child.stderr?.off('data', hear);
+  const [refusal] = /Failed to reload.*/.exec(said) ?? [];
+  if (refusal !== undefined) throw new Error(refusal);
 }
 
 function isRunning(child: ChildProcess): boolean {

@@ -58,7 +58,7 @@ export class NatsServers {
     return this.#inTurn(index, () => this.#start(index, more));
   }
 
-  /** Lets the faults that start and kill one server take turns. */
+  /** Lets the faults that start, reload and kill one server take turns. */
   #inTurn(index: number, work: () => Promise<void>): Promise<void> {
     const turn = (this.#turns[index] ?? Promise.resolve()).then(work);
     this.#turns[index] = turn.catch(() => undefined);
@@ -68,11 +68,7 @@ export class NatsServers {
   async #start(index: number, more = ''): Promise<void> {
     const port = this.ports[index];
     if (port === undefined || this.isUp(index)) return;
-    const server = await startNatsServer({
-      port,
-      config: `${this.#configOf(index)}\n${more}`,
-      args: this.#clusterArgs(index),
-    });
+    const server = await startNatsServer({ port, config: `${this.#configOf(index)}\n${more}` });
     this.#servers[index] = server;
     this.gateways?.admit(index, server.pid);
   }
@@ -81,21 +77,14 @@ export class NatsServers {
   async setMemberPassword(password: string): Promise<void> {
     if (password === this.#memberPassword) return;
     this.#memberPassword = password;
-    const reload = async (server: NatsServer | undefined, index: number) => {
-      try {
-        // After a reload, 2.9.10 no longer finds the JetStream of another region: see docs/REGIONS.md.
-        if (this.withJetStream.includes(index)) await server?.reload(this.#configOf(index));
-        else await this.#inTurn(index, () => this.#restart(index));
-      } catch (error) {
-        // One that another fault has ended meanwhile starts with this password later.
-        if (this.#servers[index] === server) throw error;
-      }
-    };
-    await Promise.all(this.#servers.map(reload));
+    await Promise.all(this.ports.map((_, index) => this.#inTurn(index, () => this.#reconfigure(index))));
   }
 
-  async #restart(index: number): Promise<void> {
-    if (!this.isUp(index)) return;
+  async #reconfigure(index: number): Promise<void> {
+    const server = this.#servers[index];
+    if (server === undefined) return;
+    if (this.withJetStream.includes(index)) return await server.reload(this.#configOf(index));
+    // After a reload, 2.9.10 no longer finds the JetStream of another region: see docs/REGIONS.md.
     await this.#kill(index);
     await this.#start(index);
   }
@@ -124,19 +113,22 @@ export class NatsServers {
     const storeDir = join(this.#directory, `jetstream-${index + 1}`);
     const jetStream = this.withJetStream.includes(index) ? `jetstream { store_dir: "${storeDir}" }\n` : '';
     const gateway = this.gateways?.configOf(index) ?? '';
-    return `${usersOf(this.#memberPassword)}\nserver_name: nats${index + 1}\n${jetStream}${gateway}`;
+    return `${usersOf(this.#memberPassword)}\nserver_name: nats${index + 1}\n${jetStream}${gateway}${this.#clusterOf(index)}`;
   }
 
-  #clusterArgs(index: number): string[] {
-    const region = this.gateways?.layout[index];
+  /** Flags would be shorter, but a server that has its cluster from flags refuses every reload. */
+  #clusterOf(index: number): string {
     const cluster = this.withJetStream;
-    if (cluster.length === 1 || !cluster.includes(index)) return [];
-    const url = (port: number | undefined) => `nats://127.0.0.1:${port}`;
-    const others = cluster.flatMap((other) => (other === index ? [] : url(this.#routes[other])));
+    if (cluster.length === 1 || !cluster.includes(index)) return '';
+    const others = cluster.flatMap((other) => (other === index ? [] : `nats://127.0.0.1:${this.#routes[other]}`));
     // Not advertised: a client that learned of a server's own address would go there without its wire.
-    const quiet = ['--no_advertise', '--connect_retries', '1000'];
-    const name = region ?? 'torture';
-    return ['--cluster_name', name, '--cluster', url(this.#routes[index]), '--routes', others.join(), ...quiet];
+    return `cluster {
+      name: ${this.gateways?.layout[index] ?? 'torture'}
+      listen: "127.0.0.1:${this.#routes[index]}"
+      routes: ${JSON.stringify(others)}
+      no_advertise: true
+      connect_retries: 1000
+    }`;
   }
 }
 

@@ -81,8 +81,8 @@ async function stopServer(world: World, dice: Dice): Promise<boolean> {
   if (!servers.isUp(index)) return false;
   world.say(`NATS server ${index + 1}: SIGSTOP`);
   servers.signal(index, 'SIGSTOP');
-  await world.last(dice.between(100, 3_000));
-  servers.signal(index, 'SIGCONT');
+  // Even if the run ends early: a reload may be waiting for this server.
+  await world.last(dice.between(100, 3_000)).finally(() => servers.signal(index, 'SIGCONT'));
   world.say(`NATS server ${index + 1}: SIGCONT`);
   return true;
 }
