@@ -207,11 +207,8 @@ export class Member {
 
   status(): MemberStatus {
     const notReady = this.readiness.failing;
-    const { store, credentials } = this.#context;
-    // The store is in the next epoch a moment before another `Member` replaces this one, and begins to join it.
-    const isEntering = this.state === 'serving' && store.identity.epoch !== credentials().epoch;
-    return statusOf(store, {
-      state: isEntering ? 'joining' : this.state,
+    return statusOf(this.#context.store, {
+      state: this.readiness.state,
       takesWrites: this.#inCharge.takesWrites,
       ...this.#writePath(),
       pending: this.requests.pending.count,

@@ -1,4 +1,5 @@
 import type { MemberContext } from '../core/context.ts';
+import type { MemberState } from '../events.ts';
 import type { Peers } from '../members/peers.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
@@ -15,15 +16,21 @@ export class Readiness {
     this.#prefix = prefix;
   }
 
+  get state(): MemberState {
+    const { store, life, credentials } = this.#context;
+    // The store is in the next epoch a moment before another `Member` replaces this one, and begins to join it.
+    return life.state === 'serving' && store.identity.epoch !== credentials().epoch ? 'joining' : life.state;
+  }
+
   /** @param isConnected matters only to probes: without NATS, nothing else reaches the member. */
   health(isConnected = true): Health {
-    const { store, life, disk } = this.#context;
+    const { store, disk } = this.#context;
     const { epoch } = store.identity;
     const itself = epoch === NO_EPOCH ? 0 : 1;
     const heard = itself + this.#peers.countHeard() - 1;
     return healthOf({
       isConnected,
-      state: life.state,
+      state: this.state,
       clash: this.#prefix.clash,
       savingMs: disk.waitingMs,
       heard,

@@ -72,7 +72,10 @@ test('status and readiness say that the disk does not answer', async () => {
 test('the others make another member the home, and take out the one whose disk hangs', async () => {
   // A store shows its new epoch before it has saved its peers. A change that ended then would make the next one fail.
   const states: unknown[] = [];
-  onEntered = (member) => states.push(nodes.get(member)?.status().state);
+  onEntered = (member) => {
+    const node = nodes.get(member);
+    states.push(node?.status().state, node?.health().ready.find(({ name }) => name === 'state')?.found);
+  };
   expect(await change('home', 'n2')).toEqual(['n2', 'n1', 'n3']);
   expect(new Set(states)).toEqual(new Set(['joining']));
   expect(await change('remove', 'n1')).toEqual(['n2', 'n3']);
