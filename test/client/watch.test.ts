@@ -241,25 +241,13 @@ describe('watch', () => {
     await world.client.flush();
   }
 
-  test.each([
-    ['continues the numbers', 'a.*', 's 8', []],
-    ['continues the numbers of a narrow pattern', 'a.b.*', 's 8', []],
-    ['skips a number of a narrow pattern', 'a.b.*', 's 9', ['gap']],
-    ['is of another series', 'a.*', 't 21', ['gap']],
-  ])('covers the time until the first announcement after a reconnect, which %s', async (_, pattern, stamp, gaps) => {
-    const [first = '', second = '', third = ''] = ['1', '2', '3'].map((id) => pattern.replace('*', id));
-    const seen: string[] = [];
-    const watch = registers.watch(pattern, {});
-    decide(first, '1', 's 7');
+  test('covers the time in which its subscription spreads, even if the numbers of one member continue', async () => {
+    const watch = registers.watch('a.*', { timeoutMs: 30_000 });
+    decide('a.1', '1', 's 7');
     await world.client.flush();
     await losesNats();
-    decide(second, '1', stamp);
-    decide(third, '1', 'u 5');
-    for await (const { name = 'gap' } of watch) {
-      seen.push(name);
-      if (name === third) break;
-    }
-    expect(seen).toEqual([first, 'gap', ...gaps, second, third]);
+    decide('a.2', '1', 's 8');
+    expect(await names(watch, 4)).toEqual(['a.1', 'gap', 'a.2', 'gap']);
   });
 
   test('gives decisions alone to a loop that takes each item for one, as programs of the first release do', async () => {

@@ -90,6 +90,8 @@ const QUEUE_MAX = 10_000;
 const QUEUE_BYTES_MAX = 33_554_432;
 /** A decision that a second member announces within this many others is not yielded again. */
 const YIELDED_NAMES = 4_096;
+/** The time that a renewed subscription gets to reach all NATS servers. A second gap covers it. */
+const SPREADING_MS = 5_000;
 
 /** Subscribes at once, and keeps the decisions for the loop. */
 export function startWatch(
@@ -122,10 +124,14 @@ export function startWatch(
     },
     onRefused: (error) => end({ error }),
   });
+  let cancelSecondGap: (() => void) | undefined;
   const unfollow = ConnectionWatch.of(connection).follow({
     onBack: (downSinceMs = startedMs) => {
       losses.onReconnect();
       putGap(downSinceMs);
+      cancelSecondGap?.();
+      const putSecondGap = () => putGap(Date.now() - Math.ceil(losses.onSpread()));
+      cancelSecondGap = after(SPREADING_MS, putSecondGap, (error) => end({ error }));
     },
     onClosed: (error) => end({ error }),
   });
@@ -134,6 +140,7 @@ export function startWatch(
   const end = (how?: { readonly error: unknown }) => {
     mailbox.end(how);
     clearTimeout(timer);
+    cancelSecondGap?.();
     endAbort();
     unfollow();
     subscription.unsubscribe();
