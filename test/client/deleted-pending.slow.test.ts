@@ -11,7 +11,10 @@ import { undo } from '../support/undo.ts';
 
 const CONSUMER = 'register_decided.billing';
 
-test('a durable reader goes on after decisions that it had not acknowledged were deleted behind its back', async () => {
+test.for([
+  { where: 'at its position', redelivered: [] },
+  { where: 'behind one that was delivered twice', redelivered: ['orders.twice'] },
+])('a durable reader goes on after it missed the deletion of open decisions $where', async ({ redelivered }) => {
   const { config, directory, remove } = await jetStreamConfig();
   undo.add(remove);
   const start = async () => {
@@ -22,7 +25,7 @@ test('a durable reader goes on after decisions that it had not acknowledged were
     return { nats, stop };
   };
   const retired = (from: number) => Array.from({ length: 20 }, (_, at) => `orders.${from + at}`);
-  const names = ['users.1', ...retired(0), 'users.2', 'orders.done', 'orders.open', ...retired(20)];
+  const names = [...redelivered, 'users.1', ...retired(0), 'users.2', 'orders.done', 'orders.open', ...retired(20)];
 
   const first = await start();
   await createDecisionsStream(first.nats);
@@ -32,11 +35,15 @@ test('a durable reader goes on after decisions that it had not acknowledged were
     stream_name: 'register_decided',
     config: { ...settings, ack_wait: 1e9 },
   });
-  for await (const message of await first.nats.jetstream().fetch('register_decided', 'billing', {
-    batch: 42,
-    expires: 60_000,
-  })) {
-    if (message.subject.endsWith('done')) await message.ackAck({ timeout: 60_000 });
+  const fetch = async (batch: number) => {
+    const messages = [];
+    const pull = first.nats.jetstream().fetch('register_decided', 'billing', { batch, expires: 60_000 });
+    for await (const message of pull) messages.push(message);
+    return messages;
+  };
+  if (redelivered.length > 0) for (const message of await fetch(redelivered.length)) message.nak();
+  for (const message of await fetch(42 + redelivered.length)) {
+    if (/done|twice/.test(message.subject)) await message.ackAck({ timeout: 60_000 });
   }
   await first.stop();
 

@@ -2,7 +2,7 @@ import { BadInputError } from '../../contract/errors.ts';
 import { respond } from '../../nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
 import { warn } from '../warning.ts';
-import { acknowledgeDeleted } from './deleted-pending.ts';
+import { DeletedPending } from './deleted-pending.ts';
 import {
   type ConsumerConfig,
   type ConsumerInfo,
@@ -71,6 +71,7 @@ export class DurableConsumer implements Consumer {
   readonly isShared = true;
   readonly reuse: SequenceReuse;
   readonly #stream: JetStream;
+  readonly #deleted: DeletedPending;
   readonly #name: string;
   readonly #subject: string;
   /** The position at which to create the consumer. Everything before it was processed. */
@@ -88,6 +89,7 @@ export class DurableConsumer implements Consumer {
     this.#chosenMax = unacknowledgedMax;
     this.reuse = new SequenceReuse(stream);
     this.#stream = stream;
+    this.#deleted = new DeletedPending(stream, subject);
     this.#name = name;
     this.#subject = subject;
     this.#position = from;
@@ -113,7 +115,7 @@ export class DurableConsumer implements Consumer {
     const isStuck = info.num_pending > 0 && info.delivered.stream_seq === this.#delivered;
     this.#delivered = info.delivered.stream_seq;
     // If that fails, the next opening tries again.
-    if (isStuck) await acknowledgeDeleted(this.#stream, info, this.#subject).catch(() => undefined);
+    if (isStuck) await this.#deleted.acknowledge(info).catch(() => undefined);
     return info;
   }
 

@@ -125,7 +125,8 @@ export class JetStream {
 
   /** Acknowledges a message by its sequence alone. JetStream ignores that unless the consumer waits for it. */
   async acknowledge(consumer: string, sequence: number): Promise<void> {
-    const subject = `$JS.ACK.${this.#stream}.${consumer}.1.${sequence}.1.0.0`;
+    // No delivery has the number 0. A real number could move the acknowledged position past an open message.
+    const subject = `$JS.ACK.${this.#stream}.${consumer}.1.${sequence}.0.0.0`;
     const options = { timeout: ASK_TIMEOUT_MS };
     await ask(this.#connection, () => this.#connection.request(subject, new TextEncoder().encode('+ACK'), options));
   }
