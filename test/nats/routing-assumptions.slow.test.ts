@@ -1,14 +1,15 @@
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
-import type { NatsConnection } from 'nats';
+import { connect, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
 import { isTooOldForRegions } from '../../src/contract/routing.ts';
 import { regionOf } from '../../src/nats/connection.ts';
-import { natsServer } from '../cli/support.ts';
+import { freePort, natsServer } from '../cli/support.ts';
 import { connectTo } from '../support/connect.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { REGIONS, type Region } from '../support/gateways.ts';
 import { startLeafRegions } from '../support/leaf-regions.ts';
+import { startNatsServer } from '../support/nats-server.ts';
 import { startPlainRegions } from '../support/plain-regions.ts';
 import { undo } from '../support/undo.ts';
 
@@ -130,4 +131,35 @@ test('a frozen subscriber is dropped after two pings, but not by 2.9.10 while me
   }
   await expect.poll(() => frozen.closed).toBe(true);
   expect(heard.match(/PING|Stale/g)).toEqual(['PING', 'PING', 'Stale']);
+});
+
+test('a client that a reload has turned away is reachable again, on 2.9.10 only after a restart', async () => {
+  const ports = [await freePort(), await freePort()];
+  const configOf = (index: number, password = 'right') => `
+    no_auth_user: anyone
+    authorization { users: [{ user: anyone, password: anyone }, { user: member, password: ${password} }] }
+    cluster { name: one, listen: "127.0.0.1:${ports[index]}", routes: ["nats://127.0.0.1:${ports[1 - index]}"] }`;
+  const start = async (index: number) => {
+    const server = await startNatsServer({ config: configOf(index) });
+    undo.add(() => server.stop());
+    return server;
+  };
+  const server = await start(0);
+  const client = await connectTo((await start(1)).url);
+  /** Subscriptions spread in order, so an answer on a fresh subject shows that the first one has had its time. */
+  const answersThrough = async (servers: string, fresh: string) => {
+    const member = await connect({ servers, user: 'member', pass: 'right', reconnect: false });
+    undo.add(() => member.close());
+    for (const subject of ['job', fresh])
+      member.subscribe(subject, { callback: (_, asked) => void asked.respond('ok') });
+    await expect.poll(() => answersTo(client, fresh, 2_000)).toEqual(['ok']);
+    return await answersTo(client, 'job');
+  };
+
+  expect(await answersThrough(server.url, 'first')).toEqual(['ok']);
+  await server.reload(configOf(0, 'wrong'));
+  await server.reload(configOf(0));
+  expect(await answersThrough(server.url, 'second')).toEqual([client.info?.version === '2.9.10' ? '503' : 'ok']);
+  await server.stop();
+  expect(await answersThrough((await start(0)).url, 'third')).toEqual(['ok']);
 });

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { freePort } from '../cli/support.ts';
 import type { Gateways } from '../support/gateways.ts';
@@ -83,8 +84,8 @@ export class NatsServers {
   async #reconfigure(index: number): Promise<void> {
     const server = this.#servers[index];
     if (server === undefined) return;
-    if (this.withJetStream.includes(index)) return await server.reload(this.#configOf(index));
-    // After a reload, 2.9.10 no longer finds the JetStream of another region: see docs/REGIONS.md.
+    if (this.ports.length === 1 || routesAfterReload()) return await server.reload(this.#configOf(index));
+    if (this.withJetStream.includes(index)) this.kills += 1;
     await this.#kill(index);
     await this.#start(index);
   }
@@ -130,6 +131,11 @@ export class NatsServers {
       connect_retries: 1000
     }`;
   }
+}
+
+/** After a reload, 2.9.10 hides subscriptions from other servers, and loses a far JetStream: see docs/REGIONS.md. */
+function routesAfterReload(): boolean {
+  return !execFileSync('nats-server', ['--version'], { encoding: 'utf8' }).includes('v2.9.');
 }
 
 /** Finds ports that no outgoing connection takes while their server is down. */
