@@ -7,6 +7,7 @@ export const COMMITS = {
   '0.2.1': '78b7f9b',
   '0.2.2': 'fe0aa27',
   '0.4.1': '0beb4de',
+  '0.5.0': '267912a8',
 } as const;
 
 export type Version = keyof typeof COMMITS;
