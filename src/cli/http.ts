@@ -10,7 +10,8 @@ import {
 } from 'node:perf_hooks';
 import { systemReason } from '../admin/files/system-reason.ts';
 import type { Check, SteleNode } from '../node/index.ts';
-import { formatMetrics, type Histogram, type MetricSample, metric, millisecondsHistogram } from '../observe/counts.ts';
+import { type Histogram, millisecondsHistogram } from '../observe/histogram.ts';
+import { formatMetrics, type MetricSample, metric } from '../observe/prometheus.ts';
 import { NotReadyError } from './patience.ts';
 
 /** An address to listen on. */

@@ -4,8 +4,9 @@ import type { Report, Sample } from '../formats/trace.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
-import { EventCounts, formatMetrics, type Metric, type MetricSample, metric, RequestCounts } from './counts.ts';
+import { EventCounts, RequestCounts } from './counts.ts';
 import type { Load } from './health.ts';
+import { formatMetrics, type Metric, type MetricSample, metric } from './prometheus.ts';
 
 const STATES: readonly MemberState[] = ['joining', 'serving', 'draining', 'stopped', 'failed'];
 

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { EventCounts, formatMetrics, Histogram } from '../../src/observe/counts.ts';
+import { EventCounts } from '../../src/observe/counts.ts';
+import { Histogram } from '../../src/observe/histogram.ts';
+import { formatMetrics } from '../../src/observe/prometheus.ts';
 import { seriesIn } from './series.ts';
 
 test('a value is counted in the first bucket that is large enough for it', () => {
