@@ -1,8 +1,8 @@
 import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stream.ts';
 import { RecentNames } from '../contract/recent-names.ts';
+import { hasAllRules } from '../follow/all-rules.ts';
 import { unretired } from '../follow/retired-source.ts';
 import type { Clock, StreamExtent } from '../ports.ts';
-import { retirementEntryOf } from '../protocol/register.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import { type Compared, laterOf, PageCheck, type PageCheckParts, type StoredDecision } from './page-check.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
@@ -145,13 +145,14 @@ export class StreamKeeper {
    * @returns false if there is no stream, or it cannot be judged yet.
    */
   async #sweep(): Promise<boolean> {
-    const { store, stream } = this.#options;
+    const { store, stream, read } = this.#options;
     const lastSequence = this.#lastSequenceKnown;
     const extent = await stream.look();
     if (extent === undefined) return false;
     const hasNewGaps =
       (extent.holes ?? 0) > (extent.created === this.#position.created ? (this.#position.holes ?? 0) : 0);
-    if (hasNewGaps && (await this.#mayLackRules())) return false;
+    // The others may be removing decisions under a rule that this member lacks, which is no loss.
+    if (hasNewGaps && !(await hasAllRules(store, read))) return false;
     if (await this.#isIntact(extent, lastSequence)) {
       this.#position = { ...this.#position, ...extent, commit: this.#resumeAt(this.#position.commit) };
     } else {
@@ -164,16 +165,6 @@ export class StreamKeeper {
     await this.#savePosition();
     if (extent.holes !== undefined) await this.#scrubSome();
     return true;
-  }
-
-  /** Returns whether the others may have a rule of retirement that this member lacks. It would refill what they remove. */
-  async #mayLackRules(): Promise<boolean> {
-    const { store, read } = this.#options;
-    const { entries } = store.retired;
-    const isEmpty = await new Promise<boolean>((resolve) =>
-      read(retirementEntryOf(entries + 1), (result) => resolve(result?.outcome === 'empty')),
-    );
-    return !isEmpty && store.retired.entries === entries;
   }
 
   get #lastSequenceKnown(): number {

@@ -1,3 +1,4 @@
+import { hasAllRules } from '../follow/all-rules.ts';
 import type { QuorumRead, Target } from '../follow/copy.ts';
 import { Follower } from '../follow/follower.ts';
 import type { ReadWindow } from '../follow/read-window.ts';
@@ -11,6 +12,8 @@ import type { Lifetime } from '../timing/lifetime.ts';
 /** The registers that are looked up or published at once, and the pause after them: at most 12,800 a second. */
 const AT_ONCE = 256;
 const PAUSE_MS = 20;
+const RULE_TRIES = 3;
+const RULE_PAUSE_MS = 100;
 
 export interface PageCheckParts {
   readonly store: Pick<Store, 'commits' | 'retired'>;
@@ -103,11 +106,21 @@ export class PageCheck implements Target {
 
   async take(decides: readonly Decide[]): Promise<void> {
     for (const [at, { name, decision }] of decides.entries()) {
+      if (this.#repairs && at % AT_ONCE === 0) await this.#requireAllRules();
       if (this.#parts.store.retired.covers(name)) continue;
       if (this.#repairs && this.#parts.stream.wasDuplicate(name)) this.blocked.add(name);
       if (!this.#repairs || this.#parts.stream.publish(name, decision)) this.missing.add(name);
       else this.isTooLarge = true;
       if (this.#repairs && (at + 1) % AT_ONCE === 0) await this.#parts.lifetime.sleep(PAUSE_MS);
+    }
+  }
+
+  /** Asks more than once, because a mark that moves makes a new rule from time to time. */
+  async #requireAllRules(): Promise<void> {
+    const { store, read, lifetime } = this.#parts;
+    for (let tries = 1; !(await hasAllRules(store, read)); tries += 1) {
+      if (tries === RULE_TRIES) throw new Error('No majority confirms that this member has all rules of retirement.');
+      await lifetime.sleep(RULE_PAUSE_MS);
     }
   }
 

@@ -207,7 +207,7 @@ test('a check counts what the stream lacks, and publishes it only for a repair',
   world.stream.messages = [];
   const keeper = new StreamKeeper({
     ...world,
-    read: (name, done) => done({ outcome: 'decided', decision: world.decided.get(name) as Decision }),
+    read: (name, done) => done(name === 'a' ? { outcome: 'decided', decision: decisionOf(1) } : { outcome: 'empty' }),
     window: new ReadWindow({ clock: new ManualClock(), settings: DEFAULT_SETTINGS }),
     positions: { read: async () => undefined, write: async () => undefined },
     isHome: () => true,
@@ -334,6 +334,32 @@ test('purged decisions are neither a loss nor refilled, also at a member that ge
   world.reconnect();
   await world.clock.pass(MINUTE_MS);
   expect(world.stream).toMatchObject({ messages: [HOLE, HOLE, HOLE, 'live'], faults: [{ type: 'lost' }] });
+});
+
+test('a member that lacks a rule, or a majority, does not fill a new stream', async () => {
+  const world = new World();
+  await world.store.save(
+    ['old.1', 'live'].map((name) => {
+      const decision = decisionOf(1);
+      return {
+        name,
+        before: undefined,
+        after: { promised: decision.ballot, accepted: decision, decided: true },
+      } as never;
+    }),
+  );
+  const entry = { ...decisionOf(0), proposal: { opId: 'op', value: encodeEntry([{ kind: 'name', name: 'old' }]) } };
+  world.decided.set('_retired.1', entry);
+  world.start();
+  for (const hasQuorum of [false, true]) {
+    world.hasQuorum = hasQuorum;
+    await world.clock.pass(MINUTE_MS);
+    expect(world.stream.messages).toEqual([]);
+  }
+  const after = { promised: entry.ballot, accepted: entry, decided: true };
+  await world.store.save([{ name: '_retired.1', before: undefined, after } as never]);
+  await world.clock.pass(MINUTE_MS);
+  expect(world.stream.messages).toEqual(['live']);
 });
 
 test('a member that is not the home sweeps sooner under load, while it still remembers the acknowledgements', async () => {
