@@ -289,7 +289,7 @@ export interface Announcing {
   onChosen(decides: readonly Decide[]): void;
   /** The member that got them chosen has said so. */
   onTold(decides: readonly Decide[]): void;
-  /** This member has read, copied or counted them. */
+  /** This member has read, copied or counted them. Call it before they are saved, and before a writer is answered. */
   onFound(decides: readonly Decide[]): void;
   /** This member is about to answer `won`. */
   onWon(name: string, decision: Decision): void;

@@ -148,7 +148,6 @@ export class Messenger {
 
   /** Records decisions at this member's own acceptor only. */
   recordDecided(decides: readonly Decide[]): void {
-    this.#context.announcer?.onFound(decides);
     this.#acceptor.ask({ from: this.#context.self, requests: decides, respond: () => undefined });
   }
 }

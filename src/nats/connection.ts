@@ -19,6 +19,7 @@ interface WithOptions {
     readonly reconnect?: unknown;
     readonly maxReconnectAttempts?: unknown;
     readonly ignoreAuthErrorAbort?: unknown;
+    readonly noEcho?: unknown;
   };
 }
 
@@ -61,12 +62,22 @@ export function problemWithLasting(connection: NatsConnection): string | undefin
   return `The connection to NATS of this member ${problems.join(', and ')}. The member then stops, and its promise "done" rejects. To prevent both, connect with ${LASTING}.`;
 }
 
+/** Describes the effect of `noEcho` on the connection of a member; undefined if it is off, or the options are hidden. */
+export function problemWithEcho(connection: NatsConnection): string | undefined {
+  if (!(connection as WithOptions).options?.noEcho) return undefined;
+  return 'The connection to NATS of this member has noEcho: true, so NATS gives it none of its own messages. A client on the same connection cannot write while this member takes the writes, and misses the decisions that it announces. Connect without noEcho.';
+}
+
+/** The libraries have no `info` between two attempts to connect. */
+const lastClusters = new WeakMap<object, string | undefined>();
+
 /**
- * Returns the name of the NATS cluster that a connection leads to, in printable ASCII; undefined if it has none. A name
+ * Returns the name of the NATS cluster that a connection leads to, or last led to, in printable ASCII; undefined if it has none. A name
  * that the servers made up does not count, because each reports its own until they have met.
  */
-export function regionOf({ info }: { readonly info?: { readonly cluster?: string } }): string | undefined {
-  const cluster = info?.cluster;
+export function regionOf(connection: { readonly info?: { readonly cluster?: string } }): string | undefined {
+  if (connection.info !== undefined) lastClusters.set(connection, connection.info.cluster);
+  const cluster = lastClusters.get(connection);
   return cluster && !isMadeUp(cluster) ? encodeURI(cluster).slice(0, REGION_LENGTH_MAX) : undefined;
 }
 

@@ -5,8 +5,9 @@ import { DUPLICATES_WARNING } from '../contract/routing.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { asError } from '../contract/thrown.ts';
 import { Announcer } from '../core/announcer/announcer.ts';
+import { hasAllRules } from '../follow/all-rules.ts';
 import { sharedNow } from '../formats/trace.ts';
-import { connectionClosed, problemWithLasting } from '../nats/connection.ts';
+import { connectionClosed, problemWithEcho, problemWithLasting } from '../nats/connection.ts';
 import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/pass-on.ts';
 import { QueueCheck } from '../nats/queue-check.ts';
@@ -50,6 +51,8 @@ export interface Machine {
   /** See `Ports.wallClock`. */
   readonly wallClock?: () => number;
   readonly positions: PositionFile;
+  /** See `SqliteStore.isOldVote`. */
+  readonly isOldVote?: (name: string) => boolean;
   /** Returns the bytes of the store that are free for reuse. */
   readonly reusableBytes?: () => Promise<number>;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
@@ -60,6 +63,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
   return {
     random: randomFraction,
     positions: store.streamPosition,
+    isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
   };
@@ -119,6 +123,8 @@ export async function assemble(
     publish: (name, decision, stamp) => stream.publisher({ type: 'decided', name, decision }, stamp),
     status: () => member.status(),
     isSpread: () => member.current.isSpread,
+    hasAllRules: () => hasAllRules(store, (name, done) => member.read(name, done)),
+    isOldVote: (name) => machine.isOldVote?.(name) ?? false,
   });
   const ofRole = isObserver
     ? { passOn }
@@ -161,8 +167,8 @@ export async function assemble(
     if (takesWrites) announcer.onTakeOver();
     subscriptions.set('isInCharge', takesWrites);
   });
-  const problem = problemWithLasting(nats.connection);
-  if (problem !== undefined) member.reportLasting(problem, 'short-connection');
+  for (const problem of [problemWithLasting(nats.connection), problemWithEcho(nats.connection)])
+    if (problem !== undefined) member.reportLasting(problem, 'short-connection');
   const { fallback } = sqliteDriver();
   if (fallback !== undefined) member.reportLasting(fallback, 'STELE_DRIVER_MISSING');
   return startNode(wiring, service, metrics);

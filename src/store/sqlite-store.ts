@@ -46,6 +46,7 @@ export class SqliteStore implements Store {
   readonly #parts: StoreParts;
   readonly #writeQueue: WriteQueue;
   readonly #commits: Commits;
+  readonly #commitsAtOpen: number;
   readonly #snapshots: Snapshots;
   readonly #names: NameIndex;
   readonly #pace: Pace;
@@ -70,6 +71,7 @@ export class SqliteStore implements Store {
     this.#writeQueue = new WriteQueue(file, scrubber);
     this.streamPosition = new StreamPositionFile(dataDir, parts.identity.storeId, rules);
     this.#commits = new Commits(parts, this.#writeQueue);
+    this.#commitsAtOpen = this.commits;
     this.#ledger = new Ledger(parts, this.#writeQueue);
     const registers = () => this.#commits.begun.registers - this.#ledger.erasedRegisters + rules.entries;
     this.#snapshots = new Snapshots(keydir, indexFile, this.#commits, registers, (error) => {
@@ -178,6 +180,15 @@ export class SqliteStore implements Store {
 
   recall(name: string): Decision | undefined {
     return this.#isUsable ? this.#commits.recall(name) : undefined;
+  }
+
+  /**
+   * Returns whether the latest state of a register was saved before the store was opened, and lacks the flag "decided". It
+   * reads no block, so a name whose hash looks like that of such a register passes too.
+   */
+  isOldVote(name: string): boolean {
+    const [latest] = this.#parts.keydir.find(name);
+    return latest !== undefined && !latest.isDecided && latest.commit <= this.#commitsAtOpen;
   }
 
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined {

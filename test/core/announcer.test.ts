@@ -19,10 +19,13 @@ async function world(first: Partial<Status> = {}) {
   const status: Status = { epoch: 0, behindMs: 0, peers: [], ...first };
   const stamps: Stamp[] = [];
   const published: string[] = [];
+  const facts = { hasAllRules: true, oldVotes: [''] };
   const announcer = new Announcer({
     ...context,
     status: () => status,
     isSpread: () => status.region !== undefined,
+    hasAllRules: async () => facts.hasAllRules,
+    isOldVote: (name) => facts.oldVotes.includes(name),
     publish: (name, _, stamp) => {
       stamps.push(stamp);
       published.push(stamp.number === REPEATED ? `loss on ${name}` : name);
@@ -36,7 +39,7 @@ async function world(first: Partial<Status> = {}) {
     return published.splice(0);
   };
   await during(1_000);
-  return { announcer, during, stamps, store };
+  return { announcer, during, stamps, store, facts };
 }
 
 test('chosen values are announced at once, and numbered within their family', async () => {
@@ -62,13 +65,46 @@ describe('a found decision', () => {
     expect(await during(10_000)).toEqual(['a.1', 'a.2', 'loss on a.4']);
   });
 
-  test('is neither announced nor repeated once its name is retired', async () => {
-    const { announcer, during, store } = await world({ region: 'west' });
-    announcer.onTold([decide('a.1')]);
-    announcer.onFound([decide('a.2')]);
-    Object.assign(store.retired, { covers: () => true });
-    expect(await during(10_000, { notReady: ['quorum'] })).toEqual([]);
+  test('is not announced if the store had its vote before the start', async () => {
+    const { announcer, during, facts } = await world();
+    facts.oldVotes = ['old'];
+    announcer.onFound([decide('old'), decide('new')]);
+    expect(await during(10_000)).toEqual(['new']);
   });
+});
+
+describe('a member that may lack a rule of retirement', () => {
+  const findAll = (announcer: Announcer) => {
+    announcer.onWon('won', decide('won').decision);
+    announcer.onFound(['a.1', 'a.2', 'a.3'].map((name) => decide(name, 'x'.repeat(65_536))));
+  };
+
+  test('publishes nothing that it has found, until a majority confirms its rules', async () => {
+    const { announcer, during, facts } = await world({ region: 'west' });
+    facts.hasAllRules = false;
+    findAll(announcer);
+    expect(await during(20_000)).toEqual([]);
+    facts.hasAllRules = true;
+    expect(await during(20_000)).toEqual(['won', 'a.1', 'a.2', 'loss on a.3']);
+  });
+
+  test('never publishes what turns out to be retired', async () => {
+    const { announcer, during, store } = await world({ region: 'west' });
+    announcer.onFound(Array.from({ length: 300 }, (_, at) => decide(`b.${at}`, 'x'.repeat(65_536))));
+    findAll(announcer);
+    Object.assign(store.retired, { covers: () => true });
+    expect(await during(20_000)).toEqual([]);
+  });
+});
+
+test('won writes that wait are bounded, and the rest becomes a reported loss', async () => {
+  const { announcer, during, facts } = await world();
+  facts.hasAllRules = false;
+  const { decision } = decide('a', 'x'.repeat(1_048_576));
+  for (let at = 1; at <= 100; at += 1) announcer.onWon(`a.${at}`, decision);
+  await during(10_000);
+  facts.hasAllRules = true;
+  expect(await during(10_000)).toEqual([...Array.from({ length: 16 }, (_, at) => `a.${at + 1}`), 'loss on a.100']);
 });
 
 describe('a backlog is not announced', () => {
@@ -78,28 +114,35 @@ describe('a backlog is not announced', () => {
     expect(await during(10_000, { behindMs: 0 })).toEqual([]);
   });
 
-  test('after a reconnect', async () => {
-    const { announcer, during } = await world();
-    announcer.onReconnect();
-    announcer.onFound([decide('a.1')]);
-    expect(await during(10_000)).toEqual([]);
+  test('by a new store, whose incarnation is in the old ballots', async () => {
+    const { announcer, during } = await world({ behindMs: null });
+    announcer.onFound([decide('a.1', 'v', '0/n2/1')]);
+    expect(await during(10_000, { behindMs: 0 })).toEqual([]);
   });
 
-  test('after its region was cut off, where a loss is reported during the cut and after it', async () => {
+  test.each([undefined, 'west'])('after a reconnect, in region %s', async (region) => {
+    const { announcer, during } = await world({ region });
+    await during(5_000, { notReady: ['quorum'] });
+    announcer.onReconnect();
+    announcer.onFound([decide('a.1')]);
+    expect(await during(10_000, { notReady: undefined })).toEqual([]);
+  });
+
+  test('after its region was cut off, where a loss is reported once the member is back', async () => {
     const { announcer, during } = await world({ region: 'west' });
-    announcer.onTold([decide('a.1')]);
-    expect(await during(6_000, { notReady: ['quorum'] })).toEqual(['loss on a.1', 'loss on a.1']);
+    announcer.onTold([decide('b.1')]);
+    expect(await during(20_000, { notReady: ['quorum'] })).toEqual([]);
     announcer.onFound(['a.2', 'a.3', 'a.3.paid'].map((name) => decide(name)));
     expect(await during(20_000, { notReady: undefined })).toEqual(['loss on a.3.paid', 'loss on a.3']);
   });
 });
 
 describe('a write that is answered won', () => {
-  test('is announced first, even from a backlog, and not again for a retry', async () => {
+  test('is announced, even from a backlog, and not again for a retry', async () => {
     const { announcer, during } = await world({ behindMs: null });
     announcer.onFound([decide('a')]);
     announcer.onWon('a', decide('a').decision);
-    expect(await during(0)).toEqual(['a']);
+    expect(await during(2_000)).toEqual(['a']);
     announcer.onWon('a', decide('a').decision);
     expect(await during(10_000)).toEqual([]);
   });
@@ -110,7 +153,15 @@ describe('a write that is answered won', () => {
     announcer.onChosen([own]);
     announcer.onReconnect();
     announcer.onWon('a', own.decision);
-    expect(await during(0)).toEqual(['a', 'a']);
+    expect(await during(2_000)).toEqual(['a', 'a']);
+  });
+
+  test('is announced if it was chosen at its own ballot, and this member only found that out later', async () => {
+    const { announcer, during } = await world({ behindMs: null });
+    const own = decide('a', 'v', '0/n2/1');
+    announcer.onFound([own]);
+    announcer.onWon('a', own.decision);
+    expect(await during(2_000)).toEqual(['a']);
   });
 
   test('in another region is announced if its opener stays silent', async () => {
@@ -128,7 +179,7 @@ test('in regions, the latest chosen values are announced again after a reconnect
   announcer.onChosen([decide('a.2'), decide('a.3')]);
   await during(1_000);
   announcer.onReconnect();
-  expect(await during(10_000)).toEqual(['a.3', 'a.2', 'loss on a.2']);
+  expect(await during(10_000)).toEqual(['a.3', 'a.2']);
 });
 
 test('in regions, the restart of a member shows in later stamps', async () => {

@@ -1,8 +1,8 @@
 import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../contract/errors.ts';
 import type { FrameEntry } from '../../contract/frame.ts';
 import { RecentNames } from '../../contract/recent-names.ts';
+import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
 import type { Answer, Attempt } from './attempt.ts';
-import { SeldomSearchedNames } from './seldom-searched.ts';
 import { type SettleOptions, settle, type TryTime } from './settle.ts';
 
 /*

@@ -28,6 +28,9 @@ export type AcceptorEvent =
  *
  * A batch takes two transitions and changes no context. Every write passes through here on every member, and
  * one XState transition costs as much as handling many registers.
+ *
+ * These are the states of a group commit. The states of Paxos for one register are the first chart of
+ * docs/internals/STATE-CHARTS.md.
  */
 export const acceptorMachine = setup({
   types: {

@@ -1,12 +1,12 @@
 import type { Stamp } from '../../contract/announcement-stamp.ts';
+import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Announcing, Clock, Random, Store } from '../../ports.ts';
-import { NO_EPOCH } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import { type Decision, isOfSystem } from '../../protocol/register.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
-import { AnnouncedNames } from './announced-names.ts';
+import { Absence, type Whereabouts } from './absence.ts';
 import { Samples } from './samples.ts';
 import { Stamps } from './stamps.ts';
 
@@ -15,8 +15,8 @@ import { Stamps } from './stamps.ts';
  * it has told knows that the announcement came the same way. A decision that a member finds in any other manner, and is
  * not told of soon after, may not have been announced on its side of the network, and it announces that itself.
  *
- * It leaves out its backlog after an absence, and whatever exceeds its budget. It then reports a suspected loss instead,
- * as it does while it is cut off. A wrong suspicion costs a duplicate or a gap. No answer to a client depends on any of it.
+ * A found decision is published only by `#review`, right after a majority has confirmed that no rule of retirement is
+ * missing. The backlog of an absence is never announced. See "Announcements" in docs/internals/PROTOCOL.md.
  */
 
 const REVIEW_MS = 500;
@@ -40,54 +40,60 @@ export interface AnnouncerParts {
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Random;
   readonly publish: (name: string, decision: Decision, stamp: Stamp) => void;
-  readonly status: () => Pick<MemberStatus, 'epoch' | 'notReady' | 'behindMs' | 'region' | 'peers'>;
+  readonly status: () => Whereabouts & Pick<MemberStatus, 'peers'>;
   /** Returns whether the members are known to be in several regions. */
   readonly isSpread: () => boolean;
+  /** See `hasAllRules`. */
+  readonly hasAllRules: () => Promise<boolean>;
+  /** Returns whether the store has had an undecided vote on a register since before this process started. */
+  readonly isOldVote: (name: string) => boolean;
 }
 
 interface Found {
   readonly decide: Decide;
   readonly dueMs: number;
-  /** `owed`: this member has answered `won`, or made the ballot. The last two are backlogs. */
-  kind: 'owed' | 'missed' | 'after absence' | 'after start';
+  /** `won`: this member has given that answer. `missed`: it was not behind. Otherwise the cause of its absence. */
+  kind: 'won' | 'missed' | NonNullable<Absence['cause']>;
 }
 
 /** Publishes the decisions of a voter, through all of its epochs. */
 export class Announcer implements Announcing {
   readonly #parts: AnnouncerParts;
   readonly #stamps: Stamps;
+  readonly #absence: Absence;
   readonly #samples = new Samples();
-  readonly #announced = new AnnouncedNames(ANNOUNCED_NAMES);
+  #announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
   /** The found decisions, the oldest first. */
   readonly #waiting = new Map<string, Found>();
   #waitingBytes = 0;
   /** In regions, the values that this member got chosen within `AWAITED_MS`. */
   #chosen: { readonly decides: readonly Decide[]; readonly atMs: number }[] = [];
-  /** What a decision that is found now counts as. */
-  #finds: Found['kind'] = 'after start';
-  #absentMs = Number.NEGATIVE_INFINITY;
-  #hasReconnected = false;
+  /** Whether all decisions at its own ballots were announced, so that a write that wins at one needs no lookup. */
+  #areOwnAnnounced = true;
   #isSpread = false;
-  /** Whether its NATS cluster has a name, so that there may be links between servers. */
-  #hasRegion = false;
   #restarts = 0;
   #tookOverMs: number | undefined;
-  #isReportDue = false;
   #reportedMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: AnnouncerParts) {
     this.#parts = parts;
     this.#stamps = new Stamps(parts.clock, parts.random);
+    this.#absence = new Absence(parts.clock);
   }
 
   /** Reviews the found decisions from time to time. */
   async run(lifetime: Lifetime): Promise<void> {
-    const { clock } = this.#parts;
-    while (!lifetime.hasEnded) {
+    const { clock, hasAllRules } = this.#parts;
+    for (;;) {
       const sleptMs = clock.now();
       await lifetime.sleep(REVIEW_MS);
-      if (clock.now() - sleptMs > SUSPENDED_MS) this.#noteAbsence();
-      if (!lifetime.hasEnded) this.#review();
+      if (lifetime.hasEnded) return;
+      if (clock.now() - sleptMs > SUSPENDED_MS) this.#absence.onAway();
+      this.#lookAround();
+      if (!this.#hasWork) continue;
+      const askedMs = clock.now();
+      const mayPublish = (await hasAllRules()) && clock.now() - askedMs < SUSPENDED_MS;
+      if (mayPublish && !lifetime.hasEnded) this.#review();
     }
   }
 
@@ -98,33 +104,35 @@ export class Announcer implements Announcing {
   }
 
   onTold(decides: readonly Decide[]): void {
-    this.#noteAnnounced(decides.map(({ name }) => name));
-    this.#sample(decides[0]);
+    for (const { name } of decides) this.#announced.add(name);
+    if (this.#waiting.size > 0) for (const { name } of decides) this.#remove(name);
   }
 
   onFound(decides: readonly Decide[]): void {
-    for (const decide of decides) this.#wait(decide, this.#isOwn(decide.decision) ? 'owed' : this.#finds);
+    const kind = this.#absence.cause ?? 'missed';
+    for (const decide of decides) {
+      if (isOfSystem(decide.name)) continue;
+      if (this.#isOwn(decide.decision)) this.#areOwnAnnounced = false;
+      // A crash can lose the flag "decided" of old registers, and whoever reads one finds it again.
+      if ((kind !== 'away' || this.#isSpread) && !this.#parts.isOldVote(decide.name)) this.#wait(decide, kind);
+    }
   }
 
   onWon(name: string, decision: Decision): void {
-    if ((this.#isOwn(decision) && !this.#hasReconnected) || this.#announced.has(name)) return;
-    // In regions, a member usually knows that its write has won before the opener does.
-    if (this.#isSpread || this.#parts.isSpread()) this.#wait({ type: 'decide', name, decision }, 'owed');
-    else this.#announce({ type: 'decide', name, decision });
+    if (isOfSystem(name) || (this.#areOwnAnnounced && this.#isOwn(decision))) return;
+    this.#wait({ type: 'decide', name, decision }, 'won');
   }
 
   /**
    * What was sent last may be lost. So were the answers behind it, and their clients will ask again. In regions, however,
-   * another member has answered, and may yet be told over the new connection. So the latest values are announced again.
+   * another member has answered, and may yet be told over the new connection. So the latest values count as missed.
    */
   onReconnect(): void {
-    this.#hasReconnected = true;
-    this.#announced.clear();
-    this.#noteAbsence();
-    if (this.#isSpread) this.#isReportDue = true;
+    this.#areOwnAnnounced = false;
+    this.#announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
+    this.#absence.onAway();
     const latest = this.#chosen.splice(0).flatMap(({ decides }) => decides);
-    const live = latest.filter(({ name }) => !isOfSystem(name) && !this.#parts.store.retired.covers(name));
-    for (const decide of withinBudget(live.reverse())) this.#announce(decide);
+    for (const decide of latest.reverse()) if (!isOfSystem(decide.name)) this.#wait(decide, 'missed');
   }
 
   /** A watcher notices a loss by the next number, and none follows the last announcements of the member before. */
@@ -132,59 +140,55 @@ export class Announcer implements Announcing {
     if (this.#parts.store.registers > 0) this.#tookOverMs = this.#parts.clock.now();
   }
 
+  #lookAround(): void {
+    const { clock, store, status, isSpread } = this.#parts;
+    const now = status();
+    this.#isSpread ||= isSpread();
+    this.#absence.review(now, now.region !== undefined || this.#isSpread);
+    this.#chosen = this.#chosen.filter(({ atMs }) => clock.now() - atMs < AWAITED_MS);
+    if (this.#tookOverMs !== undefined && clock.now() - this.#tookOverMs >= HANDOVER_MS) {
+      this.#stamps.suspectLoss(this.#tookOverMs);
+      this.#tookOverMs = undefined;
+    }
+    if (!this.#isSpread) return;
+    // A process that has ended may have owed its region some announcements.
+    const restarts = [store.identity, ...now.peers].reduce((sum, { incarnation }) => sum + (incarnation ?? 1) - 1, 0);
+    if (restarts !== this.#restarts) this.#stamps.suspectLoss();
+    this.#restarts = restarts;
+  }
+
+  get #hasWork(): boolean {
+    const [oldest] = this.#waiting.values();
+    return (oldest !== undefined && oldest.dueMs <= this.#parts.clock.now()) || this.#isReportDue;
+  }
+
+  get #isReportDue(): boolean {
+    return !this.#samples.isEmpty && this.#parts.clock.now() - this.#reportedMs >= REPORT_MS;
+  }
+
   #review(): void {
     const { clock, store } = this.#parts;
-    this.#lookAround();
-    this.#endHandover();
-    this.#chosen = this.#chosen.filter(({ atMs }) => clock.now() - atMs < AWAITED_MS);
     let budgetBytes = BUDGET_BYTES;
     for (const { decide, dueMs, kind } of this.#waiting.values()) {
       if (dueMs > clock.now()) break;
       this.#remove(decide.name);
       if (store.retired.covers(decide.name)) continue;
-      if (kind === 'owed' || (kind === 'missed' && budgetBytes > 0)) {
+      if (kind === 'won' || (kind === 'missed' && budgetBytes > 0)) {
         budgetBytes -= bytesOf(decide);
-        this.#announce(decide);
+        this.#announced.add(decide.name);
+        this.#publish(decide);
       } else this.#leaveOut(decide, kind);
     }
-    this.#samples.remove((name) => store.retired.covers(name));
-    if (this.#isReportDue && clock.now() - this.#reportedMs >= REPORT_MS) this.#reportLoss();
-  }
-
-  #lookAround(): void {
-    const { clock, store, status, isSpread } = this.#parts;
-    const { epoch, notReady, behindMs, region, peers } = status();
-    this.#isSpread ||= isSpread();
-    this.#hasRegion = region !== undefined || this.#isSpread;
-    if (notReady !== undefined || epoch === NO_EPOCH) this.#noteAbsence();
-    else if (behindMs !== null && behindMs < clock.now() - this.#absentMs) this.#finds = 'missed';
-    // A member that is cut off finds nothing, while the others may go on deciding.
-    if (this.#hasRegion && notReady?.includes('quorum') && !notReady.includes('state')) this.#isReportDue = true;
-    if (!this.#isSpread) return;
-    // A process that has ended may have owed its region some announcements.
-    const restarts = [store.identity, ...peers].reduce((sum, { incarnation }) => sum + (incarnation ?? 1) - 1, 0);
-    if (restarts !== this.#restarts) this.#stamps.suspectLoss();
-    this.#restarts = restarts;
-  }
-
-  #endHandover(): void {
-    if (this.#tookOverMs === undefined || this.#parts.clock.now() - this.#tookOverMs < HANDOVER_MS) return;
-    this.#stamps.suspectLoss(this.#tookOverMs);
-    this.#tookOverMs = undefined;
-  }
-
-  #noteAbsence(): void {
-    this.#absentMs = this.#parts.clock.now();
-    if (this.#finds === 'missed') this.#finds = 'after absence';
+    if (this.#isReportDue) this.#reportLoss();
   }
 
   #wait(decide: Decide, kind: Found['kind']): void {
     const { name } = decide;
-    if (isOfSystem(name) || this.#announced.has(name)) return;
+    if (this.#announced.has(name)) return;
     const found = this.#waiting.get(name);
     if (found !== undefined) {
-      if (kind === 'owed') found.kind = kind;
-    } else if (kind !== 'owed' && this.#waitingBytes >= WAITING_BYTES_MAX) this.#leaveOut(decide, kind);
+      if (kind === 'won') found.kind = kind;
+    } else if (this.#waitingBytes >= WAITING_BYTES_MAX) this.#leaveOut(decide, kind);
     else {
       this.#waiting.set(name, { decide, kind, dueMs: this.#parts.clock.now() + GRACE_MS });
       this.#waitingBytes += bytesOf(decide);
@@ -192,34 +196,25 @@ export class Announcer implements Announcing {
   }
 
   #leaveOut(decide: Decide, kind: Found['kind']): void {
-    if (kind === 'missed' || (kind === 'after absence' && this.#hasRegion)) {
-      this.#sample(decide);
-      this.#isReportDue = true;
-    } else if (this.#isSpread) this.#stamps.suspectLoss();
+    if (kind === 'away') this.#stamps.suspectLoss();
+    else this.#samples.add(decide);
   }
 
-  /** Repeats a few decisions with a stamp that makes watches yield a gap. Nothing else reaches every watcher. */
+  /** Publishes a few of the left-out decisions with a stamp that makes watches yield a gap. Nothing else reaches them all. */
   #reportLoss(): void {
-    this.#isReportDue = false;
-    this.#reportedMs = this.#parts.clock.now();
+    const { clock, store, publish } = this.#parts;
+    this.#reportedMs = clock.now();
     this.#stamps.suspectLoss();
-    for (const { name, decision } of withinBudget(this.#samples.all)) {
-      this.#parts.publish(name, decision, this.#stamps.repeated());
+    let budgetBytes = BUDGET_BYTES;
+    for (const decide of this.#samples.take()) {
+      if (budgetBytes <= 0 || store.retired.covers(decide.name)) continue;
+      budgetBytes -= bytesOf(decide);
+      publish(decide.name, decide.decision, this.#stamps.repeated());
     }
-  }
-
-  #announce(decide: Decide): void {
-    this.#noteAnnounced([decide.name]);
-    this.#publish(decide);
   }
 
   #publish({ name, decision }: Decide): void {
     this.#parts.publish(name, decision, this.#stamps.next(name));
-  }
-
-  #noteAnnounced(names: readonly string[]): void {
-    this.#announced.add(names);
-    if (this.#waiting.size > 0) for (const name of names) this.#remove(name);
   }
 
   #remove(name: string): void {
@@ -228,22 +223,10 @@ export class Announcer implements Announcing {
     this.#waiting.delete(name);
   }
 
-  #sample(decide: Decide | undefined): void {
-    if (decide !== undefined && !isOfSystem(decide.name)) this.#samples.add(decide);
-  }
-
+  /** A store that has replaced this member's repeats its incarnations, so the ballots of old decisions can pass too. */
   #isOwn({ ballot }: Decision): boolean {
     const { member, incarnation } = this.#parts.store.identity;
     return ballot.member === member && ballot.incarnation === incarnation;
-  }
-}
-
-function* withinBudget(decides: readonly Decide[]): Generator<Decide> {
-  let budgetBytes = BUDGET_BYTES;
-  for (const decide of decides) {
-    if (budgetBytes <= 0) return;
-    budgetBytes -= bytesOf(decide);
-    yield decide;
   }
 }
 

@@ -3,11 +3,15 @@ import type { Decide } from '../../protocol/messages.ts';
 const SAMPLES_MAX = 32;
 
 /**
- * Keeps a few recent decisions whose names differ in more than an id, so that most patterns match one of them. A watcher
- * whose pattern matches none gets its gap later, with its next decision.
+ * Keeps a few of the decisions that were left out, whose names differ in more than an id, so that most patterns match one
+ * of them. A watcher whose pattern matches none gets its gap later, with its next decision.
  */
 export class Samples {
   readonly #byShape = new Map<string, Decide>();
+
+  get isEmpty(): boolean {
+    return this.#byShape.size === 0;
+  }
 
   add(decide: Decide): void {
     const shape = decide.name.replaceAll(/\.[^.\d]*\d[^.]*/g, '.*');
@@ -17,12 +21,10 @@ export class Samples {
     if (this.#byShape.size > SAMPLES_MAX) this.#byShape.delete(oldest);
   }
 
-  remove(matches: (name: string) => boolean): void {
-    for (const [shape, { name }] of this.#byShape) if (matches(name)) this.#byShape.delete(shape);
-  }
-
-  /** The latest come first. */
-  get all(): Decide[] {
-    return [...this.#byShape.values()].reverse();
+  /** Removes and returns all of them, the latest first. */
+  take(): Decide[] {
+    const all = [...this.#byShape.values()].reverse();
+    this.#byShape.clear();
+    return all;
   }
 }

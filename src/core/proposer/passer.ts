@@ -139,6 +139,7 @@ export class Passer implements Proposing {
     const found = replies.flatMap((reply): Decide[] =>
       reply.type === 'decided' ? [{ ...reply, type: 'decide' }] : [],
     );
+    this.#context.announcer?.onFound(found);
     this.#parts.learner.learn(found);
     this.#parts.messenger.recordDecided(found);
   }

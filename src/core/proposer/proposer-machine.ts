@@ -27,7 +27,8 @@ export type ProposerEvent =
  * opening starts in `accepting`.
  *
  * A round without a majority in time ends undecided; the proposer starts a new one. The batch counts the
- * votes itself, so a phase takes one step instead of one for each member.
+ * votes itself, so a phase takes one step instead of one for each member. The rounds of one proposal are the second
+ * chart of docs/internals/STATE-CHARTS.md.
  */
 export const proposerMachine = setup({
   types: {

@@ -245,6 +245,7 @@ export class Proposer {
     this.#learner.learn(chosen);
     if (chosen.length > 0 && !isWhole) this.#messenger.broadcastDecided(chosen);
     for (const { name, decision } of chosen) if (!isOfSystem(name)) emit({ type: 'decided', name, decision });
+    announcer?.onFound(found);
     this.#learner.learn(found);
     if (found.length > 0) this.#messenger.recordDecided(found);
     for (const outcome of outcomes) if (outcome.phase !== 'chosen') tasks.get(outcome.name)?.onUndecided(outcome);

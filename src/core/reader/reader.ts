@@ -217,6 +217,7 @@ export class QuorumReader {
   }
 
   #learn(found: readonly Decide[]): void {
+    this.#context.announcer?.onFound(found);
     this.#learner.learn(found);
     this.#messenger.recordDecided(found);
   }

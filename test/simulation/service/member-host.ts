@@ -1,8 +1,9 @@
 import { assemble, type Machine } from '../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../src/node/index.ts';
 import type { Store } from '../../../src/ports.ts';
+import { NO_EPOCH, peersIn } from '../../../src/protocol/epochs.ts';
 import type { Settings } from '../../../src/settings.ts';
-import { type Disk, emptyDisk } from '../disk.ts';
+import { type Disk, emptyDisk, loseIndex } from '../disk.ts';
 import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';
 import { openUnjudged } from './unjudged-store.ts';
@@ -19,7 +20,7 @@ export class MemberHost {
   readonly name: string;
   readonly disk = new HangingDisk();
   readonly #world: ServiceWorld;
-  readonly #disk: Disk;
+  #disk: Disk;
   #process: VirtualProcess | undefined;
   #node: SteleNode | undefined;
   #draining: VirtualProcess | undefined;
@@ -65,6 +66,27 @@ export class MemberHost {
     this.#node = undefined;
   }
 
+  /** Kills the member. Its store forgets which of its votes were chosen, but not how far it has read its peers' journals. */
+  loseMarks(): void {
+    this.kill();
+    loseIndex({ ...this.#disk, followed: new Map() });
+  }
+
+  /**
+   * Starts the member on an empty store without a vote, at the incarnation that the old store had.
+   * @returns the id of that store.
+   */
+  replaceStore(): string {
+    const old = this.#disk;
+    this.kill();
+    const replicas = this.#world.members.map((host) => ({ member: host.name, storeId: host.#disk.storeId }));
+    const peers = new Map(peersIn({ replicas }, this.name, new Map()));
+    const ofLearner = { epoch: NO_EPOCH, isSealed: true, enrolled: true, incarnation: old.incarnation - 1 };
+    this.#disk = { ...emptyDisk(old, `${old.storeId}-next`), ...ofLearner, peers };
+    this.start();
+    return this.#disk.storeId;
+  }
+
   freeze(): void {
     this.#process?.freeze();
   }
@@ -76,10 +98,18 @@ export class MemberHost {
     this.#process?.enter(() => void this.#node?.drain());
   }
 
+  /** Returns whether a register was last saved by the commits that a process found at its start. */
+  isOldVote(name: string, commits: number): boolean {
+    const last = this.#disk.journal.findLastIndex((names) => names.includes(name));
+    return last >= 0 && last < commits;
+  }
+
   async #run(store: Store, settings: Settings): Promise<void> {
+    const { commits } = store;
+    const isOldVote = (name: string) => this.isOldVote(name, commits);
     const connection = await this.#world.nats.connect();
     const options = { prefix: 'register', dataDir: '', isObserver: false, jetstreamDomain: undefined };
-    const node = await assemble({ ...options, connection, settings, store }, [], MACHINE);
+    const node = await assemble({ ...options, connection, settings, store }, [], { ...MACHINE, isOldVote });
     this.#node = node;
     node.subscribe((event) => {
       if (['state', 'charge', 'trouble'].includes(event.type))

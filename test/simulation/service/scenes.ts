@@ -2,6 +2,7 @@ import { createRegisters } from '../../../src/client/index.ts';
 import { NOBODY, readBySubject, writeBySubject } from './clients/plain-requests.ts';
 import { propose } from './clients/proposals.ts';
 import { sleep } from './clients/sleep.ts';
+import { HISTORY_SCENES } from './history-scenes.ts';
 import type { ClientHost, ServiceWorld } from './service-world.ts';
 
 /* Each scene sets up one situation that random faults reach only now and then. It begins in a healthy cluster. */
@@ -104,4 +105,12 @@ const retiredWhileRead: Scene = async (world, client) => {
   await process.call(() => application.writeUntilKnown(registers.fresh('plain')));
 };
 
-export const SCENES = { majorityLost, answerLost, overloadedHome, listInterrupted, announcementLost, retiredWhileRead };
+export const SCENES = {
+  majorityLost,
+  answerLost,
+  overloadedHome,
+  listInterrupted,
+  announcementLost,
+  retiredWhileRead,
+  ...HISTORY_SCENES,
+};

@@ -49,7 +49,7 @@ export function noResponders(subject: string): Published {
 }
 
 export function greeting(payloadBytesMax: number, cluster: string | undefined): Uint8Array {
-  const info = { server_id: 'simulated', version: '2.10.26', proto: 1, headers: true, max_payload: payloadBytesMax };
+  const info = { server_id: 'simulated', version: '2.10.28', proto: 1, headers: true, max_payload: payloadBytesMax };
   return Buffer.from(`INFO ${JSON.stringify({ ...info, cluster })}\r\n`);
 }
 

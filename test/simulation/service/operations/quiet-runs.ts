@@ -131,7 +131,8 @@ function termsOf({ regions }: ServiceWorld, occasion: Occasion, fault: SingleFau
   return {
     endsWithinMs: fault.endsWithinMs ?? (occasion === 'in steady traffic' ? ENDS_WITHIN_MS : MOVING_MS),
     watchedWithinMs: WATCHED_WITHIN_MS,
-    outagesOf: (name, duty) => (duty !== 'watch' && isIsolated(name) ? [outage] : []),
+    // Across a cut, a gap may come only once the member is back.
+    outagesOf: (name) => (isIsolated(name) ? [outage] : []),
   };
 }
 

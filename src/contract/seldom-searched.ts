@@ -1,4 +1,4 @@
-import { RecentNames } from '../../contract/recent-names.ts';
+import { RecentNames } from './recent-names.ts';
 
 /** The number of names that are joined to one text. */
 const NAMES_PER_TEXT = 250;
@@ -28,6 +28,7 @@ export class SeldomSearchedNames {
   }
 
   has(name: string): boolean {
+    if (this.#texts.length + this.#latest.length === 0) return this.#hashed.has(name);
     const joined = this.#texts.splice(0).flatMap((text) => text.split('\n'));
     for (const added of [...joined, ...this.#latest.splice(0)]) this.#hashed.add(added);
     return this.#hashed.has(name);

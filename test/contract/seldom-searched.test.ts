@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { SeldomSearchedNames } from '../../src/client/requests/seldom-searched.ts';
+import { SeldomSearchedNames } from '../../src/contract/seldom-searched.ts';
 
 const anyKept = fc.integer({ min: 1, max: 600 });
 const anyCountsBetweenLookups = fc.array(fc.integer({ min: 0, max: 2_000 }), { minLength: 1, maxLength: 5 });
