@@ -2,7 +2,8 @@ import { headers, type Msg, type MsgHdrs } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { problemWithName } from '../../src/contract/names.ts';
 import type { WriteResult } from '../../src/contract/outcomes.ts';
-import { opIdIn, replyHeaders } from '../../src/nats/service/reply.ts';
+import { replyHeaders } from '../../src/nats/service/reply.ts';
+import { opIdIn } from '../../src/nats/service/request-op-id.ts';
 import type { Ballot } from '../../src/protocol/ballot.ts';
 
 const textOf = (head: MsgHdrs) => Buffer.from((head as unknown as { encode(): Uint8Array }).encode()).toString();

@@ -57,6 +57,26 @@ describe('the NATS service', () => {
     });
   });
 
+  test('counts the replies with an error in $SRV.STATS, and always has the last one', async () => {
+    for (const value of ['alice', 'bob', 'eve']) await world.request('register.write.orders.17', value);
+    await world.request('register.write', '{');
+    await world.request('register.read.orders.18');
+    const { body } = await world.request('$SRV.STATS.register');
+    const none = { num_errors: 0, last_error: '' };
+    expect(body).toMatchObject({
+      endpoints: [
+        none,
+        { num_requests: 3, num_errors: 2, last_error: expect.stringMatching(/^409:The register already has/) },
+        { num_requests: 1, num_errors: 1, last_error: expect.stringMatching(/^400:/) },
+        none,
+        { ...none, num_requests: 1 },
+        none,
+        none,
+        none,
+      ],
+    });
+  });
+
   test.each(['$SRV.PING', '$SRV.INFO.register', '$SRV.STATS', '_register.n1.status.get'])(
     'never answers %s on a subject of its own: whoever may ask could write a register with the answer',
     async (subject) => {

@@ -30,7 +30,12 @@ async function portraitOf(client: NatsConnection): Promise<unknown> {
   const { id } = (await ask('$SRV.PING')).json<{ id: string }>();
   const subjects = ['PING', 'INFO', 'STATS'].flatMap((verb) => [verb, `${verb}.echo`, `${verb}.echo.${id}`]);
   const answers = await Promise.all(subjects.map(async (subject) => (await ask(`$SRV.${subject}`)).string()));
-  return [replies, JSON.parse(`[${answers.join()}]`, (key, value) => (VARYING.test(key) ? typeof value : value))];
+  // The schema of the statistics requires `last_error`, which the package nats leaves out while there is none.
+  const shown = (key: string, value: unknown) => (key === 'last_error' && value === '' ? undefined : value);
+  return [
+    replies,
+    JSON.parse(`[${answers.join()}]`, (key, value) => (VARYING.test(key) ? typeof value : shown(key, value))),
+  ];
 }
 
 test.each([

@@ -1,7 +1,9 @@
-import type { Msg } from 'nats';
+import type { Msg, MsgHdrs } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import { type Answered, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { Intake } from './intake.ts';
+import type { LostWrites } from './lost-writes.ts';
+import type { PublishedWrites } from './published-writes.ts';
 import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
 import { bareReply, type Replies, type SendReply, type ServiceReply } from './reply.ts';
 import type { UnderWay } from './under-way.ts';
@@ -13,6 +15,10 @@ export interface AnsweringOptions {
   readonly replies: Replies;
   readonly underWay: UnderWay;
   readonly intake: Intake;
+  /** For writes: what handles those without a reply subject, and what reports their failures. */
+  readonly published?: { readonly writes: PublishedWrites; readonly lost: LostWrites };
+  /** Receives the headers of each reply that may have an error. */
+  readonly onProblem: (headers: MsgHdrs) => void;
   /** Builds the reply that refuses a whole request. */
   readonly refuse: (refusal: WriteResult) => ServiceReply;
   /** Returns whether another member may carry out a request that this one refuses. */
@@ -29,7 +35,7 @@ export type CarryOut = (message: Msg, answer: SendReply) => void;
  * `ifBroken`.
  */
 export function answering(options: AnsweringOptions, ifBroken: WriteResult | ReadResult, carryOut: CarryOut) {
-  const { replies, underWay, intake, hasDuplicates, onFailure, onAnswered } = options;
+  const { replies, underWay, intake, published, hasDuplicates, onFailure, onAnswered, onProblem } = options;
   const brokenReply = () => bareReply(ifBroken, undefined);
   // Built once, because a flooded member has no time for more.
   const busy = { result: BUSY, reply: options.refuse(BUSY) };
@@ -37,6 +43,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const refuse = (message: Msg, receivedMs: number): void => {
     const { result, reply } = hasDuplicates?.() ? inDoubt : busy;
     replies.send(message, reply.headers === undefined ? reply : { ...reply, headers: copyOf(reply.headers) });
+    if (reply.headers !== undefined && replies.isWanted(message)) onProblem(reply.headers);
     onAnswered([result], performance.now() - receivedMs);
     underWay.end();
   };
@@ -45,7 +52,11 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      if (replies.isWanted(message)) replies.send(message, replyOf(make, brokenReply, onFailure));
+      if (replies.isWanted(message)) {
+        const reply = replyOf(make, brokenReply, onFailure);
+        replies.send(message, reply);
+        if (reply.headers !== undefined && !isSuccess(results[0])) onProblem(reply.headers);
+      } else published?.lost.addResults(results);
       onAnswered(results, performance.now() - receivedMs);
       underWay.end();
     };
@@ -59,8 +70,13 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   const handler = { handle, refuse, onFailure };
   return (message: Msg): void => {
     underWay.begin();
-    intake.take(handler, message);
+    if (published === undefined || replies.isWanted(message)) intake.take(handler, message);
+    else published.writes.take(handler, message);
   };
+}
+
+function isSuccess(result: Answered | undefined): boolean {
+  return result?.outcome === 'won' || result?.outcome === 'decided' || result?.outcome === 'empty';
 }
 
 const BUSY = refused(

@@ -4,16 +4,8 @@ import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import { type ListResult, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { ADDED_BYTES_MAX } from '../connection.ts';
-import {
-  type Heading,
-  headersOf,
-  type Problem,
-  problemOf,
-  problemWithoutValue,
-  resultHeaders,
-  type ServiceReply,
-  terseReply,
-} from './reply.ts';
+import { type Problem, problemOf, problemWithoutValue } from './problems.ts';
+import { type Heading, headersOf, resultHeaders, type ServiceReply, terseReply } from './reply.ts';
 
 /** Returns the size of the largest reply that NATS carries at present. Infinite if the client wants no reply. */
 export type BytesMax = () => number;

@@ -9,6 +9,8 @@ const BYTES_MAX = 33_554_432;
 /** The longest wait. Older requests are refused, because their clients may have given up. */
 const WAIT_MAX_MS = 1_000;
 
+const NO_MESSAGE = { data: new Uint8Array(0) } as Msg;
+
 /** The two ways to end a request. `receivedMs` is the time at which it arrived, by `performance.now()`. */
 export interface Handler {
   readonly handle: (message: Msg, receivedMs: number) => void;
@@ -52,6 +54,11 @@ export class Intake {
       this.#bytes += message.data.length;
       this.#waiting.push({ handler, message, receivedMs });
     }
+  }
+
+  /** Does some work in the place of a request. It is never refused, and must not throw. */
+  schedule(work: () => void, onFailure: OnFailure): void {
+    this.take({ handle: work, refuse: work, onFailure }, NO_MESSAGE);
   }
 
   #spend({ handle, refuse, onFailure }: Handler, message: Msg, receivedMs: number, beganMs: number): void {

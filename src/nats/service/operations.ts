@@ -32,7 +32,7 @@ export type OnRead = (result: ReadResult) => void;
 export type OnEntry = (index: number, result: WriteResult | ReadResult, opId: string | undefined) => void;
 
 export interface OperationsOptions {
-  readonly member: MemberApi;
+  readonly member: Omit<MemberApi, 'status'>;
   /** The size of the largest value that is allowed. */
   readonly valueBytesMax: number;
   /**
@@ -67,6 +67,15 @@ export class Operations {
   /** Returns the same operations, limited to registers in the scope. */
   within(scope: string): Operations {
     return new Operations({ ...this.#options, scope });
+  }
+
+  /** Returns the same operations, with another way to the member for writes. */
+  writingWith(write: MemberApi['write']): Operations {
+    const { member } = this.#options;
+    return new Operations({
+      ...this.#options,
+      member: { write, read: (name, done) => member.read(name, done), list: (request) => member.list(request) },
+    });
   }
 
   /** Returns the same operations as part of a trace, or unchanged if there is none. */

@@ -1,11 +1,9 @@
 import type { Msg, MsgHdrs, NatsConnection } from 'nats';
 import { inAscii } from '../../contract/characters.ts';
-import { BadInputError } from '../../contract/errors.ts';
 import {
   BALLOT_HEADER,
   ERROR_CODE_HEADER,
   ERROR_HEADER,
-  headerBytesOf,
   OP_ID_HEADER,
   OUTCOME_HEADER,
   readyHeaders,
@@ -17,7 +15,7 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf, respond } from '../../nats-libraries/sending.ts';
 import { type Ballot, formatBallot, sameBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
-import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
+import { type Problem, problemOf, problemWithoutValue } from './problems.ts';
 
 /** A reply that is ready to be sent. */
 export interface ServiceReply {
@@ -176,45 +174,6 @@ export function decisionLines({ ballot, proposal }: Decision, outcome?: string):
 }
 
 /**
- * Returns the operation id in the headers of a request, unchecked, or undefined if there is none. The case of
- * the header's name does not matter: if an id were overlooked, the retry would lose to its own first attempt.
- * @throws BadInputError if there are several, or the headers are ill-formed.
- */
-export function opIdIn(message: Msg): string | undefined {
-  return soleOpId(headerBytesOf(message)) ?? opIdAmong(headersIn(message));
-}
-
-/** Decodes invalid UTF-8 in the same way as the library. */
-const UTF8 = new TextDecoder();
-const SOLE_OP_ID = new RegExp(`^NATS/1\\.0\r\n${OP_ID_HEADER}:([^\r\n]*)\r\n\r\n$`, 'i');
-
-/** Matches the headers of most writes: an operation id, and nothing else. */
-function soleOpId(block: Uint8Array | undefined): string | undefined {
-  return block === undefined ? undefined : SOLE_OP_ID.exec(UTF8.decode(block))?.[1]?.trim();
-}
-
-/** Returns the headers of a message. The library parses them on access. */
-function headersIn(message: Msg): MsgHdrs | undefined {
-  try {
-    return message.headers;
-  } catch (error) {
-    const why = error instanceof Error ? ` (${error.message})` : '';
-    throw new BadInputError(
-      `The headers of the request are ill-formed${why}. Nothing was written. A header is "Name: value", and its name is ASCII without spaces.`,
-      error,
-    );
-  }
-}
-
-function opIdAmong(head: MsgHdrs | undefined): string | undefined {
-  const names = head?.keys().filter((name) => name.toLowerCase() === OP_ID_HEADER.toLowerCase()) ?? [];
-  const values = names.flatMap((name) => head?.values(name) ?? []);
-  if (values.length > 1)
-    throw new BadInputError(`There are ${values.length} ${OP_ID_HEADER} headers. Send one, or none.`);
-  return values[0];
-}
-
-/**
  * Converts a sentence to the value of a header. A header ends with its line, some parsers stop at any control
  * character, and some libraries drop all headers of a message if one is not ASCII.
  */
@@ -235,73 +194,4 @@ function unavailable(bytesMax: number): ServiceReply {
     headers: headersOf({ outcome: 'unavailable', code, error }),
     ifTooLarge: () => ({ payload: NOTHING, headers: headersOf({ outcome: 'unavailable', code }) }),
   };
-}
-
-/** A problem: a code as in HTTP, and a sentence that says what happened and what to do. */
-export interface Problem {
-  readonly code: number;
-  readonly error: string;
-}
-
-/**
- * Returns the problem to report for an outcome, or undefined if the client got what it asked for.
- * @param opId the id of the client's own operation.
- */
-export function problemOf(result: WriteResult | ReadResult, opId: string | undefined): Problem | undefined {
-  switch (result.outcome) {
-    case 'won':
-    case 'decided':
-    case 'empty':
-      return undefined;
-    case 'lost':
-      return result.decision.proposal.opId === opId ? ONE_ID_TWO_VALUES : LOST;
-    case 'unknown':
-      return { code: 504, error: unknownSentence(result, opId) };
-    case 'unavailable':
-      return { code: 504, error: result.heldBytes === undefined ? UNAVAILABLE : heldSentence(result.heldBytes) };
-    case 'refused':
-      return { code: result.code, error: result.error };
-  }
-}
-
-const UNAVAILABLE =
-  'No majority of the members answered in time, so the register could not be read. Reading again is safe.';
-
-const LOST: Problem = {
-  code: 409,
-  error:
-    'The register already has the value of another operation, and keeps it. This reply has that value and the id of that operation.',
-};
-
-const ONE_ID_TWO_VALUES: Problem = {
-  code: 422,
-  error:
-    'The register already has another value with the same operation id, and keeps it. This reply has that value. An id stands for one value, byte for byte (spaces in JSON count). Either this operation won earlier with other bytes, or two operations share an id. Give each operation its own id, and retry with the same bytes.',
-};
-
-const KNOWN: Readonly<Record<'won' | 'lost' | 'decided', string>> = {
-  won: 'The write won',
-  lost: 'The write lost to another operation',
-  decided: 'The register is decided',
-};
-
-/** Returns the problem of a value that no reply can carry. Its outcome is known nevertheless. */
-export function problemWithoutValue(outcome: 'won' | 'lost' | 'decided', bytes: number, bytesMax: number): Problem {
-  return {
-    code: 413,
-    error: `${KNOWN[outcome]}, but the value of ${bytes} bytes does not fit in a reply, because NATS carries ${bytesMax} bytes (max_payload). The register keeps it. Raise max_payload of the NATS servers, then read again.`,
-  };
-}
-
-function heldSentence(bytes: number): string {
-  return `The register could not be read. A member has a value of ${bytes} bytes for it, which is more than NATS now carries (max_payload), so the members cannot find out whether it is decided. Nothing is lost. Raise max_payload of the NATS servers, then read again.`;
-}
-
-function unknownSentence(result: WriteResult, opId: string | undefined): string {
-  const retry = opId === undefined ? 'the same operation id' : `the operation id ${opId}`;
-  const cause =
-    result === REFUSAL_IN_DOUBT
-      ? 'This member cannot take the write now, but NATS may have given it to another one too'
-      : 'No majority of the members answered in time';
-  return `${cause}, so the write may or may not take effect. Send the same write with ${retry} to settle it.`;
 }

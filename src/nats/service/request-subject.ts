@@ -2,7 +2,8 @@ import type { Msg } from 'nats';
 import { BadInputError } from '../../contract/errors.ts';
 import { refused } from '../../contract/outcomes.ts';
 import type { Operations } from './operations.ts';
-import { bareReply, opIdIn, type SendReply, valueReply } from './reply.ts';
+import { bareReply, type SendReply, valueReply } from './reply.ts';
+import { opIdIn } from './request-op-id.ts';
 
 /** Handles `register.write.<name>`. The payload is the value, in the request and in the reply. */
 export function writeBySubject(operations: Operations, name: string, message: Msg, answer: SendReply): void {

@@ -1,4 +1,4 @@
-import type { Msg, NatsConnection } from 'nats';
+import type { Msg, MsgHdrs, NatsConnection } from 'nats';
 import { NatsUnfitError } from '../../contract/errors.ts';
 import { type MemberApi, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
@@ -9,7 +9,9 @@ import { watchPayloadLimit } from '../connection.ts';
 import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
 import { Intake } from './intake.ts';
+import { LostWrites } from './lost-writes.ts';
 import { Operations } from './operations.ts';
+import { PublishedWrites, type PublishedWritesOptions } from './published-writes.ts';
 import { bareReply, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { readBySubject, writeBySubject } from './request-subject.ts';
@@ -21,7 +23,7 @@ export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
   readonly member: MemberApi;
-  readonly settings: { readonly valueBytesMax: number };
+  readonly settings: { readonly valueBytesMax: number } & PublishedWritesOptions['settings'];
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
   readonly newOpId: () => string;
   readonly tracer?: Tracing;
@@ -112,10 +114,15 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
   const { intake = new Intake() } = options;
+  const lost = new LostWrites(onFailure);
+  const published = { lost, writes: new PublishedWrites({ member, settings, intake, lost, onFailure }) };
+  const ofPublished = operations.writingWith(published.writes.write);
+  void service.stopped.then(() => published.writes.stop());
   const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
   const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
+    const name = form === 'subject' ? op : `${op}-${form}`;
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
     const parts = {
@@ -125,10 +132,10 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       refuse,
       onFailure,
       onAnswered,
-      ...(op === 'write' && { hasDuplicates }),
+      onProblem: (headers: MsgHdrs) => service.countError(name, headers),
+      ...(op === 'write' && { hasDuplicates, published }),
     };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
-    const name = form === 'subject' ? op : `${op}-${form}`;
     service.addEndpoint({ name, kind: op, subject, queue: subjects.queue, handle });
   };
   service.addEndpoint({
@@ -139,7 +146,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     handle: (message) => replies.send(message, statusReply(status())),
   });
   const openWrites = () => {
-    const operationsOf = (message: Msg) => operations.tracedBy(traceIn(message));
+    const operationsOf = (message: Msg) =>
+      (replies.isWanted(message) ? operations : ofPublished).tracedBy(traceIn(message));
     endpoint('write', 'subject', subjects.writes, (message, answer) =>
       writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
     );
@@ -176,7 +184,13 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     open,
     takeWrites: (takes) => service.turn('write', takes),
     takeReads: (takes) => service.turn('read', takes),
-    stop: () => stop(service, connection, underWay),
+    stop: async () => {
+      published.writes.stop();
+      await service.stop();
+      await underWay.none();
+      lost.flush();
+      if (!connection.isClosed()) await connection.flush().catch(() => undefined);
+    },
   };
 }
 
@@ -205,13 +219,3 @@ export function problemWithReplySubject(reply: string): string | undefined {
 
 /** The outcome to report if something threw. */
 const IF_BROKEN = { write: { outcome: 'unknown' }, read: { outcome: 'unavailable' } } as const;
-
-async function stop(
-  service: ProtocolService<EndpointKind>,
-  connection: NatsConnection,
-  underWay: UnderWay,
-): Promise<void> {
-  await service.stop();
-  await underWay.none();
-  if (!connection.isClosed()) await connection.flush().catch(() => undefined);
-}

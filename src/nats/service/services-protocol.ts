@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, MsgHdrs, NatsConnection, Subscription } from 'nats';
-import { readyHeaders } from '../../contract/headers.ts';
+import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/headers.ts';
 import { asError } from '../../contract/thrown.ts';
 import { followClosed } from '../../nats-libraries/connection-status.ts';
 import { listen } from '../../nats-libraries/guarded-callbacks.ts';
@@ -32,7 +32,7 @@ interface EndpointOptions<Kind> {
 interface Endpoint<Kind> extends EndpointOptions<Kind> {
   /** Undefined while the endpoint is switched off. */
   subscription: Subscription | undefined;
-  readonly counts: { requests: number; tookMs: number; errors: number; lastError: string | undefined };
+  readonly counts: { requests: number; tookMs: number; errors: number; lastError: string };
 }
 
 interface Answer {
@@ -41,6 +41,8 @@ interface Answer {
 }
 
 const NOTHING = new Uint8Array(0);
+/** The statistics of all endpoints must fit in one message. */
+const LAST_ERROR_LENGTH_MAX = 200;
 
 /**
  * Speaks the NATS services protocol: it answers `$SRV.PING`, `$SRV.INFO` and `$SRV.STATS` with the fields that a service
@@ -78,7 +80,7 @@ export class ProtocolService<Kind> {
   /** Adds an endpoint, unless the service has ended. */
   addEndpoint(options: EndpointOptions<Kind>): void {
     if (this.#ending.signal.aborted) return;
-    const counts = { requests: 0, tookMs: 0, errors: 0, lastError: undefined };
+    const counts = { requests: 0, tookMs: 0, errors: 0, lastError: '' };
     const endpoint = { ...options, subscription: undefined, counts };
     this.#endpoints.push(endpoint);
     // Subscribe in any case, so that a missing permission shows now, and not when the endpoint is needed.
@@ -98,6 +100,15 @@ export class ProtocolService<Kind> {
       if (isOn) this.#turnOn(endpoint);
       else this.#turnOff(endpoint);
     }
+  }
+
+  /** Counts a reply of an endpoint as an error, if its headers have one. */
+  countError(endpointName: string, headers: MsgHdrs): void {
+    const code = headers.get(ERROR_CODE_HEADER);
+    const counts = this.#endpoints.find(({ name }) => name === endpointName)?.counts;
+    if (code === '' || counts === undefined) return;
+    counts.errors += 1;
+    counts.lastError = `${code}:${headers.get(ERROR_HEADER)}`.slice(0, LAST_ERROR_LENGTH_MAX);
   }
 
   /** Unsubscribes. Resolves once the requests that were delivered before are handled. */
