@@ -1,7 +1,7 @@
 /* The warnings about the routing of NATS, which members log and `stele status` prints. */
 
 /** The oldest nats-server on which all holds that docs/REGIONS.md assumes. */
-const SERVER_VERSION_MIN = '2.10.26';
+const SERVER_VERSION_MIN = '2.10.28';
 
 export const DUPLICATES_WARNING = `NATS gives some requests to two members. So only the member in charge takes writes, and under overload it answers unknown instead of refusing. Upgrade all NATS servers to ${SERVER_VERSION_MIN} or later, the hubs of leaf nodes too.`;
 

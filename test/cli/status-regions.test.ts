@@ -34,7 +34,7 @@ test.each([
 
 test.each(['east west north', 'east west ?', 'east east west west north', 'east east east', '- - -'])(
   'status has no warning for %s',
-  (layout) => expect(reportIn(layout, { natsVersion: '2.10.26' }).warnings).toBeUndefined(),
+  (layout) => expect(reportIn(layout, { natsVersion: '2.10.28' }).warnings).toBeUndefined(),
 );
 
 test('status warns of an old NATS server only in regions', () => {

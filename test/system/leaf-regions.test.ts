@@ -45,7 +45,7 @@ test('on leaf nodes of two hubs, no refused write takes effect, and no sole writ
   expect(refused.length === 0).toBe(isOld);
 
   const warnings = async () => reportOf(await gatherStatus(clients.west, 5_000)).warnings ?? [];
-  const expected = [DUPLICATES_WARNING, expect.stringMatching(/^Regions need nats-server 2\.10\.26 .* n1, n2, n3 has/)];
+  const expected = [DUPLICATES_WARNING, expect.stringMatching(/^Regions need nats-server 2\.10\.28 .* n1, n2, n3 has/)];
   await expect.poll(warnings).toEqual(isOld ? expected : []);
   expect(troublesIn(events.west).filter((what) => what.startsWith('Regions need'))).toHaveLength(isOld ? 1 : 0);
   expect(troublesIn(events.west).includes(DUPLICATES_WARNING)).toBe(isOld);

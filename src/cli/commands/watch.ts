@@ -14,7 +14,8 @@ text appears as base64:…, and one with line breaks or tabs as text:"…".
 With a name, the command waits until that register is decided, prints the decision and ends. With a
 pattern (* or >), it prints each decision from now on. It misses decisions made while it has no
 connection to NATS, and reports the gap, with --json as a line of type "gap". To see them, read the
-registers.
+registers. It also reports a gap after a restart of the home or a change of members, even if it
+missed nothing.
 
 With --from, it reads the stream that \`stele stream create\` makes, and misses none: first the
 earlier decisions, each once, then the new ones. --json adds the "sequence" of each, from which

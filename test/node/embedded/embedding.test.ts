@@ -106,6 +106,11 @@ describe('nothing is left of a node that could not be made', () => {
   });
 });
 
+test('a connection with noEcho is reported as trouble, by the name of the option', async () => {
+  const { events } = await embedding.node(await embedding.connect({ ...LASTING, noEcho: true }));
+  await expect.poll(() => troublesIn(events)).toEqual([expect.stringContaining('has noEcho: true')]);
+});
+
 describe('a connection that gives up on NATS', () => {
   test('is told of as trouble, to those who subscribe later too', async () => {
     const { events } = await embedding.node(await embedding.connect({}));
