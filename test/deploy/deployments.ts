@@ -69,8 +69,7 @@ export async function deploy(deployment: Deployment, nats: SecuredNats): Promise
   if (isSystemd) await prepareMachines(host, nats, here);
   const prelude = commandsBelow('docs/RUNBOOK.md', 'First').find(({ of }) => of === deployment)?.text ?? '';
   const operate = (text: string) => host.run(`set -e\n${prelude}\n${text}`);
-  const runOn = (id: string, text: string) =>
-    host.run(`set -e\n${onMachine(host, id, text).replace(/^mv .*$/gm, '$& || true')}`, { MACHINE: id });
+  const runOn = (id: string, text: string) => host.run(`set -e\n${onMachine(host, id, text)}`, { MACHINE: id });
   const follow = async (path: string, heading: string, ids: readonly string[] = ['n3']) => {
     let said = '';
     for (const { of, text } of commandsBelow(path, heading)) {

@@ -83,7 +83,7 @@ export function followRunbook(deployment: Deployment): void {
       expect(said).toMatch(/with 2 registers.*n1, n2 are lost/s);
       const copy = copyCommand();
       for (const { text } of commandsBelow(RUNBOOK, 'Most members are lost').filter(({ of }) => of === deployment)) {
-        for (const id of MEMBERS) await deployed.runOn(id, text.replace(/^stele restore .*/, copy.replace('n1', id)));
+        for (const id of MEMBERS) await deployed.runOn(id, text.replace(/^stele restore [^&]*/, copy.replace('n1', id)));
       }
       await untilAllServe();
       expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
