@@ -4,6 +4,7 @@ import { compareBallots } from '../protocol/ballot.ts';
 import {
   type Accepted,
   type Change,
+  type Proposal,
   type RegisterState,
   retirementEntryOf,
   sameProposal,
@@ -29,13 +30,16 @@ export interface SavedContents {
   /** The entries of the log of retirement. They are needed first, so that no retired value is ever saved. */
   readonly entries?: readonly SavedRegister[];
   readonly registers: AsyncIterable<readonly SavedRegister[]>;
+  /** Receives a decision that contradicts an earlier one, which stays. Without it, that is an error. */
+  readonly onConflict?: (register: SavedRegister, held: Proposal) => void;
 }
 
 /**
  * Fills a new store, without the registers that any of the rules retires.
  * @throws BadInputError if two registers contradict each other.
  */
-export async function fillStore(store: Store, { entries = [], registers }: SavedContents): Promise<void> {
+export async function fillStore(store: Store, contents: SavedContents): Promise<void> {
+  const { entries = [], registers, onConflict } = contents;
   const epochs = new Map<string, number>();
   const log = logOf(entries);
   for (let from = 0; from < log.length; from += ENTRIES_AT_ONCE) {
@@ -43,7 +47,7 @@ export async function fillStore(store: Store, { entries = [], registers }: Saved
   }
   for await (const some of registers) {
     const live = some.filter(({ name }) => !store.retired.covers(name));
-    await add(store, epochs, live);
+    await add(store, epochs, live, onConflict);
   }
 }
 
@@ -77,12 +81,21 @@ function numberOf({ name }: SavedRegister): number {
  * Adds registers to a store.
  * @param epochs the epochs of the undecided proposals.
  */
-async function add(store: Store, epochs: Map<string, number>, registers: readonly SavedRegister[]): Promise<void> {
+async function add(
+  store: Store,
+  epochs: Map<string, number>,
+  registers: readonly SavedRegister[],
+  onConflict?: SavedContents['onConflict'],
+): Promise<void> {
   const states = new Map(await store.load(registers.map(({ name }) => name)));
   const changes = new Map<string, Change>();
   for (const register of registers) {
     const { name, accepted, decided, epoch } = register;
     const known = states.get(name) ?? UNTOUCHED;
+    if (onConflict !== undefined && decided && known.decided && known.accepted !== null) {
+      if (!sameProposal(known.accepted.proposal, accepted.proposal)) onConflict(register, known.accepted.proposal);
+      continue;
+    }
     if (!replaces(register, known, epochs.get(name))) continue;
     const after = { promised: accepted.ballot, accepted, decided };
     if (decided) epochs.delete(name);
