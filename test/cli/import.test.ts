@@ -101,3 +101,19 @@ test('a line that NATS could not carry is refused by its length, in little memor
     stderr: expect.stringContaining('1 written, 0 already there, 0 with another value, 2 refused'),
   });
 });
+
+test.each([
+  ['nested', `${'['.repeat(2_000_000)}${']'.repeat(2_000_000)}`],
+  ['never closed', '['.repeat(4_000_000)],
+  ['side by side', `[${'{},'.repeat(1_300_000)}1]`],
+])('a line with more arrays and objects than any value is refused in little memory: %s', async (_, value) => {
+  const file = join(await temporaryDirectory(), 'deep.jsonl');
+  const brackets = JSON.stringify(`"${'['.repeat(600_000)}`);
+  await writeFile(file, `${lineOf('deep', value)}${lineOf('text', brackets)}`);
+  const { ended } = start(['import', file, '--nats', world.server.url], { NODE_OPTIONS: '--max-old-space-size=64' });
+  expect(await ended).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/^refused {2}deep {2}Line 1 has more than 524288 arrays and objects/),
+    stderr: expect.stringContaining('1 written, 0 already there, 0 with another value, 1 refused'),
+  });
+});

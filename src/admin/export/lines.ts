@@ -52,19 +52,37 @@ export function readLines(file: string, meaning: string, bytes = Number.POSITIVE
   return parsedLines(file, meaning, { bytes, lineBytesMax: LINE_BYTES_MAX }, parseLine);
 }
 
+/** The default `max_payload` of NATS. A smaller one does not lower the limits for a line. */
+export const USUAL_PAYLOAD_BYTES = 1_048_576;
 /** The longest line that an import parses with any NATS. Parsing takes ten times its length in memory, or more. */
-export const IMPORTED_LINE_BYTES = 4_194_304;
+const IMPORTED_LINE_BYTES = 4_194_304;
 
-/** Returns the longest line to import over a NATS. It leaves room for base64, white space and other fields. */
-export function lineBytesMaxFor(payloadBytesMax: number): number {
-  return Math.min(Math.max(IMPORTED_LINE_BYTES, 2 * payloadBytesMax), LINE_BYTES_MAX);
+/** Like `readLines`, but does not parse a line whose value NATS could not carry, nor hold one that is too long. */
+export function readImport(file: string, meaning: string, payloadBytesMax: number): AsyncGenerator<Line | LongLine> {
+  // This leaves room for base64, white space and other fields.
+  const lineBytesMax = Math.min(Math.max(IMPORTED_LINE_BYTES, 2 * payloadBytesMax), LINE_BYTES_MAX);
+  // An array or an object takes two bytes of a value, and a hundred in memory.
+  const containersMax = Math.floor(Math.max(USUAL_PAYLOAD_BYTES, payloadBytesMax) / 2);
+  return parsedLines(file, meaning, { bytes: Number.POSITIVE_INFINITY, lineBytesMax }, (line, number) => {
+    if (line.length > lineBytesMax) return longLineOf(line, number, `is longer than ${lineBytesMax} bytes`);
+    if (line.length <= containersMax || countContainers(line) <= containersMax) return parseLine(line);
+    return longLineOf(line, number, `has more than ${containersMax} arrays and objects, nested or not`);
+  });
 }
 
-/** Like `readLines`, but neither holds nor parses a line that is longer than a limit. */
-export function readImport(file: string, meaning: string, lineBytesMax: number): AsyncGenerator<Line | LongLine> {
-  return parsedLines(file, meaning, { bytes: Number.POSITIVE_INFINITY, lineBytesMax }, (line, number) =>
-    line.length > lineBytesMax ? longLineOf(line, number, lineBytesMax) : parseLine(line),
-  );
+const [QUOTE, BACKSLASH, OPEN_ARRAY, OPEN_OBJECT] = Buffer.from('"\\[{');
+
+/** Counts the arrays and objects in a text that may be JSON, without building them. */
+function countContainers(text: Buffer): number {
+  let count = 0;
+  let isInString = false;
+  for (let at = 0; at < text.length; at += 1) {
+    const byte = text[at];
+    if (byte === BACKSLASH) at += 1;
+    else if (byte === QUOTE) isInString = !isInString;
+    else if (!isInString && (byte === OPEN_ARRAY || byte === OPEN_OBJECT)) count += 1;
+  }
+  return count;
 }
 
 async function* parsedLines<Parsed extends object>(

@@ -19,7 +19,7 @@ export interface ExportedRegister {
 /** A line of an export. */
 export type Line = ExportedRegister | Retirement;
 
-/** A line that is too long to be parsed. */
+/** A line that is too long to be parsed, or has too many parts. */
 export interface LongLine {
   /** The name of its register, or its place in the input if it does not begin with a name. */
   readonly name: string;
@@ -67,10 +67,13 @@ export function parseLine(line: Buffer): Line | string | undefined {
 /** The bytes at the start of a long line in which its name is looked for. */
 const HEAD_BYTES = 4_096;
 
-/** Describes a line that is longer than a limit, from its beginning. Returns a problem if it is not even an object. */
-export function longLineOf(line: Buffer, number: number, bytesMax: number): LongLine | string {
+/**
+ * Describes a line that exceeds a limit, from its beginning. Returns a problem if it is not even an object.
+ * @param excess the rest of a sentence about the line.
+ */
+export function longLineOf(line: Buffer, number: number, excess: string): LongLine | string {
   const head = line.toString('utf8', 0, HEAD_BYTES).trimStart();
-  const tooLong = `is longer than ${bytesMax} bytes, the limit for a line with this max_payload of NATS.`;
+  const tooLong = `${excess}, the limit for a line with this max_payload of NATS.`;
   if (!head.startsWith('{')) return head.startsWith('[') ? LIST : `it ${tooLong}`;
   const [, name = ''] = /^\{\s*"register"\s*:\s*"([^"]*)"/.exec(head) ?? [];
   return {

@@ -23,7 +23,8 @@ whole first: if a line is invalid, nothing is written. Standard input is checked
 
 A line has the fields of a write in a batch (docs/SERVICE.md): "register", "value" or "base64", and
 optionally "opId". The value is stored exactly as it is written: 1.10 stays 1.10. A line is
-refused unread if it is longer than both 4 MiB and twice the max_payload of NATS.
+refused unread if it is longer than both 4 MiB and twice the max_payload of NATS, or has more
+arrays and objects than a value of that max_payload could have.
 
 A line such as {"retire":"ledger","before":"5000"} is a rule of \`stele retire\`. The import first
 retires those names in this cluster, for ever, and skips the registers that they cover. If that
@@ -75,12 +76,12 @@ const THE_FIRST = 'The lines before it were imported.';
 
 async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
-  const { IMPORTED_LINE_BYTES, isReadOnce, lineBytesMaxFor, readImport } = await import('../../admin/export/lines.ts');
+  const { isReadOnce, readImport, USUAL_PAYLOAD_BYTES } = await import('../../admin/export/lines.ts');
   const { isRule } = await import('../../admin/export/parse-line.ts');
   const { ImportedRules } = await import('../../admin/export/imported-rules.ts');
   const isPipe = await isReadOnce(file);
-  let lineBytesMax = IMPORTED_LINE_BYTES;
-  const linesOfFile = () => (isPipe ? [] : readImport(file, NOTHING, lineBytesMax));
+  let payloadBytes = USUAL_PAYLOAD_BYTES;
+  const linesOfFile = () => (isPipe ? [] : readImport(file, NOTHING, payloadBytes));
   let checked = await check(linesOfFile());
   /** The rules that are read, but not applied yet. */
   const waiting: Retirement[] = [];
@@ -88,7 +89,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
   const soFar = () => `${showCounts(counts)} Run it again to continue: written registers stay.`;
   async function* registersOf(rules: ImportedRules): AsyncGenerator<ExportedRegister | LongLine> {
     let meaning = NOTHING;
-    for await (const line of readImport(file, `${THE_FIRST} Fix the line, then run it again.`, lineBytesMax)) {
+    for await (const line of readImport(file, `${THE_FIRST} Fix the line, then run it again.`, payloadBytes)) {
       if (!isRule(line)) {
         if (waiting.length > 0) await rules.apply(waiting.splice(0), meaning);
         meaning = THE_FIRST;
@@ -111,8 +112,8 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
     await rules.apply(waiting, count === 0 ? NOTHING : 'Its registers were imported, but not its last rules.');
   };
   return await withRegisters(flags, async (registers, connection) => {
-    lineBytesMax = lineBytesMaxFor(payloadBytesMaxOf(connection));
-    if (checked.hasLongLines && lineBytesMax > IMPORTED_LINE_BYTES) checked = await check(linesOfFile());
+    payloadBytes = payloadBytesMaxOf(connection);
+    if (checked.hasLongLines && payloadBytes > USUAL_PAYLOAD_BYTES) checked = await check(linesOfFile());
     for (const rule of flags.retire ? checked.rules : []) waiting.push(rule);
     const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
     const rules = new ImportedRules({
