@@ -1,6 +1,9 @@
+import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
+import { start } from '../cli/support.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
@@ -10,6 +13,9 @@ import { useFeatures } from './features.ts';
 
 const RUNBOOK = 'docs/RUNBOOK.md';
 const MEMBERS = ['n1', 'n2', 'n3'];
+const MOST_ARE_LOST = 'Most members are lost';
+/** Bytes that are neither JSON nor text. */
+const LATE_VALUE = Uint8Array.of(0, 255, 10, 13);
 
 /** Returns the command that the runbook gives in place of `stele restore`. */
 function copyCommand(): string {
@@ -30,6 +36,7 @@ export function followRunbook(deployment: Deployment): void {
     undo.add(() => deployed.host.stop());
     for (const id of MEMBERS) {
       await initStore({ dataDir: deployed.dataOf(id), member: id, members: MEMBERS });
+      await mkdir(join(deployed.dataOf(id), 'lost+found'));
       await deployed.host.supervise(deployed.nameOf(id), deployed.dataOf(id));
     }
     await write('orders.1', 'alice');
@@ -41,6 +48,35 @@ export function followRunbook(deployment: Deployment): void {
   const read = async (name: string) => (await registers()).read(name);
   const status = () => deployed.follow(RUNBOOK, 'First').catch(String);
   const untilAllServe = () => expect.poll(status).toMatch(/quorum: yes, 3 of 3 members up/);
+  const supervise = (verb: 'start' | 'stop', id: string) =>
+    deployed.host.run(`supervise ${verb} ${deployed.nameOf(id)}`);
+  const statusOf = async (id: string) =>
+    (await (await nats.connect('operator')).request(`_register.${id}.status.get`)).json();
+
+  /** Runs a command of the observer, with its own user. */
+  const asObserver = (...args: string[]) => {
+    const { nats: url, tlsCa = '', tlsCert = '', tlsKey = '' } = nats.flagsOf('observer');
+    const access = ['--nats', url, '--tls-ca', tlsCa, '--tls-cert', tlsCert, '--tls-key', tlsKey];
+    const running = start([...args, '--data', deployed.host.path('observer'), ...access]);
+    const kill = async () => {
+      running.process.kill('SIGKILL');
+      await running.ended;
+    };
+    undo.add(kill);
+    return { ended: running.ended, kill };
+  };
+
+  /** Checks that some steps leave the directory of n3 in its place, as a mount point requires. */
+  const onMountPoint = async (steps: () => Promise<string>) => {
+    const directory = deployed.dataOf('n3');
+    const { ino } = await stat(directory);
+    const said = await steps();
+    // Kubernetes replaces the volume.
+    if (deployment === 'Kubernetes') return said;
+    expect((await stat(directory)).ino).toBe(ino);
+    expect(await readdir(directory)).toContain('lost+found');
+    return said;
+  };
 
   test('the home is down for long: another member becomes it', async () => {
     await untilAllServe();
@@ -51,52 +87,75 @@ export function followRunbook(deployment: Deployment): void {
     expect(await deployed.follow('docs/OPERATIONS.md', 'Back up and restore')).toMatch(/n1\.backup.*n2\.backup/s);
   });
 
-  test('a disk is lost: its member gets a new store, and a vote', async () => {
+  test('a store is damaged: its member gets a new one on the same disk, and a vote', async () => {
     await untilAllServe();
-    await deployed.host.loseDisk(deployed.dataOf('n3'));
-    expect(await deployed.follow(RUNBOOK, 'A disk is lost')).toMatch(/^n3 +serving/m);
+    await supervise('stop', 'n3');
+    await writeFile(join(deployed.dataOf('n3'), 'stele.sqlite'), 'damaged');
+    expect(await onMountPoint(() => deployed.follow(RUNBOOK, 'A disk is lost'))).toMatch(/^n3 +serving/m);
     await untilAllServe();
     expect(await read('orders.1')).toBe('alice');
   });
-
-  test('most members are lost: a new cluster has what the last one held', async () => {
-    await write('orders.2', 'bob');
-    await untilAllServe();
-    const operator = await nats.connect('operator');
-    await expect
-      .poll(async () => (await operator.request('_register.n3.status.get')).json())
-      .toMatchObject({ registers: 2 });
-    for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
-    const said = await deployed.follow(RUNBOOK, 'Most members are lost', MEMBERS);
-    expect(said).toMatch(/Made the store of n3/);
-    await untilAllServe();
-    expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
-  });
-
-  // The operator of the other deployments is a container, which reaches no directory of a member.
-  if (deployment === 'systemd') {
-    test('most members are lost: a new cluster has what the last directory held', async () => {
-      for (const id of MEMBERS) await deployed.runOn(id, 'systemctl stop stele');
-      for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
-      const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
-      const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
-      expect(said).toMatch(/with 2 registers.*n1, n2 are lost/s);
-      const copy = copyCommand();
-      for (const { text } of commandsBelow(RUNBOOK, 'Most members are lost').filter(({ of }) => of === deployment)) {
-        for (const id of MEMBERS) await deployed.runOn(id, text.replace(/^stele restore [^&]*/, copy.replace('n1', id)));
-      }
-      await untilAllServe();
-      expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
-    });
-  }
 
   test('the stream is gone: the operator creates and repairs it, and it has every decision', async () => {
     // JetStream refuses while it elects a leader. Each command is safe to repeat.
     const until = (command: () => Promise<string>) => expect.poll(command, { timeout: 60_000, interval: 1_000 });
     await until(() => deployed.operate('stele stream create')).toMatch(/the stream register_decided/);
     await until(() => deployed.follow(RUNBOOK, 'The stream is behind, lost or short')).toMatch(/is complete/);
-    await until(() => deployed.operate('stele stream verify')).toMatch(/^whole: 2 decisions/m);
+    await until(() => deployed.operate('stele stream verify')).toMatch(/^whole: 1 decisions/m);
   });
+
+  test('most members are lost: a new cluster has what the last member, the observer and the stream held', async () => {
+    await Promise.all([write('orders.2', 'bob'), write('orders.retired', 'secret')]);
+    await expect.poll(() => statusOf('n3')).toMatchObject({ registers: 3 });
+    await supervise('stop', 'n3');
+
+    // Only the observer will have the rule, and only the stream the last write.
+    expect(await asObserver('init', '--learner', '--id', 'observer').ended).toMatchObject({ code: 0 });
+    let observer = asObserver('node', '--observer');
+    await deployed.operate('stele retire orders.retired --yes');
+    await expect.poll(() => statusOf('observer')).toMatchObject({ retirement: { erasedEntries: 1 } });
+    await observer.kill();
+    await (await registers()).write('orders.late', LATE_VALUE, { opId: 'first' });
+    await deployed.operate('stele watch orders.late --from start --count 1');
+    for (const id of ['n1', 'n2']) await supervise('stop', id);
+    for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
+
+    await supervise('start', 'n3');
+    observer = asObserver('node', '--observer');
+    for (const member of ['n3', 'observer']) await expect.poll(() => statusOf(member)).toMatchObject({ member });
+    await deployed.operate(commandsBelow(RUNBOOK, MOST_ARE_LOST)[0]?.text.replaceAll('n3', 'observer') ?? '');
+    await observer.kill();
+    const said = await onMountPoint(() => deployed.follow(RUNBOOK, MOST_ARE_LOST, MEMBERS));
+    expect(said).toMatch(/Made the store of n3.*^whole: /ms);
+    expect(said).not.toMatch(/conflict|Nothing shows/);
+    await untilAllServe();
+    expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
+    const late = await (await registers()).write('orders.late', 'second');
+    expect([late.outcome, late.winner, [...late.bytes]]).toEqual(['lost', 'first', [...LATE_VALUE]]);
+    await expect(write('orders.retired', 'again')).rejects.toMatchObject({ code: 'STELE_RETIRED' });
+  });
+
+  // The operator of the other deployments is a container, which reaches no directory of a member.
+  if (deployment === 'systemd') {
+    test('most members are lost: a new cluster has what the last directory and the stream held', async () => {
+      await supervise('stop', 'n3');
+      await write('orders.3', 'carol');
+      await deployed.operate('stele watch orders.3 --from start --count 1');
+      for (const id of MEMBERS) await deployed.runOn(id, 'systemctl stop stele');
+      await deployed.operate(`rm ./*.backup\n${commandsBelow(RUNBOOK, MOST_ARE_LOST)[1]?.text}`);
+      for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
+      const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
+      const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
+      expect(said).toMatch(/with 5 registers.*n1, n2 are lost/s);
+      const copy = copyCommand();
+      for (const { text } of commandsBelow(RUNBOOK, MOST_ARE_LOST).filter(({ of }) => of === deployment)) {
+        for (const id of MEMBERS)
+          await deployed.runOn(id, text.replace(/^stele restore [^&]*/, copy.replace('n1', id)));
+      }
+      await untilAllServe();
+      expect([await read('orders.1'), await read('orders.3')]).toEqual(['alice', 'carol']);
+    });
+  }
 
   test('it offers what the pages offer, to its own users', async () => {
     await untilAllServe();

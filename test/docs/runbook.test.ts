@@ -45,6 +45,7 @@ test('every entry of the runbook says what to do, step by step, and first of all
     'An invariant is broken',
     'Members hold different decisions',
     'Most members are lost',
+    'The stream has decisions that the members lack',
     'Two clusters on one prefix',
   ]);
 });

@@ -34,12 +34,17 @@ export async function requireOneCluster(copies: readonly Copy[], warn: (line: st
 
 /** Collects the evidence for `areOfOneCluster`. It reads whole copies only if their first pages leave the answer open. */
 export async function verdictOnCopies(copies: readonly Copy[]): Promise<Verdict> {
-  const origins = (await Promise.all(copies.map(originOf))).flat();
+  const origins = await originsOf(copies);
   const verdict = areOfOneCluster(origins);
   if (verdict.answer !== 'unknown' || origins.filter(knowsAll).length < 2) return verdict;
   const firsts = (await Promise.all(copies.map(firstDecisionOf))).flat();
   const compare = async (origin: Origin & Copy) => ({ ...origin, lacksFirstOf: await lackedBy(origin, firsts) });
   return areOfOneCluster(await Promise.all(origins.map(compare)));
+}
+
+/** Reads what the first page of each copy says about its cluster. */
+export async function originsOf(copies: readonly Copy[]): Promise<(Origin & Copy)[]> {
+  return (await Promise.all(copies.map(originOf))).flat();
 }
 
 async function originOf(copy: Copy): Promise<(Origin & Copy)[]> {

@@ -1,39 +1,33 @@
 import type { Pulled } from '../../formats/journal.ts';
-import { isRetirementEntry } from '../../protocol/register.ts';
 import type { InitStoreOptions } from '../../store/init.ts';
 import { type Guard, restoreStores } from '../../store/restore.ts';
-import type { SavedRegister } from '../../store/restored-registers.ts';
-import { readBackup, type Summary, statesIn, summaryOf } from '../backup/backup-file.ts';
+import { statesIn } from '../backup/backup-file.ts';
+import { whyIncomplete } from './coverage.ts';
+import { mergedContents, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
-import { requireOneCluster } from './one-cluster.ts';
-import { savedIn } from './saved-registers.ts';
+import { originsOf, requireOneCluster } from './one-cluster.ts';
 
 export interface RestoreOptions {
   /** The store to create. Its `cluster` is the first part of the name of the new cluster. */
   readonly store: InitStoreOptions & { readonly cluster: string };
   /** Receives the number of copied states, and the completed part, from 0 to 1. */
   readonly onProgress: (states: number, share: number) => void;
-  /** Receives a line if the backups may be of several clusters. */
+  /** Receives a line for each conflict, and if the backups may be incomplete or of several clusters. */
   readonly warn: (line: string) => void;
   readonly guard?: Guard;
 }
 
 /**
  * Creates the store of one member of a new cluster from backups.
- * @throws BadInputError if a backup is damaged, or they are not of one cluster.
+ * @throws BadInputError if a backup is damaged, or they are not of one cluster, or contradict each other.
  * @throws as `restoreStores`.
  */
 export async function restoreMember(
   files: readonly string[],
   { store, onProgress, warn, guard }: RestoreOptions,
 ): Promise<{ readonly cluster: string; readonly registers: number }> {
-  // Check all files first, so that a damaged one is found before anything is created.
-  const summaries: Summary[] = [];
-  const entries: SavedRegister[] = [];
-  const addEntries = (page: Pulled) => entries.push(...savedIn(page).filter(({ name }) => isRetirementEntry(name)));
-  for (const file of files) summaries.push(await summaryOf(file, addEntries));
-  const copies = files.map((path) => ({ path, pages: () => readBackup(path) }));
-  await requireOneCluster(copies, warn);
+  const { summaries, ...remains } = await remainsIn(files);
+  await requireOneCluster(remains.journals, warn);
   const states = summaries.reduce((sum, summary) => sum + summary.states, 0);
   let done = 0;
   const onPage = (page: Pulled) => {
@@ -42,17 +36,13 @@ export async function restoreMember(
   };
   const hashes = summaries.map(({ sha256 }) => sha256);
   const cluster = nameOfNewCluster(store.cluster, hashes);
-  const contents = { entries, registers: registersOf(files.map(readBackup), onPage) };
+  const why = whyIncomplete(await originsOf(remains.journals));
+  const contents = mergedContents(remains, { onPage, warn });
   const { registers } = await restoreStores([{ options: { ...store, cluster }, ...contents }], guard);
-  return { cluster, registers };
-}
-
-/** Reads the registers of all backups. */
-async function* registersOf(backups: readonly AsyncIterable<Pulled>[], onPage: (page: Pulled) => void) {
-  for (const pages of backups) {
-    for await (const page of pages) {
-      yield savedIn(page);
-      onPage(page);
-    }
+  if (why !== undefined) {
+    warn(
+      `warning: ${why} Acknowledged writes may be missing, and retired names may be open again. Use every backup, observer and stream that is left: see docs/RUNBOOK.md#most-members-are-lost`,
+    );
   }
+  return { cluster, registers };
 }

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
-import { Follower } from '../../follow/follower.ts';
 import { JournalPages } from '../../follow/journal-pages.ts';
 import type { Source } from '../../follow/source.ts';
+import type { Pulled } from '../../formats/journal.ts';
 import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { entriesAfter } from '../../protocol/retirement-log.ts';
@@ -11,20 +11,22 @@ import type { SavedRegister } from '../../store/restored-registers.ts';
 import { statesIn } from '../backup/backup-file.ts';
 import { backupPages } from '../backup/backup-pages.ts';
 import { type Loss, lossOf } from './loss.ts';
+import { mergedContents, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
 import { type Copy, requireOneCluster } from './one-cluster.ts';
-import { savedIn } from './saved-registers.ts';
 
 export interface RewriteOptions {
   /** The directories of the remaining stores. Their members must be stopped. */
   readonly from: readonly string[];
+  /** Backups to merge with them. */
+  readonly backups?: readonly string[];
   /** The directories for the new stores. The last part of each is the id of its member. */
   readonly to: readonly string[];
   /** The first part of the name of the new cluster. */
   readonly cluster: string;
   /** Receives the number of copied states, and the completed part, from 0 to 1. */
   readonly onProgress: (states: number, share: number) => void;
-  /** Receives a line if the stores may be of several clusters. */
+  /** Receives a line for each conflict, and if the stores may be of several clusters. */
   readonly warn?: (line: string) => void;
   readonly guard?: Guard;
 }
@@ -44,49 +46,35 @@ export interface Rewritten {
  * @throws as `openStore` and `restoreStores`.
  */
 export async function rewriteMembers(options: RewriteOptions): Promise<Rewritten> {
-  const { from, to, cluster: first, onProgress, warn = () => undefined, guard } = options;
+  const { from, backups = [], to, cluster: first, onProgress, warn = () => undefined, guard } = options;
   const members = to.map((dataDir) => ({ member: basename(resolve(dataDir)), data: resolve(dataDir) }));
   const ids = members.map(({ member }) => member);
   const stores: Store[] = [];
   try {
     for (const dataDir of from) stores.push(await openStore({ dataDir }));
-    await requireOneCluster(
-      stores.map((store, at) => copyOfStore(from[at] ?? '', store)),
-      warn,
-    );
+    const { summaries, ...saved } = await remainsIn(backups);
+    const journals = [...stores.map((store, at) => copyOfStore(from[at] ?? '', store)), ...saved.journals];
+    await requireOneCluster(journals, warn);
     const sources = stores.map(({ identity: { storeId, incarnation } }) => `${storeId} ${incarnation}`);
-    const cluster = nameOfNewCluster(first, sources);
-    const entries = await entriesOf(stores);
+    const cluster = nameOfNewCluster(first, [...sources, ...summaries.map(({ sha256 }) => sha256)]);
+    const remains = { ...saved, journals, entries: [...(await entriesOf(stores)), ...saved.entries] };
     let states = 0;
-    const onPageOf = (at: number) => (count: number, share: number) => {
-      states += count;
+    const onPageOf = (at: number) => (page: Pulled, share: number) => {
+      states += statesIn(page);
       onProgress(states, (at + share) / members.length);
     };
     // Only some of the members would look like a cluster that has lost the others.
     const { registers } = await restoreStores(
       members.map(({ member, data }, at) => ({
         options: { dataDir: data, member, members: ids, cluster },
-        entries,
-        registers: registersOf(stores, onPageOf(at)),
+        // Each store has the same conflicts.
+        ...mergedContents(remains, { onPage: onPageOf(at), warn: at === 0 ? warn : () => undefined }),
       })),
       guard,
     );
     return { cluster, members, registers, loss: lossOf(stores) };
   } finally {
     await Promise.all(stores.map((store) => store.close()));
-  }
-}
-
-/** Reads the registers of the stores. */
-async function* registersOf(
-  stores: readonly Store[],
-  onPage: (states: number, share: number) => void,
-): AsyncGenerator<readonly SavedRegister[]> {
-  for (const [at, store] of stores.entries()) {
-    for await (const page of new Follower(sourceOf(store), { withProposals: true }).pages()) {
-      yield savedIn(page);
-      onPage(statesIn(page), (at + page.next.commit / Math.max(1, store.commits)) / stores.length);
-    }
   }
 }
 

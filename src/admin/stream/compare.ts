@@ -8,6 +8,7 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { answersOf, STATUS_TIMEOUT_MS, votersAmong } from '../cluster/answers.ts';
+import { CREATE_AGAIN } from './advice.ts';
 
 const PAGE_TIMEOUT_MS = 60_000;
 /** The pause for JetStream to store messages, and the number of comparisons of a page after it. */
@@ -88,7 +89,7 @@ async function comparePage(member: MemberId, after: number, options: JournalOpti
     blocked += Number(last.isBlocked === true);
     if (blocked > BLOCKED_AGAIN) {
       throw new UnavailableError(
-        `The stream is damaged beyond repair: it has lost decisions, such as that of ${last.names[0]}, but rejects them as duplicates. The registers keep them. Delete the stream and run \`stele stream create\`: the members fill it.`,
+        `The stream is damaged beyond repair: it has lost decisions, such as that of ${last.names[0]}, but rejects them as duplicates. The registers keep them. ${CREATE_AGAIN}`,
       );
     }
     await sleep(STORING_MS);

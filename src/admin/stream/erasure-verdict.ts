@@ -2,13 +2,13 @@ import type { StreamErasure } from '../../contract/decisions-stream.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
+import { CREATE_AGAIN } from './advice.ts';
 import { type Remain, remainsOf } from './remains.ts';
 
 /* Whether retired values are erased. docs/internals/PROTOCOL.md says which evidence a "yes" needs. */
 
 /** The consequence of a stream that an earlier release has created. */
-export const NOT_ERASABLE =
-  'The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. Delete it and run `stele stream create`: the members fill it with the other decisions. See docs/STREAM.md.';
+export const NOT_ERASABLE = `The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. ${CREATE_AGAIN} See docs/STREAM.md.`;
 
 /** How far the stream of decisions is erased. */
 export interface StreamProgress {

@@ -2,6 +2,7 @@ import type { StreamErasure } from '../../contract/decisions-stream.ts';
 import type { StreamCopy } from '../../contract/stream-storage.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
+import { CREATE_AGAIN } from './advice.ts';
 
 /** A place where retired values may still be, although the stream no longer delivers them. */
 export interface Remain {
@@ -10,7 +11,7 @@ export interface Remain {
   readonly advice: string;
 }
 
-const CREATE_AGAIN = 'To be sure, delete the stream and run `stele stream create`.';
+const TO_BE_SURE = `To be sure, replace the stream. ${CREATE_AGAIN}`;
 
 /** Lists what stele cannot reach, or cannot know, of the values that some rules cover. */
 export function remainsOf(
@@ -24,9 +25,9 @@ export function remainsOf(
   if (storage?.hasGaps !== false) {
     const why = whyNotOverwritten(storage, rules);
     if (why !== undefined)
-      add('blocks', `${why}, so they stay in JetStream's files until it rewrites their blocks. ${CREATE_AGAIN}`);
+      add('blocks', `${why}, so they stay in JetStream's files until it rewrites their blocks. ${TO_BE_SURE}`);
     if ((storage?.replicas ?? 1) > 1)
-      add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${CREATE_AGAIN}`);
+      add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${TO_BE_SURE}`);
   }
   if (copies === undefined) {
     const permission = 'They need release 0.3.0, and the permission to publish to $JS.API.STREAM.LIST.';

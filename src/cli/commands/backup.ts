@@ -9,8 +9,9 @@ import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
 
 const MORE = `
-This copies the journal of a running member. The file contains values, and only this user can access
-it (mode 0600). Retired registers are left out, and the rules that retire them are included.
+This copies the journal of a running member or observer, also without a quorum. The file contains
+values, and only this user can access it (mode 0600). Retired registers are left out, and the rules
+that retire them are included. For the stream of decisions, see stele stream backup.
 
 A member may lack registers that were decided while it was down, until it has caught up (lag 0 in
 stele status). To be sure to have every register, back up a majority of the members: stele restore
@@ -35,7 +36,7 @@ export function addBackupCommand(program: Command): void {
     .command('backup')
     .description("Copy a running member's registers into a file")
     .argument('<file>', 'the file to create')
-    .requiredOption('--member <id>', 'the member to copy, such as n1', checked(problemWithMemberId))
+    .requiredOption('--member <id>', 'the member or observer to copy, such as n1', checked(problemWithMemberId))
     .option('--json', 'print the summary of the backup as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.otherwise, backup));

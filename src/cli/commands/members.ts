@@ -186,7 +186,9 @@ async function runChange(change: ChangeKind, id: string, flags: MembersFlags): P
 const MORE = `
 Use this if a majority of the members is lost for good. The others can then never serve or change
 again. Stop them, and copy their directories to one machine. The command changes no register there,
-but brings stores of an earlier release up to date. It prints which registers may be missing.
+but brings stores of an earlier release up to date. It prints which registers these stores may lack.
+Add every backup that is left with --backups, including one of the stream of decisions: they are
+merged as by stele restore.
 
 The last part of each new directory is the id of its member. Move each directory to the machine of
 that member, and start the member. The new cluster has another name, so that its members and the old
@@ -197,17 +199,19 @@ value.
 
 Examples:
   stele members rewrite --from /mnt/n3 --to new/n1 new/n2 new/n3
-  stele members rewrite --from /mnt/n3 /mnt/n4 --to new/a1 --cluster orders
+  stele members rewrite --from /mnt/n3 /mnt/n4 --backups n1.backup stream.backup --to new/a1
 
 Exit codes:
   0  the new stores were created
   1  the disk could not be read or written: nothing was created
-  2  bad usage or input; or the stores are of different clusters: nothing was created
+  2  bad usage or input; or a backup is damaged, or the sources are of different clusters or
+     contradict each other: nothing was created
   4  an old store is in use or damaged, or a new directory is not empty: nothing was created
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
 interface RewriteFlags {
   readonly from: readonly string[];
+  readonly backups?: readonly string[];
   readonly to: readonly string[];
   readonly cluster: string;
   readonly json?: true;
@@ -224,6 +228,7 @@ function addRewriteCommand(members: Command): void {
       'a directory for each new member, ending with its id',
       (directory, others: readonly string[] = []) => [...others, isMember(directory)],
     )
+    .option('--backups <files...>', 'backups of members, of observers and of the stream of decisions')
     .option('--cluster <name>', 'the first part of the name of the new cluster', 'rewritten')
     .option('--json', 'print the new members and the possible loss as JSON')
     .addHelpText('after', MORE)

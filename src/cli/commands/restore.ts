@@ -12,21 +12,25 @@ once for each member, with the same backups and the same --members each time. Th
 cluster ends with a code for the backups, so that its members ignore those of the old cluster and
 those restored from other backups.
 
-The backups of any majority of the old members have every decided register. With fewer, registers
-may be missing, and can be written again with another value: stop all clients that remember the old
-ones. A name that any of the backups has retired stays retired, and its value is left out.
+The backups of any majority of the old members have every register that was decided before them.
+With fewer, it warns. Missing registers can be written again with another value: stop all clients
+that remember the old ones. A name that any of the backups has retired stays retired, and its value
+is left out.
+
+Backups of observers, and one from stele stream backup, add the decisions that they have. Each
+register with two decisions is printed. If one of the two is from the stream, the other one stays.
 
 Backups of releases before 0.5.0 may not show whether they are of one cluster. It warns then.
 
 Examples:
   stele restore n1.backup n2.backup --id a1 --members a1,a2,a3 --data /var/lib/stele
-  stele restore n1.backup --id a1 --members a1,a2,a3 --data /var/lib/stele --cluster orders
+  stele restore n1.backup stream.backup --id a1 --members a1 --data /var/lib/stele --cluster orders
 
 Exit codes:
   0  the store was created
   1  the disk could not be read or written
   2  bad usage or input; or a backup is damaged, incomplete, of another cluster than the others, or
-     contradicts another: nothing was created
+     those of two members or observers contradict each other: nothing was created
   4  the directory is not empty: it was left unchanged
   5  SQLite's driver or the package that locks files is missing or does not load`;
 

@@ -32,8 +32,7 @@ async function verify(path: string, { json }: { readonly json?: true }): Promise
   const found = (await stat(path).catch(() => undefined))?.isDirectory()
     ? await verifiedStore(path)
     : await verifiedBackup(path);
-  const { member, cluster, commits, what } = found;
-  const sentence = `${path} is intact: ${what} in ${commits} commits of ${member} (cluster ${cluster}).`;
+  const sentence = `${path} is intact: ${found.what}.`;
   await printLine(json ? JSON.stringify({ ...found, what: undefined }) : sentence);
   return EXIT.ok;
 }
@@ -45,11 +44,18 @@ async function verifiedStore(path: string) {
     progress.show(registers, commit / lastCommit);
   const { identity, registers, commits } = await verifyStore(path, show).finally(() => progress.end());
   const { member, cluster } = identity;
-  return { member, cluster, commits, registers, what: `a store with ${registers} registers` };
+  const found = { member, cluster, commits, registers };
+  return { ...found, what: `a store with ${registers} registers ${placeOf(found)}` };
 }
 
 async function verifiedBackup(path: string) {
   const { summaryOf } = await import('../../admin/backup/backup-file.ts');
+  const { isOfStream } = await import('../../admin/backup/stream-pages.ts');
   const summary = await summaryOf(path);
-  return { ...summary, what: `a backup with ${summary.states} states of registers` };
+  const contents = isOfStream(summary) ? 'decisions of the stream' : `states of registers ${placeOf(summary)}`;
+  return { ...summary, what: `a backup with ${summary.states} ${contents}` };
+}
+
+function placeOf({ member, cluster, commits }: { member: string; cluster: string; commits: number }): string {
+  return `in ${commits} commits of ${member} (cluster ${cluster})`;
 }

@@ -90,7 +90,7 @@ export async function requireStream({ manager, stream }: StreamContext): Promise
   const found = await findStream(manager, stream);
   if (found !== undefined) return found;
   throw new UnavailableError(
-    `There is no stream ${stream}. The registers have all decisions. If another JetStream domain has it, use --jetstream-domain. Otherwise run \`stele stream create\`, and the members fill the stream.`,
+    `There is no stream ${stream}. If another JetStream domain has it, use --jetstream-domain. Otherwise run \`stele stream create\`, and the members fill the stream.`,
   );
 }
 

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StreamConfig, StreamInfo } from 'nats';
+import { CREATE_AGAIN } from '../../admin/stream/advice.ts';
 import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
 import { BadInputError, RefusedError } from '../../contract/errors.ts';
 import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
@@ -38,7 +39,7 @@ export async function create(context: StreamContext): Promise<CommandResult> {
     return { data: { isNew: false, ...summaryOf(existing) }, lines: [`the stream ${stream} already exists`] };
   }
   throw new BadInputError(
-    `The stream ${stream} exists with other settings: ${differences.join('; ')}. Nothing was changed. Change them with the NATS tools, or delete the stream and create it again: the members fill it from the registers.`,
+    `The stream ${stream} exists with other settings: ${differences.join('; ')}. Nothing was changed. Change them with the NATS tools, or replace the stream. ${CREATE_AGAIN}`,
   );
 }
 

@@ -1,22 +1,19 @@
-import type { MsgRequest, StoredMsg } from 'nats';
+import type { StoredMsg } from 'nats';
 import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
 import { BadInputError, RetiredError } from '../../contract/errors.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
-import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
-import { walk } from '../../stream/walk.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
-import { apiErrorOf, type CommandResult, requireStream, type StreamContext } from './context.ts';
-
-/** The number of messages that are fetched at once. */
-const AT_ONCE = 500;
+import { type CommandResult, requireStream, type StreamContext } from './context.ts';
+import { MessageReader } from './messages.ts';
 
 /** Compares the journals with the stream, and each message of the stream with its register. */
 export async function verify(context: StreamContext): Promise<CommandResult> {
   await requireStream(context);
   const { journals, hasRules } = await compareJournals({ ...context, repairs: false });
   const { state } = await requireStream(context);
-  const batches = hasRules ? messagesBetweenGaps(context, state.last_seq) : messagesUpTo(context, state.last_seq);
+  const reader = new MessageReader(context);
+  const batches = hasRules ? reader.betweenGaps(state.last_seq) : reader.upTo(state.last_seq);
   const { messages, strangers, retired } = await checkMessages(context, batches);
   const doubles = Math.max(0, messages - (state.num_subjects ?? 0));
   const holes = state.last_seq - messages;
@@ -31,7 +28,7 @@ export async function verify(context: StreamContext): Promise<CommandResult> {
       ? []
       : [`sequences whose message ${hasRules ? 'is erased or lost' : 'JetStream has lost'}: ${holes}`]),
     ...(retired === 0 ? [] : [`messages of retired registers that are not erased yet: ${retired}`]),
-    isWhole ? `whole: ${messages} decisions, one message each` : `not whole: ${adviceFor(strangers.count + doubles)}`,
+    isWhole ? `whole: ${messages} decisions, one message each` : `not whole: ${adviceFor(strangers.count, doubles)}`,
   ];
   const data = { isWhole, messages, doubles, holes, strangers, journals, ...(hasRules && { retired }) };
   return { code: isWhole ? EXIT.ok : EXIT.otherwise, data, lines };
@@ -45,9 +42,12 @@ export async function repair(context: StreamContext): Promise<CommandResult> {
   return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
 }
 
-function adviceFor(wrongMessages: number): string {
-  if (wrongMessages === 0) return '`stele stream repair` publishes what is missing';
-  return 'a message stays for good. Permit only the members to publish decisions, delete the stream with the tools of NATS, and create it again: the members fill it';
+function adviceFor(strangers: number, doubles: number): string {
+  if (strangers > 0)
+    return 'keep the stream. It may have the only copy of acknowledged writes, which clients can now win again. See docs/RUNBOOK.md#the-stream-has-decisions-that-the-members-lack';
+  if (doubles > 0)
+    return 'the members have every decision in the stream, but a second message stays for good. See docs/STREAM.md#create-it-again';
+  return 'the members have every decision in the stream, and `stele stream repair` publishes what is missing';
 }
 
 function listed(names: readonly string[]): string {
@@ -82,34 +82,6 @@ async function* mismatchesAmong({ registers, subjects }: StreamContext, messages
     const isSame = found.outcome === 'decided' && message !== undefined && isDecision(message, found);
     if (!isSame) yield { name: found.name, isRetired };
     index += 1;
-  }
-}
-
-/** Asks for each sequence by itself. */
-async function* messagesUpTo(context: StreamContext, last: number): AsyncGenerator<readonly StoredMsg[]> {
-  for (let from = 1; from <= last; from += AT_ONCE) {
-    const sequences = Array.from({ length: Math.min(AT_ONCE, last + 1 - from) }, (_, index) => from + index);
-    yield (await Promise.all(sequences.map((seq) => messageFor(context, { seq })))).flatMap((one) => one ?? []);
-  }
-}
-
-/** Skips the sequences without a message. After retiring, those can be most of them. */
-async function* messagesBetweenGaps(context: StreamContext, last: number): AsyncGenerator<readonly StoredMsg[]> {
-  const nextFrom = async (seq: number) => {
-    const request = { seq, next_by_subj: context.subjects.decidedOf('>') };
-    const message = await messageFor(context, request);
-    return message && { message, sequence: message.seq };
-  };
-  for await (const found of walk(nextFrom, [{ from: 1, to: last }])) yield found.map(({ message }) => message);
-}
-
-/** Returns a message. Undefined if JetStream has none. */
-async function messageFor({ manager, stream }: StreamContext, request: MsgRequest): Promise<StoredMsg | undefined> {
-  try {
-    return await manager.streams.getMessage(stream, request);
-  } catch (error) {
-    if (apiErrorOf(error)?.err_code === JETSTREAM_CODES.messageNotFound) return undefined;
-    throw error;
   }
 }
 

@@ -1,0 +1,81 @@
+import { BadInputError } from '../../contract/errors.ts';
+import type { Pulled } from '../../formats/journal.ts';
+import { isRetirementEntry } from '../../protocol/register.ts';
+import type { SavedContents, SavedRegister } from '../../store/restored-registers.ts';
+import { readBackup, type Summary, summaryOf } from '../backup/backup-file.ts';
+import { isOfStream } from '../backup/stream-pages.ts';
+import type { Copy } from './one-cluster.ts';
+import { savedIn } from './saved-registers.ts';
+
+/** What is left of a cluster. */
+export interface Remains {
+  /** The stores and backups of members and observers. */
+  readonly journals: readonly Copy[];
+  /** The backups of the stream of decisions. */
+  readonly streams: readonly Copy[];
+  /** The entries of the log of retirement in the journals. */
+  readonly entries: readonly SavedRegister[];
+}
+
+/**
+ * Verifies backups, so that a damaged one is found before anything is created.
+ * @throws BadInputError if one is damaged.
+ */
+export async function remainsIn(files: readonly string[]): Promise<Remains & { readonly summaries: Summary[] }> {
+  const entries: SavedRegister[] = [];
+  const addEntries = (page: Pulled) => entries.push(...savedIn(page).filter(({ name }) => isRetirementEntry(name)));
+  const backups: (Copy & Summary)[] = [];
+  for (const path of files)
+    backups.push({ ...(await summaryOf(path, addEntries)), path, pages: () => readBackup(path) });
+  const journals = backups.filter((backup) => !isOfStream(backup)).map(({ path, pages }) => ({ path, pages }));
+  // Every member must choose the same value if two streams differ, in whatever order it gets the files.
+  const streams = backups.filter(isOfStream).sort((a, b) => (a.sha256 < b.sha256 ? -1 : 1));
+  return { journals, streams, entries, summaries: backups };
+}
+
+export interface MergeListeners {
+  /** Receives each merged page, and the completed part of the work, from 0 to 1. */
+  readonly onPage: (page: Pulled, share: number) => void;
+  /** Receives a line for each register that has two decisions. */
+  readonly warn: (line: string) => void;
+}
+
+/**
+ * Returns the contents of a new store. A decision in the stream outranks an undecided vote, which may have lost. It
+ * yields to a decision in a journal, because others than the members may have published to the stream.
+ *
+ * Reading the registers throws a BadInputError if two journals hold different decisions, after all of those are named.
+ */
+export function mergedContents({ journals, streams, entries }: Remains, listeners: MergeListeners): SavedContents {
+  const copies = [...journals, ...streams];
+  let current: Copy | undefined;
+  let conflicts = 0;
+  async function* registers() {
+    for (const [at, copy] of copies.entries()) {
+      current = copy;
+      for await (const page of copy.pages()) {
+        yield savedIn(page);
+        listeners.onPage(page, (at + Math.min(1, page.next.commit / Math.max(1, page.sender.commits))) / copies.length);
+      }
+      if (at === journals.length - 1 && conflicts > 0) throw contradiction();
+    }
+  }
+  return {
+    entries,
+    registers: registers(),
+    onConflict: ({ name, accepted }, held) => {
+      conflicts += 1;
+      const [first, second] = [held, accepted.proposal].map(({ opId }) => JSON.stringify(opId));
+      const outcome = streams.some((stream) => stream === current) ? ', which is left out' : '';
+      listeners.warn(
+        `conflict: register ${name} has two values: that of operation ${first}, and in ${current?.path} that of operation ${second}${outcome}.`,
+      );
+    },
+  };
+}
+
+function contradiction(): BadInputError {
+  return new BadInputError(
+    'These copies contradict each other, so nothing was created. Leave out those of another cluster, or those whose values must not stay: see docs/RUNBOOK.md#members-hold-different-decisions',
+  );
+}

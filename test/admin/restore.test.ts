@@ -1,0 +1,105 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { writeBackup } from '../../src/admin/backup/backup-file.ts';
+import { restoreMember } from '../../src/admin/recovery/restore.ts';
+import type { Pulled, PulledRegister } from '../../src/formats/journal.ts';
+import { NO_EPOCH } from '../../src/protocol/epochs.ts';
+import { retirementEntryOf } from '../../src/protocol/register.ts';
+import { encodeEntry } from '../../src/protocol/retirement-log.ts';
+import { openStore } from '../../src/store/open.ts';
+import { temporaryDirectory } from '../cli/support.ts';
+
+const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: member }));
+
+type Source = Partial<Pulled['sender']> & Partial<Pick<Pulled, 'registers' | 'replicas'>>;
+
+function decision(name: string, opId: string, value: Uint8Array = Buffer.from('v')): PulledRegister {
+  return {
+    name,
+    accepted: { ballot: { round: 1, member: 'n1', incarnation: 1 }, proposal: { opId, value } },
+    decided: true,
+  };
+}
+
+const member = (id: string, ...registers: PulledRegister[]): Source => ({ member: id, storeId: id, registers });
+const stream = (...registers: PulledRegister[]): Source => ({ cluster: '(stream)', replicas: [], registers });
+const observer = (...registers: PulledRegister[]): Source => ({ ...member('o1', ...registers), epoch: NO_EPOCH });
+
+/** Restores backups of some sources, in the given order. Returns the operation ids of the registers a to c. */
+async function restore(...sources: readonly Source[]) {
+  const directory = await temporaryDirectory();
+  const files = sources.map((_, at) => join(directory, `${at}.backup`));
+  for (const [at, { registers = [], replicas = REPLICAS, ...own }] of sources.entries()) {
+    const sender = { cluster: 'c', member: 'm', storeId: 's', epoch: 0, incarnation: 1, session: 'x', commits: 1 };
+    async function* pages(): AsyncGenerator<Pulled> {
+      yield { type: 'pulled', sender: { ...sender, ...own }, next: { commit: 1, skip: 0 }, replicas, registers };
+    }
+    await writeBackup(files[at] ?? '', pages(), () => undefined);
+  }
+  const dataDir = join(directory, 'new');
+  const said: string[] = [];
+  const error = await restoreMember(files, {
+    store: { dataDir, member: 'a1', members: ['a1'], cluster: 'new' },
+    onProgress: () => undefined,
+    warn: (line) => said.push(line.replace(`${directory}/`, '')),
+  }).then(() => undefined, String);
+  if (!existsSync(dataDir)) return { said, error };
+  const store = await openStore({ dataDir });
+  const states = await store.load(['a', 'b', 'c']).finally(() => store.close());
+  return { said, error, winners: ['a', 'b', 'c'].map((name) => states.get(name)?.accepted?.proposal.opId) };
+}
+
+test('a decision in the stream outranks a vote that lost', async () => {
+  const vote = { ...decision('a', 'lost'), decided: false };
+  expect(await restore(stream(decision('a', 'won')), member('n1', vote), member('n2'))).toEqual({
+    said: [],
+    winners: ['won', undefined, undefined],
+  });
+});
+
+test('a decision of a member outranks that of the stream, and each conflict is named', async () => {
+  const inStream = stream(decision('a', 'x'), decision('b', 'same', Buffer.from('other bytes')), decision('c', 'z'));
+  expect(await restore(inStream, member('n1', decision('a', 'y')), member('n2', decision('b', 'same')))).toEqual({
+    said: [
+      'conflict: register a has two values: that of operation "y", and in 0.backup that of operation "x", which is left out.',
+      expect.stringContaining('conflict: register b'),
+    ],
+    winners: ['y', 'same', 'z'],
+  });
+});
+
+test('streams that differ give every member the same value, in whatever order it gets them', async () => {
+  const [one, other] = [stream(decision('a', 'x')), stream(decision('a', 'y'))];
+  expect((await restore(one, other)).winners).toEqual((await restore(other, one)).winners);
+});
+
+test('journals that contradict each other make no store, and each conflict is named', async () => {
+  const of = (opId: string) => ['a', 'b'].map((name) => decision(name, opId));
+  expect(await restore(member('n1', ...of('x')), observer(...of('y')), stream())).toEqual({
+    said: [expect.stringContaining('conflict: register a'), expect.stringContaining('conflict: register b')],
+    error: expect.stringContaining('nothing was created'),
+  });
+});
+
+test('the stream brings no name back that an observer has retired', async () => {
+  const rule = decision(retirementEntryOf(1), 'rule', encodeEntry([{ kind: 'name', name: 'a' }]));
+  const { winners } = await restore(stream(decision('a', 'x'), decision('b', 'y')), observer(rule));
+  expect(winners).toEqual([undefined, 'y', undefined]);
+});
+
+test.each<[string, Source[], string]>([
+  ['one member', [member('n1')], 'the votes of n1 of the members n1, n2, n3, which is no majority'],
+  ['one member twice', [member('n1'), member('n1')], 'no majority'],
+  ['a member, an observer and the stream', [member('n1'), observer(), stream()], 'no majority'],
+  ['a member of an earlier epoch', [member('n1'), { ...member('n2'), epoch: 1 }], 'the votes of n2 of'],
+  ['an empty new store', [member('n1'), { member: 'n2', storeId: 'new', commits: 0 }], 'the votes of n1 of'],
+  ['one member of an earlier release', [{ ...member('n1'), replicas: [] }], 'of n1 alone'],
+  ['the stream', [stream()], 'None of these backups is of a member'],
+])('backups of less than a majority are restored with a warning: %s', async (_, sources, why) => {
+  expect(await restore(...sources)).toMatchObject({ error: undefined, said: [expect.stringContaining(why)] });
+});
+
+test('the only member of a cluster is a majority', async () => {
+  expect((await restore({ ...member('n1'), replicas: REPLICAS.slice(0, 1) })).said).toEqual([]);
+});
