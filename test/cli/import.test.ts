@@ -108,12 +108,15 @@ test.each([
   ['side by side', `[${'{},'.repeat(1_300_000)}1]`],
 ])('a line with more arrays and objects than any value is refused in little memory: %s', async (_, value) => {
   const file = join(await temporaryDirectory(), 'deep.jsonl');
+  // Brackets in a string do not count: this value is parsed, and then refused for its size.
   const brackets = JSON.stringify(`"${'['.repeat(600_000)}`);
-  await writeFile(file, `${lineOf('deep', value)}${lineOf('text', brackets)}`);
+  await writeFile(file, `${lineOf('deep', value)}${lineOf('text', brackets)}${lineOf('small', '1')}`);
   const { ended } = start(['import', file, '--nats', world.server.url], { NODE_OPTIONS: '--max-old-space-size=64' });
   expect(await ended).toMatchObject({
     code: 2,
-    stdout: expect.stringMatching(/^refused {2}deep {2}Line 1 has more than 524288 arrays and objects/),
-    stderr: expect.stringContaining('1 written, 0 already there, 0 with another value, 1 refused'),
+    stdout: expect.stringMatching(
+      /^refused {2}deep {2}Line 1 has more than 524288 arrays and objects.*\nrefused {2}text .* 600004 bytes/,
+    ),
+    stderr: expect.stringContaining('1 written, 0 already there, 0 with another value, 2 refused'),
   });
 });

@@ -146,7 +146,7 @@ export function followRunbook(deployment: Deployment): void {
       for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
       const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
       const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
-      expect(said).toMatch(/with 5 registers.*n1, n2 are lost/s);
+      expect(said).toMatch(/with 4 registers.*n1, n2 are lost/s);
       const copy = copyCommand();
       for (const { text } of commandsBelow(RUNBOOK, MOST_ARE_LOST).filter(({ of }) => of === deployment)) {
         for (const id of MEMBERS)

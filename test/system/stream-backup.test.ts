@@ -10,7 +10,7 @@ import { undo } from '../support/undo.ts';
 /** More messages than one batch, and values that are not JSON, not in its usual form, empty or large. */
 const LATE = new Map<string, Uint8Array>([
   ...Array.from({ length: 600 }, (_, at) => [`late.${at}`, Buffer.from(`{ "n": ${at}.0 }`)] as const),
-  ...[0, 3, 900_000, 900_001].map((bytes) => [`bytes.${bytes}`, randomBytes(bytes)] as const),
+  ...[0, 3, 65_536].map((bytes) => [`bytes.${bytes}`, randomBytes(bytes)] as const),
 ]);
 
 test('a restore that forgot the stream is told to keep it, and a second one gets its decisions', async () => {

@@ -1,5 +1,6 @@
+import { whyIncomplete } from '../../../src/admin/recovery/coverage.ts';
 import { lossOf } from '../../../src/admin/recovery/loss.ts';
-import { type Copy, verdictOnCopies } from '../../../src/admin/recovery/one-cluster.ts';
+import { type Copy, originsOf, verdictOnCopies } from '../../../src/admin/recovery/one-cluster.ts';
 import { copyOfStore } from '../../../src/admin/recovery/rewrite.ts';
 import { savedIn } from '../../../src/admin/recovery/saved-registers.ts';
 import { decodePulled, encodePulled } from '../../../src/formats/journal.ts';
@@ -49,6 +50,9 @@ export async function judgeLoss({ world, snapshots }: OperatedCluster): Promise<
   const votersIn = (some: readonly Disk[]) => some.filter(({ epoch }) => epoch !== NO_EPOCH).length;
   const ids = disks.map(({ storeId }) => storeId);
   world.check('a majority is called complete', isNone || 2 * votersIn(left) <= votersIn(now.disks), ids);
+  const warning = whyIncomplete(await originsOf(left.map((disk) => backupOf(disk))));
+  const isMajority = 2 * votersIn(left) > votersIn(now.disks);
+  world.check('restore warns unless it has a majority', (warning === undefined) === isMajority, [ids, warning]);
   if (!isNone) return;
   world.check(
     'a minority is not called complete',
