@@ -1,5 +1,6 @@
 import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
@@ -29,9 +30,11 @@ export function followRunbook(deployment: Deployment): void {
   const undo = new Undo();
   let nats: SecuredNats;
   let deployed: Deployed;
+  let operator: NatsConnection;
   beforeAll(async () => {
     nats = await SecuredNats.start(3);
     undo.add(() => nats.stop());
+    operator = await nats.connect('operator');
     deployed = await deploy(deployment, nats);
     undo.add(() => deployed.host.stop());
     for (const id of MEMBERS) {
@@ -50,8 +53,7 @@ export function followRunbook(deployment: Deployment): void {
   const untilAllServe = () => expect.poll(status).toMatch(/quorum: yes, 3 of 3 members up/);
   const supervise = (verb: 'start' | 'stop', id: string) =>
     deployed.host.run(`supervise ${verb} ${deployed.nameOf(id)}`);
-  const statusOf = async (id: string) =>
-    (await (await nats.connect('operator')).request(`_register.${id}.status.get`)).json();
+  const statusOf = async (id: string) => (await operator.request(`_register.${id}.status.get`)).json();
 
   /** Runs a command of the observer, with its own user. */
   const asObserver = (...args: string[]) => {
