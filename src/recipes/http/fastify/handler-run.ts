@@ -2,6 +2,7 @@ import type { Attempt } from '../attempt.ts';
 import { Capture } from '../node/capture.ts';
 import { pairsOf, spareResponse } from '../node/response.ts';
 import type { Answer } from '../responses.ts';
+import { Delivery } from './delivery.ts';
 import { pendingCookiesOf, spareReply, takeCookies } from './internals.ts';
 import type { FastifyRequestLike } from './plugin.ts';
 import { addCookies, type Reply, responseIn, setHead } from './reply.ts';
@@ -69,6 +70,10 @@ export class HandlerRun implements ProxyHandler<Reply> {
   read(reply: Reply, payload: unknown): Promise<Answer> {
     addCookies(reply, takeCookies(reply, this.#earlierCookies));
     return responseIn(reply, payload);
+  }
+
+  deliver(): Delivery {
+    return new Delivery(this.#reply, this.#earlierCookies);
   }
 
   /** Notes a response that went past the proxy, and may be the handler's. */

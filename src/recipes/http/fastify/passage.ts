@@ -5,6 +5,7 @@ import { closingIfUnread, exchangeOf } from '../node/request.ts';
 import { pairsOf, send } from '../node/response.ts';
 import type { Answer } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
+import type { Delivery } from './delivery.ts';
 import { type Handler, HandlerRun } from './handler-run.ts';
 import type { FastifyRequestLike } from './plugin.ts';
 import { takeTappedBody } from './raw-body.ts';
@@ -12,7 +13,7 @@ import { finishReplay } from './replays.ts';
 import { type Done, payloadOf, type Reply, setHead } from './reply.ts';
 
 /**
- * One request on its way through the hooks. The handler's response waits before all `onSend` hooks until it is stored.
+ * One request on its way through the hooks. The handler's response waits after all `onSend` hooks until it is stored.
  * That of a hook or a timeout goes on at once.
  */
 export class FastifyPassage<Request extends FastifyRequestLike> {
@@ -22,8 +23,8 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
   #state: 'open' | 'interrupted' | 'over' = 'open';
   #run: HandlerRun | undefined;
   #capture: Capture | undefined;
-  /** Continues the response that waits. */
-  #proceed: Done | undefined;
+  #delivery: Delivery | undefined;
+  readonly #acceptedEncodings: Request['headers'][string];
   /** Continues an error of the serializer, which waits like the errors that the handler throws. */
   #proceedWithError: Done | undefined;
   /** The guard's answer, on its way to the first hook. */
@@ -34,6 +35,7 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
   constructor(request: Request, reply: Reply) {
     this.#request = request;
     this.#reply = reply;
+    this.#acceptedEncodings = request.raw.headers['accept-encoding'] as never;
   }
 
   /** Takes the place of the handler. Fastify waits for a reply that is returned, and does not send it again. */
@@ -74,6 +76,10 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
     }
     const isSerializing = this.#state === 'open' && run?.sentStatus !== undefined && !run.attempt.hasOutcome;
     const isTimeout = Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
+    if (this.#state === 'open' && this.#delivery !== undefined && !isTimeout) {
+      this.#delivery.fail(error, done);
+      return;
+    }
     if (isSerializing && !isTimeout) {
       this.#proceedWithError = done;
       run.attempt.fail(error);
@@ -96,6 +102,12 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
       this.#interrupt();
       done();
     }
+  }
+
+  /** Runs after all other `onSend` hooks. */
+  afterHooks(_: Reply, payload: unknown, done: Done): void {
+    if (this.#state === 'open' && this.#delivery !== undefined) this.#delivery.afterHooks(payload, done).catch(done);
+    else done();
   }
 
   /** Runs after the `onSend` hooks of earlier middleware. Returns another payload, or undefined. */
@@ -134,8 +146,10 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
       this.#interrupt();
       done();
     } else if (run.sentStatus !== undefined || !run.attempt.isRunning) {
-      this.#proceed = done;
-      run.attempt.respond(run.read(reply, payload));
+      if (this.#acceptedEncodings !== undefined) this.#request.raw.headers['accept-encoding'] = this.#acceptedEncodings;
+      this.#delivery = run.deliver();
+      run.attempt.respond(this.#delivery.outcome);
+      this.#delivery.beforeHooks(payload, done);
     } else {
       this.#interrupt();
       const reading = run.read(reply, payload);
@@ -163,7 +177,7 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
     const reply = this.#reply;
     if (this.#proceedWithError !== undefined) this.#proceedWithError();
     else if (answer.form === 'raw' || reply.sent) send(reply.hijack().raw, answer);
-    else if (this.#proceed !== undefined) this.#proceed(null, this.#apply(answer));
+    else if (this.#delivery?.proceed !== undefined) this.#delivery.proceed({ answer });
     else {
       this.#ready = closingIfUnread(this.#request.raw, answer);
       reply.code(answer.status).send();
@@ -178,7 +192,10 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
       this.#proceedWithError();
       return;
     }
-    if (isOpen && this.#proceed !== undefined) reply.code(500);
+    if (isOpen && this.#delivery?.proceed !== undefined) {
+      this.#delivery.proceed({ error });
+      return;
+    }
     if (isOpen && !reply.sent) throw error;
     reply.log.error({ err: error }, 'The request failed after its reply was taken over.');
     if (isOpen) reply.raw.destroy();

@@ -52,11 +52,12 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
       Reflect.set(request, slot, passage);
       return passage.serve(guard, handler);
     };
-  const firstHook = (name: 'onSend' | 'onError') => (request: Request, reply: Reply, value: unknown, done: Done) => {
-    const passage = passageOf(request);
-    if (passage === undefined) done();
-    else passage[name](reply, value, done);
-  };
+  const hookOf =
+    (name: 'onSend' | 'onError' | 'afterHooks') => (request: Request, reply: Reply, value: unknown, done: Done) => {
+      const passage = passageOf(request);
+      if (passage === undefined) done();
+      else passage[name](reply, value, done);
+    };
   const covered = new WeakSet<RouteContext>();
   const declaredAfter = Symbol('stele.declaredAfter');
   const cover = (request: Request) => {
@@ -68,8 +69,9 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
     wrappers.push((inner) => wrap(laterHooks, inner));
     wrappings.set(route, { handler, wrappers });
     route.handler = wrappers.reduceRight((inner, wrapper) => wrapper(inner), handler);
-    route.onError = [firstHook('onError'), ...(route.onError ?? [])];
-    route.onSend.unshift(firstHook('onSend'));
+    route.onError = [hookOf('onError'), ...(route.onError ?? [])];
+    route.onSend.unshift(hookOf('onSend'));
+    route.onSend.push(hookOf('afterHooks'));
   };
   const hooks = {
     onRoute(route: { config?: object }) {

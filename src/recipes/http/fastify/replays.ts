@@ -1,8 +1,6 @@
 import { pairsOf } from '../node/response.ts';
-import { type Answer, cookieNameOf, cookiesIn, type HeaderPairs } from '../responses.ts';
-import { payloadOf, type Reply, setHead } from './reply.ts';
-
-const describesBody = ([name]: HeaderPairs[number]) => /^content-(type|encoding|length)$/.test(name);
+import { type Answer, cookieNameOf, cookiesIn } from '../responses.ts';
+import { describesBody, payloadOf, type Reply, setHead } from './reply.ts';
 
 /**
  * Corrects a replay once the earlier `onSend` hooks have run: a stored cookie gives way to a fresh one of its name.

@@ -20,6 +20,8 @@ export interface Reply {
 
 export type Done = (error?: unknown, payload?: unknown) => void;
 
+export const describesBody = ([name]: HeaderPairs[number]) => /^content-(type|encoding|length)$/.test(name);
+
 /** Reads what Fastify is about to send: nothing, text, bytes, a stream of either kind, or a `Response`. */
 export async function responseIn(reply: Reply, payload: unknown): Promise<Answer> {
   const [status, statusText, headers] = [reply.statusCode, '', pairsOf(reply.getHeaders())];
