@@ -28,6 +28,12 @@ function* allowedIn({ framework, after, story, ending }: Scenario, isReplay: boo
 
 const shown = (value?: string) => (value === undefined ? 'absent' : JSON.stringify(value.slice(-120)));
 
+/** Returns the parts of a response on which all releases are to agree. */
+export function summaryOf(received: Received): string {
+  const parts = Object.entries(partsOf(received)).filter(([name]) => !IGNORED.includes(name));
+  return JSON.stringify(Object.fromEntries(parts.sort()));
+}
+
 function partsOf({ status, headers, body }: Received): Record<string, string> {
   const values = Object.entries(headers).map(([name, value]) => [name, [value].flat().sort().join('\n')]);
   // Express shows the stack of an error, which has our functions in it.

@@ -3,15 +3,15 @@ import session from '@fastify/session';
 import fastify, { type preHandlerHookHandler } from 'fastify';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { clientOf } from '../recipes/http-client.ts';
-import { builtRelease } from '../upgrade/releases.ts';
 import { Bank } from './bank.ts';
 import { serve } from './client.ts';
+import { type Earlier, earlierReleases, faultIn } from './earlier-releases.ts';
 import type { Release } from './kits/kit.ts';
 import { type Releases, startReleases } from './releases.ts';
-import { KITS, type Scenario } from './scenario.ts';
+import { KITS, type Scenario, scenarioOf } from './scenario.ts';
 import { violationIn } from './trial.ts';
 
-// Release 0.4.1 is the negative control of the generated services, and runs beside this one during an upgrade.
+// Earlier releases are the negative control of the generated services, and run beside this one during an upgrade.
 
 let releases: Releases;
 beforeAll(async () => {
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => releases?.stop());
 
-const oldRelease = async () => await releases.builtIn(await builtRelease('0.4.1'));
+const oldRelease = async () => (await earlierReleases(releases))['0.4.1'];
 const newOptions = () => ({ scope: `pay-${crypto.randomUUID()}`, callerOf: () => 'firm', waitMs: 0 });
 
 /** Returns a scenario with nothing but these features, so that only one fault shows. */
@@ -68,8 +68,39 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
   expect(await violationIn(scenario, releases.present)).toBeUndefined();
 });
 
+test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
+  ['Express 5', { ending: 'tRPC', story: 'leaves' }, /^replay: .*body is ""/],
+  ['node:http', { ending: 'tRPC', story: 'leaves', isHttp2: true }, /^replay: .*body is ""/],
+  ['Express 5', { ending: 'Yoga', story: 'leaves' }, /^once: a retry got 409/],
+  ['node:http', { ending: 'Yoga', story: 'times out', before: ['timeout: a timer'] }, /^once: a retry got 409/],
+  ['Express 4', { ending: 'sendFile', story: 'leaves' }, /^once: a retry got 409/],
+  ['Express 5', { ending: 'a 502 from a pool' }, /^once: a retry got 409/],
+  ['Express 5', { ending: 'from a pool', story: 'times out', before: ['timeout: a timer'] }, /^once: a retry got 409/],
+  ['Fastify', { ending: 'a 502 through a function of a hook' }, /^once: a retry got 409/],
+  ['Fastify', { ending: 'a commit that fails', before: ['commit'], releases: 'on errors' }, /^once: a retry got 201/],
+  ['Fastify', { before: ['location'] }, /^replay: location is /],
+  ['Fastify', { before: ['state by reply'] }, /^first: x-state is /],
+  ['Express 5', { before: ['logger'] }, /^first: body is /],
+])('%s with %j violates a property in 0.5.0, and none now', async (framework, features, violation) => {
+  const scenario = plain(framework, features);
+  expect(await violationIn(scenario, releases.present)).toBeUndefined();
+  expect(await violationIn(scenario, (await earlierReleases(releases))['0.5.0'], 300)).toMatch(violation);
+});
+
+test('generated services behave as on earlier releases, apart from the listed differences', async () => {
+  const earlier = await earlierReleases(releases);
+  // `generated.test.ts` plays the first 200 seeds on this build.
+  for (let seed = 201; seed <= 280; seed += 1) {
+    const scenario = scenarioOf(seed);
+    expect(
+      await faultIn(scenario, releases.present, earlier),
+      `seed ${seed}: ${JSON.stringify(scenario)}`,
+    ).toBeUndefined();
+  }
+});
+
 /** Starts an old and a new copy of one service. */
-async function copiesOf(scenario: Scenario, { work, linger }: Bank) {
+async function copiesOf(scenario: Scenario, { work, linger }: Bank, version: keyof Earlier = '0.4.1') {
   const options = newOptions();
   const start = async (release: Release) => {
     const copy = { scenario, stele: { ...release, options }, hasTimeout: false, path: '/pay', work, linger };
@@ -77,7 +108,7 @@ async function copiesOf(scenario: Scenario, { work, linger }: Bank) {
     onTestFinished(server.close);
     return server;
   };
-  return { old: await start(await oldRelease()), now: await start(releases.present) };
+  return { old: await start((await earlierReleases(releases))[version]), now: await start(releases.present) };
 }
 
 test.each<[Scenario['framework'], string[]]>([
@@ -87,10 +118,17 @@ test.each<[Scenario['framework'], string[]]>([
   ['Hono', ['parser: JSON', 'cors']],
   ['node:http', []],
 ])('old and new copies on %s wait for each other, and replay each other', async (framework, before) => {
-  for (const body of ['json', 'form', 'upload', 'xml', 'none'] as const) {
+  const bodies = ['json', 'form', 'upload', 'xml', 'none'] as const;
+  for (const [version, body] of bodies.flatMap(
+    (one) =>
+      [
+        ['0.4.1', one],
+        ['0.5.0', one],
+      ] as const,
+  )) {
     for (const isOldFirst of [true, false]) {
       const bank = new Bank();
-      const { old, now } = await copiesOf(plain(framework, { before, body }), bank);
+      const { old, now } = await copiesOf(plain(framework, { before, body }), bank, version);
       const [runner, other] = isOldFirst ? [old, now] : [now, old];
       const answering = runner.send({ visitor: 1 });
       await bank.begun.opened;
@@ -101,6 +139,16 @@ test.each<[Scenario['framework'], string[]]>([
       expect(await other.send({ visitor: 2 })).toMatchObject({ ...first, headers });
       expect([(await other.send({ visitor: 3, amount: 9_000 })).status, bank.runs]).toEqual([422, 1]);
     }
+  }
+});
+
+test('0.5.0 and this release replay each other through the onSend hooks of Fastify', async () => {
+  for (const isOldFirst of [true, false]) {
+    const before = ['session', 'envelope', 'location'];
+    const { old, now } = await copiesOf(plain('Fastify', { before }), new Bank().openAll(), '0.5.0');
+    await (isOldFirst ? old : now).send({ visitor: 1 });
+    const { body, headers } = await (isOldFirst ? now : old).send({ visitor: 2 });
+    expect([body, headers['idempotent-replayed']]).toEqual(['visitor-2: {"receipt":"paid 20"}', 'true']);
   }
 });
 

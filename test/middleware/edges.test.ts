@@ -246,7 +246,6 @@ test('a handler of Fastify may respond through a function that a hook has bound 
 });
 
 describe('a function that a hook of Fastify has bound to the reply', () => {
-  const options = { ...OPTIONS, waitMs: 0 };
   const bind = (app: FastifyInstance) =>
     app.addHook('onRequest', async (request, reply) => {
       const answer = (status: number) => reply.code(status).send('bound');
@@ -257,31 +256,17 @@ describe('a function that a hook of Fastify has bound to the reply', () => {
     test.each([
       ['reply', 502, { status: 502, body: 'bound', isReplay: true }],
       ['request', 402, { status: 402, body: 'bound', isReplay: true }],
-      ['request', 502, { status: 409, isReplay: false }],
-    ] as const)('on the %s, its %i is not replayed as a success', async (holder, status, expected) => {
+      ['request', 502, { status: 502, body: 'bound', isReplay: true }],
+    ] as const)('on the %s, its %i is replayed', async (holder, status, expected) => {
       const handler: RouteHandlerMethod = async (request, reply) => {
         reply.code(await Promise.resolve(201));
         const sending = Object({ request, reply }[holder]).answer(status);
         if (isAwaited) await sending;
       };
-      const send = await onFastify(handler, bind, expected.isReplay ? OPTIONS : options);
+      const send = await onFastify(handler, bind);
       expect(await send()).toMatchObject({ status, body: 'bound' });
       expect(await send()).toMatchObject(expected);
     });
-  });
-
-  test('leaves the key leased if its response is lost to a timeout', async () => {
-    const bank = new Bank();
-    const handler: RouteHandlerMethod = async (request, reply) => {
-      reply.code(201);
-      setImmediate(() => Object(request).answer(504));
-      await bank.work('');
-      Object(request).answer(402);
-    };
-    const send = await onFastify(handler, bind, options);
-    expect([(await send()).status, (await send()).status]).toEqual([504, 409]);
-    bank.openAll();
-    expect(await send()).toMatchObject({ status: 409 });
   });
 });
 

@@ -1,4 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
+import { earlierReleases, faultIn } from './earlier-releases.ts';
 import { startReleases } from './releases.ts';
 import { scenarioOf } from './scenario.ts';
 import { violationIn } from './trial.ts';
@@ -9,10 +10,12 @@ function amount(text: string): number {
 }
 
 const { seed, minutes, build, patienceMs } = new Command('test:middleware')
-  .description('Checks the four properties of the idempotency middleware in generated services, one for each seed.')
+  .description(
+    'Checks the four properties of the idempotency middleware in generated services, one for each seed, and compares it with earlier releases.',
+  )
   .option('--seed <n>', 'the first seed', amount, Math.floor(Math.random() * 2 ** 31))
   .option('--minutes <n>', 'how long to go on; 0 plays only the first seed', amount, 1)
-  .option('--build <folder>', 'a built release to check, in place of these sources')
+  .option('--build <folder>', 'a built release to check alone, in place of these sources')
   .option('--patience-ms <n>', 'the time for a result to be stored', amount, 20_000)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
   .parse()
@@ -20,6 +23,7 @@ const { seed, minutes, build, patienceMs } = new Command('test:middleware')
 
 const releases = await startReleases();
 const release = build === undefined ? releases.present : await releases.builtIn(build);
+const earlier = build === undefined ? await earlierReleases(releases) : undefined;
 const endMs = performance.now() + minutes * 60_000;
 let [current, violations] = [seed, 0];
 
@@ -30,7 +34,10 @@ function report(violation: string): void {
 
 process.on('uncaughtException', (error) => report(`the service would have crashed: ${error.stack}`));
 do {
-  const violation = await violationIn(scenarioOf(current), release, patienceMs);
+  const scenario = scenarioOf(current);
+  const violation = await (earlier === undefined
+    ? violationIn(scenario, release, patienceMs)
+    : faultIn(scenario, release, earlier, patienceMs));
   if (violation !== undefined) report(violation);
   current += 1;
 } while (performance.now() < endMs);

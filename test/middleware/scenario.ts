@@ -67,8 +67,8 @@ function draw(dice: Dice, framework: Scenario['framework']): Scenario {
 }
 
 export const endingOf = ({ framework, ending }: Scenario) => named(KITS[framework].endings, ending);
-const has = (names: readonly string[], start: string) => names.some((name) => name.startsWith(start));
-const uses = ({ before, after }: Scenario, start: string) => has([...before, ...after], start);
+export const has = (names: readonly string[], start: string) => names.some((name) => name.startsWith(start));
+export const uses = ({ before, after }: Scenario, start: string) => has([...before, ...after], start);
 
 /** The scenarios that make no sense, that fail without stele too, or that IDEMPOTENCY.md names as limits. */
 const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
@@ -85,7 +85,9 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
     one.framework === 'Hono' && has(one.after.slice(1), 'timeout'),
   'Hono takes the result of next for the missing response': (one) =>
     one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
-  'the handler gives up': (one) => Boolean(endingOf(one).needsClient) && ['leaves', 'times out'].includes(one.story),
+  'tRPC takes only JSON': (one) => one.ending === 'tRPC' && one.body !== 'json',
+  'Yoga takes a body that flows': (one) => one.ending === 'Yoga' && uses(one, 'meter'),
+  'only a hook commits': (one) => one.ending === 'a commit that fails' && !uses(one, 'commit'),
   'a handler without a promise ends with its response': (one) => Boolean(endingOf(one).lingers) && one.usesCallbacks,
   'a timeout inside a listener is a part of it': (one) => one.framework === 'node:http' && has(one.after, 'timeout'),
 };

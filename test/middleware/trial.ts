@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Bank } from './bank.ts';
 import { type Received, type Sent, type Server, serve } from './client.ts';
-import { differences } from './differences.ts';
+import { differences, summaryOf } from './differences.ts';
 import { type Copy, named, type Release } from './kits/kit.ts';
-import { endingOf, KITS, type Scenario } from './scenario.ts';
-import { timeOutAfter } from './timers.ts';
+import { endingOf, KITS, type Scenario, uses } from './scenario.ts';
+import { collectTimers, LEASE_MS } from './timers.ts';
 
 /** The four properties of IDEMPOTENCY.md. */
 type Property = 'first' | 'replay' | 'once' | 'other';
@@ -16,18 +16,25 @@ function check(property: Property, holds: boolean, what: string): void {
 }
 
 const isReplay = ({ headers }: Received) => 'idempotent-replayed' in headers;
+
+/** Returns whether, after a timeout, nothing shows that the handler has succeeded. */
+export const leavesDoubt = (one: Scenario) =>
+  one.ending === 'a commit that fails' || (one.ending === 'nothing' && uses(one, 'timeout: a timer'));
+
 const RELEASES = { never: {}, 'on errors': { releaseOnError: true }, 'on 5xx': { releaseOn: ['5xx'] } } as const;
 
 /**
  * Plays a scenario, and returns the first violation of a property. The judge is the same application without stele.
+ * @param seen gets what the clients have seen.
  * @param patienceMs the time for a result to be stored. A whole scenario may take ten seconds more.
  */
 export async function violationIn(
   scenario: Scenario,
   release: Release,
   patienceMs = 20_000,
+  seen: string[] = [],
 ): Promise<string | undefined> {
-  const trial = new Trial(scenario, release, patienceMs);
+  const trial = new Trial(scenario, release, patienceMs, seen);
   const ending = new AbortController();
   try {
     const hanging = sleep(patienceMs + 10_000, 'first: a request gets no answer', { signal: ending.signal });
@@ -46,11 +53,16 @@ class Trial {
   readonly #patienceMs: number;
   readonly #bank = new Bank();
   readonly #servers: Server[] = [];
+  readonly #timers = collectTimers();
+  readonly #seen: string[];
   #bare!: Server;
   #guarded!: Server;
+  /** The response of a timeout to the first request. */
+  #timeouts: Received | undefined;
 
-  constructor(scenario: Scenario, release: Release, patienceMs: number) {
-    const options = { scope: `pay-${crypto.randomUUID()}`, callerOf: () => 'firm', waitMs: 0, leaseMs: 120_000 };
+  constructor(scenario: Scenario, release: Release, patienceMs: number, seen: string[]) {
+    this.#seen = seen;
+    const options = { scope: `pay-${crypto.randomUUID()}`, callerOf: () => 'firm', waitMs: 0, leaseMs: LEASE_MS };
     this.#scenario = scenario;
     this.#stele = { ...release, options: { ...options, ...RELEASES[scenario.releases] } };
     this.#patienceMs = patienceMs;
@@ -71,6 +83,7 @@ class Trial {
   }
 
   close(): void {
+    this.#timers.stop();
     for (const server of this.#servers) server.close();
   }
 
@@ -120,8 +133,10 @@ class Trial {
     const bare = await this.#start({ stele: undefined, hasTimeout: true }, stuck);
     const hasty = await this.#start({ hasTimeout: true });
     const [got, expected] = [hasty.send({ visitor: 2 }), bare.send({ visitor: 2 })];
-    await timeOutAfter(() => Promise.all([stuck.begun.opened, Promise.race([this.#bank.begun.opened, got])]));
-    this.#expectSame('first', await got, await expected);
+    await Promise.all([stuck.begun.opened, Promise.race([this.#bank.begun.opened, got])]);
+    this.#timers.timeOut();
+    this.#timeouts = await got;
+    this.#expectSame('first', this.#timeouts, await expected);
     await this.#expectHeld();
   }
 
@@ -150,23 +165,41 @@ class Trial {
 
   async #retries(): Promise<void> {
     const { releases } = this.#scenario;
-    const { error, lingers } = endingOf(this.#scenario);
+    const { error, lingers, usesPool } = endingOf(this.#scenario);
+    if (this.#timeouts !== undefined && leavesDoubt(this.#scenario))
+      return await this.#expectTimeoutKept(this.#timeouts);
     const status = error ?? (await this.#bare.send({ visitor: 4 })).status;
     const isFreed = releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && error !== undefined;
+    const waitsForLease = usesPool === true && status >= 500;
+    if (waitsForLease && isFreed) return await this.#expectHeld();
     if (isFreed && lingers) await this.#expectHeld();
     this.#bank.mayEnd.open();
     if (error !== undefined && !isFreed) await this.#expectHeld();
-    else for (const visitor of isFreed ? [4] : [4, 5]) await this.#retry({ visitor }, isFreed);
+    else for (const visitor of isFreed ? [4] : [4, 5]) await this.#retry({ visitor }, isFreed, waitsForLease);
     if (isFreed) return;
     const other = await this.#guarded.send({ visitor: 6, amount: 9_000 });
     check('other', other.status === 422 && this.#bank.runs === 1, `another request got ${other.status} ${other.body}`);
   }
 
-  async #retry(sent: Sent, isFreed: boolean): Promise<void> {
+  async #expectTimeoutKept({ status }: Received): Promise<void> {
+    const isFreed = this.#scenario.releases === 'on 5xx' && status >= 500;
+    const got = await this.#poll({ visitor: 4 }, false);
+    const holds = isFreed ? this.#bank.runs === 2 : this.#bank.runs === 1 && got.status === status;
+    check('once', holds, `a retry after a timeout got ${got.status}, after ${this.#bank.runs} runs`);
+  }
+
+  /** Sends a request until its key is no longer held. */
+  async #poll(sent: Sent, waitsForLease: boolean): Promise<Received> {
     let got = await this.#guarded.send(sent);
     for (const endMs = performance.now() + this.#patienceMs; got.status === 409 && performance.now() < endMs; ) {
+      if (waitsForLease) this.#timers.nearLeaseEnd();
       got = await sleep(10).then(() => this.#guarded.send(sent));
     }
+    return got;
+  }
+
+  async #retry(sent: Sent, isFreed: boolean, waitsForLease: boolean): Promise<void> {
+    const got = await this.#poll(sent, waitsForLease);
     const { runs } = this.#bank;
     check(
       'once',
@@ -181,6 +214,7 @@ class Trial {
   }
 
   #expectSame(property: Property, got: Received, expected: Received): void {
+    this.#seen.push(`${property}: ${summaryOf(got)}`);
     const found = differences(this.#scenario, got, expected);
     check(property, found.length === 0, found.join('; '));
   }

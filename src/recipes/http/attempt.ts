@@ -1,54 +1,98 @@
 import type { Answer } from './responses.ts';
 
-/**
- * One run of a handler. Three events are kept apart, because they come in any order:
+/*
+ * One rule holds in doubt: never run a handler twice, and never replay a success that did not happen.
  *
- * - The client is answered, by the handler or by other middleware such as a timeout. That decides nothing here.
- * - The handler responds or fails. That is the outcome, and only an outcome is stored.
- * - The handler ends, as far as its promises tell. Only then may its key be freed.
- *
- * An attempt without an outcome keeps its key until the lease is over.
+ * - The handler's own response or error is the outcome. Async context tells whose a response is (layers.ts).
+ * - A response of unknown origin goes to the client at once. It is the outcome, unless the handler gives its own.
+ * - A key is freed only once the handler has ended, as far as its promises tell.
  */
+
+/** The time that is left of a lease when a response of unknown origin is stored, so that no retry takes over first. */
+const MARGIN_MS_MAX = 2_000;
+export const TIMER_MS_MAX = 2_147_483_647;
+
+/** One run of a handler. Without an outcome, it keeps its key until the lease is over. */
 export class Attempt {
   readonly outcome: Promise<Answer>;
-  #resolve!: (response: Answer | Promise<Answer>) => void;
-  #reject!: (error: unknown) => void;
-  #hasOutcome = false;
-  #pending = 0;
+  /** Resolves with the outcome or the end of the lease, whichever comes first. */
+  readonly over: Promise<unknown>;
+  readonly #isKept: (response: Answer) => boolean;
+  readonly #nearlyOver: Promise<void>;
   readonly #onEnd: (() => void)[] = [];
+  #resolve!: (response: Answer | Promise<Answer>) => void;
+  #hasOutcome = false;
+  #isCutShort = false;
+  #fallback: Promise<Answer> | undefined;
+  #pending = 0;
 
-  constructor() {
-    this.outcome = new Promise((resolve, reject) => {
+  /** @param isKept returns whether a response would be stored, and not free its key. */
+  constructor(leaseLeftMs: number, isKept: (response: Answer) => boolean) {
+    this.#isKept = isKept;
+    this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
-      this.#reject = reject;
     });
+    let timer: ReturnType<typeof setTimeout>;
+    const after = (delayMs: number) =>
+      new Promise<void>((resolve) => {
+        timer = setTimeout(resolve, Math.min(Math.max(delayMs, 0), TIMER_MS_MAX));
+        timer.unref?.();
+      });
+    const marginMs = Math.min(leaseLeftMs / 4, MARGIN_MS_MAX);
+    const stop = () => clearTimeout(timer);
+    this.#nearlyOver = after(leaseLeftMs - marginMs);
+    this.over = Promise.race([this.outcome.then(stop, stop), this.#nearlyOver.then(() => after(marginMs))]);
   }
 
   get hasOutcome(): boolean {
     return this.#hasOutcome;
   }
 
-  /** Whether a promise of the handler is pending. A handler with callbacks has none. */
-  get isRunning(): boolean {
-    return this.#pending > 0;
+  /** Whether the handler learnt of its client's departure before it responded, so that the body may lack its end. */
+  get isCutShort(): boolean {
+    return this.#isCutShort;
   }
 
+  noteDeparture(): void {
+    this.#isCutShort ||= !this.#hasOutcome;
+  }
+
+  /** Sets the outcome, unless there is one. */
   respond(response: Answer | Promise<Answer>): void {
     this.#hasOutcome = true;
     this.#resolve(response);
   }
 
   fail(error: unknown): void {
-    this.#hasOutcome = true;
-    this.#reject(error);
+    if (!this.#hasOutcome) this.respond(Promise.reject(error));
   }
 
-  /** Takes a response of unknown origin as the outcome, if the handler ends without one of its own. */
-  fallBackOn(response: Answer | Promise<Answer>): void {
-    void this.ended().then(() => this.respond(response));
+  /** Returns whether a response of unknown origin is the outcome at once, because nothing of the handler is awaited. */
+  takesAtOnce(mayBeTimeout: boolean): boolean {
+    return !mayBeTimeout && this.#pending === 0;
   }
 
-  /** Counts the handler as running until this promise settles. */
+  /**
+   * Notes a response of unknown origin, in place of any earlier one.
+   * @param mayBeTimeout whether to wait for the handler's own until the lease ends, and not only while it is running.
+   */
+  fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
+    const fallback = Promise.resolve(response);
+    const take = () => this.#fallback === fallback && this.takeFallback();
+    this.#fallback = fallback;
+    // The end of the lease frees the key anyway, and until then the handler may give a response that is kept.
+    Promise.all([fallback, this.#nearlyOver])
+      .then(([kept]) => this.#isKept(kept) && take())
+      .catch(() => undefined);
+    if (!mayBeTimeout) void this.ended().then(take);
+  }
+
+  /** Makes the response of unknown origin the outcome. */
+  takeFallback(): void {
+    this.#fallback?.then(this.respond.bind(this), this.fail.bind(this));
+  }
+
+  /** Counts the handler as running until this promise settles. A handler with callbacks has no such promise. */
   watch(work: PromiseLike<unknown>): void {
     const settle = () => {
       this.#pending -= 1;
@@ -59,9 +103,9 @@ export class Attempt {
   }
 
   async ended(): Promise<void> {
-    if (this.isRunning) await new Promise<void>((resolve) => this.#onEnd.push(resolve));
+    if (this.#pending > 0) await new Promise<void>((resolve) => this.#onEnd.push(resolve));
   }
 }
 
-/** Returns whether middleware answers with this status when it gives up. Such a response is kept only from the handler. */
-export const isGivingUp = (status: number) => status === 408 || status >= 500;
+/** Returns whether timeouts answer with this status. It decides when a response is stored, and never whether. */
+export const isTimeoutStatus = (status: number) => status === 408 || status >= 500;

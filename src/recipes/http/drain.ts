@@ -1,6 +1,5 @@
 import type { Registers } from '../../index.ts';
-
-const TIMER_MS_MAX = 2_147_483_647;
+import { TIMER_MS_MAX } from './attempt.ts';
 
 /** The requests in progress on each client, with the middleware that serves each. */
 const inProgress = new WeakMap<Registers, Map<Promise<void>, object>>();

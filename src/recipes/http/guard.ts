@@ -117,9 +117,9 @@ export class Guard<Args extends unknown[]> {
   async #runOrReplay(visit: Visit<Args>, request: KeyedRequest): Promise<Answer | undefined> {
     const { settings } = this.#options;
     let letGo: (() => void) | undefined;
-    const handler = (run: IdempotentRun) => {
+    const handler = (run: IdempotentRun, leaseLeftMs: number) => {
       letGo = setRun(visit.exchange.identities, run, { settings, caller: request.caller, key: request.key });
-      return this.#run(visit, run);
+      return this.#run(visit, run, leaseLeftMs);
     };
     const releases = (error: unknown) => error instanceof Release || error instanceof Abandoned;
     try {
@@ -134,11 +134,12 @@ export class Guard<Args extends unknown[]> {
   }
 
   /** Runs the handler, and returns what to store. @throws Release once a handler whose key is to be freed has ended. */
-  async #run(visit: Visit<Args>, run: IdempotentRun): Promise<Uint8Array> {
-    const { settings, isReleasing, isReplayed } = this.#options;
+  async #run(visit: Visit<Args>, run: IdempotentRun, leaseLeftMs: number): Promise<Uint8Array> {
+    const { settings, isReleasing, isReplayed, isNamed } = this.#options;
     const { exchange } = visit;
     if (exchange.isAnswered()) throw new Abandoned();
-    const attempt = new Attempt();
+    const isKept = (response: Answer) => !response.isUnrouted && !isReleasing(response);
+    const attempt = new Attempt(leaseLeftMs, isKept);
     visit.preset = exchange.presetHeaders();
     const outcome = exchange.run(run, attempt);
     visit.outcome = outcome;
@@ -146,7 +147,8 @@ export class Guard<Args extends unknown[]> {
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
       throw error;
     });
-    if (own !== undefined && !own.isUnrouted && !isReleasing(own)) return bytesOf(own, visit.preset, isReplayed);
+    const isPart = attempt.isCutShort && own !== undefined && own.status < 400;
+    if (own !== undefined && isKept(own) && !isPart) return bytesOf(own, visit.preset, isReplayed, isNamed);
     // Most handlers end at once, so their clients find the key free. Others may be waiting for their response to leave.
     const timer = setTimeout(() => visit.answerEarly(outcome), 0);
     await attempt.ended();

@@ -53,7 +53,8 @@ export function parseHttpOptions<Args extends unknown[]>(
     if (typeof given !== 'boolean') throw badOption(name, 'true or false');
   }
   if (!(typeof bodyBytesMax === 'number' && bodyBytesMax >= 0)) throw badOption('bodyBytesMax', 'a number from 0');
-  const tests = { isReleasing: releaseTest(options.releaseOn), isReplayed: headerTest(options.replayHeaders) };
+  const isReplayed = headerTest(options.replayHeaders);
+  const isNamed = (name: string) => isReplayed(name) && (options.replayHeaders !== undefined || name === 'location');
   return {
     settings,
     callerOf,
@@ -64,7 +65,10 @@ export function parseHttpOptions<Args extends unknown[]>(
     passSafeMethods,
     bodyBytesMax,
     passesLargeBodies: payloadOf !== undefined && options.bodyBytesMax === undefined,
-    ...tests,
+    isReleasing: releaseTest(options.releaseOn),
+    isReplayed,
+    /** Returns whether a header is stored even if an `onSend` hook of Fastify has set it. */
+    isNamed,
   };
 }
 

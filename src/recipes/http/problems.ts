@@ -2,6 +2,7 @@ import { RefusedError, SteleError } from '../../index.ts';
 import { InProgressError, KeyReusedError, ResultNotKeptError } from '../idempotent/errors.ts';
 import type { IdempotencySettings } from '../idempotent/options.ts';
 import { retirementIn } from '../retired.ts';
+import { warnOnce } from '../warnings.ts';
 import { type Answer, type HeaderPairs, type HttpResponse, overlaid } from './responses.ts';
 
 /** An error as in RFC 9457. Its sentence is for the client, so it tells nothing about the registers. */
@@ -108,4 +109,15 @@ export function responseFor(error: unknown): HttpResponse {
 /** Returns an error to hand to a framework. Those answer with an error's `status`, but a refusal is not the client's fault. */
 export function forFramework(error: unknown): unknown {
   return RefusedError.is(error) && error.status !== 500 ? new RefusedError(500, error.message, error) : error;
+}
+
+export function warnOfSkippedHooks(route: string): void {
+  warnOnce(
+    `A preHandler hook of ${route} runs after fastifyIdempotency, so a replay skips it, even if it checks a login. Await the registration of the plugin before you declare routes, and register it after plugins that add such hooks.`,
+  );
+}
+
+/** Warns that a private part of a framework is not where it was in the versions that were tested. */
+export function warnOfVersion(framework: string, consequence: string): void {
+  warnOnce(`The idempotency middleware does not know this version of ${framework}. ${consequence}`);
 }

@@ -14,8 +14,8 @@ import {
  * earlier middleware had set. A replay makes the same changes to the headers of its own request.
  */
 
-/** The line before the body. Releases before 0.5.0 neither write nor read the optional fields. */
-interface Head extends Pick<Answer, 'status' | 'statusText' | 'headers' | 'form'> {
+/** The line before the body. Releases before 0.5.0 know none of the optional fields, and 0.5.0 lacks `hookHeaders`. */
+interface Head extends Pick<Answer, 'status' | 'statusText' | 'headers' | 'form' | 'hookHeaders'> {
   /** The headers whose stored values follow those of earlier middleware, such as `Vary`. */
   readonly appended?: readonly string[] | undefined;
   /** The headers of earlier middleware that the handler has removed. */
@@ -23,7 +23,12 @@ interface Head extends Pick<Answer, 'status' | 'statusText' | 'headers' | 'form'
 }
 
 /** Returns the stored form of a response, without the `preset` headers of earlier middleware. */
-export function bytesOf(response: Answer, preset: HeaderPairs, isReplayed: (name: string) => boolean): Uint8Array {
+export function bytesOf(
+  response: Answer,
+  preset: HeaderPairs,
+  isReplayed: (name: string) => boolean,
+  isNamed: (name: string) => boolean,
+): Uint8Array {
   const { status, statusText, form, body } = response;
   const headers = withoutHopByHop(response.headers).filter(([name]) => isReplayed(name));
   const continued: string[] = [];
@@ -37,13 +42,15 @@ export function bytesOf(response: Answer, preset: HeaderPairs, isReplayed: (name
   }
   const appended = listOf(continued.filter((name) => has(headers, name)));
   const removed = listOf(withoutHopByHop(preset).flatMap(([name]) => (has(response.headers, name) ? [] : name)));
-  return joinLine({ status, statusText, headers, form, appended, removed } satisfies Head, body);
+  const named = Object.entries(response.hookHeaders ?? {}).filter(([name]) => isNamed(name));
+  const hookHeaders = named.length === 0 ? undefined : Object.fromEntries(named);
+  return joinLine({ status, statusText, headers, form, appended, removed, hookHeaders } satisfies Head, body);
 }
 
 /** Reads a stored response, and marks it as a replay. Releases before 0.3.0 stored the headers of the connection too. */
 export function replayOf(bytes: Uint8Array, preset: HeaderPairs): Answer {
   const { line, rest: body } = splitLine<Head>(bytes);
-  const { status, statusText, form, appended = [], removed = [] } = line;
+  const { status, statusText, form, hookHeaders, appended = [], removed = [] } = line;
   const fresh = preset.filter(([name]) => !removed.includes(name));
   const freshCookies = cookiesIn(fresh).map(cookieNameOf);
   const stored = portable({ ...line, body }).headers.filter(
@@ -51,7 +58,7 @@ export function replayOf(bytes: Uint8Array, preset: HeaderPairs): Answer {
   );
   const continued = fresh.filter(([name]) => appended.includes(name));
   const headers = overlaid(overlaid(fresh, [...continued, ...stored]), [['idempotent-replayed', 'true']]);
-  return { status, statusText, headers, body, form, storedCookies: cookiesIn(stored) };
+  return { status, statusText, headers, body, form, hookHeaders, storedCookies: cookiesIn(stored) };
 }
 
 const has = (headers: HeaderPairs, wanted: string) => headers.some(([name]) => name === wanted);

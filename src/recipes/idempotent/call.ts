@@ -11,7 +11,8 @@ import { Recent } from './recent.ts';
 import { type Chain, forwardTo, type Step, Steps } from './steps.ts';
 
 interface CallRequest<Result = unknown> extends KeyedRequest {
-  readonly handler: (run: IdempotentRun) => Result | Promise<Result>;
+  /** Gets the longest time that its lease can still last. */
+  readonly handler: (run: IdempotentRun, leaseLeftMs: number) => Result | Promise<Result>;
   /** Returns whether an error of the handler frees the key, also without `releaseOnError`. */
   readonly releases?: (error: unknown) => boolean;
 }
@@ -126,7 +127,8 @@ class KeyedCall {
     this.#hasRun = true;
     this.#waitEndMs = undefined;
     const letGo = holdLease(this.#steps, claim, this.#claimedMs);
-    const run = async () => await this.#request.handler({ attempt: claim.attempt, id: this.#steps.id });
+    const leftMs = this.#claimedMs + claim.leaseMs - performance.now();
+    const run = async () => await this.#request.handler({ attempt: claim.attempt, id: this.#steps.id }, leftMs);
     return await run()
       .then(
         (result) => this.#end(claim, result),

@@ -36,5 +36,6 @@ export async function runIdempotent<Result>(
   if (typeof key !== 'string' || key === '') throw badOption('key', 'a string that is not empty');
   if (typeof handler !== 'function') throw badOption('handler', 'a function');
   warnIfUnset('The caller', caller, 'All such callers share their keys and results. Pass the id of the account.');
-  return await call(registers, settings, { caller, key, fingerprint: await fingerprintOf(payload), handler });
+  const fingerprint = await fingerprintOf(payload);
+  return await call(registers, settings, { caller, key, fingerprint, handler: (run) => handler(run) });
 }

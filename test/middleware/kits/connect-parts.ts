@@ -90,6 +90,19 @@ export function connectParts({ json, urlencoded, raw }: typeof express): Record<
         },
       ],
     },
+    logger: {
+      make: () => [
+        step((_, response) => {
+          const { end } = response;
+          // It takes the body as express-winston does. The client gets a body that it would have logged wrongly.
+          response.end = ((chunk?: unknown, ...rest: unknown[]) => {
+            response.end = end;
+            const isLegible = !(chunk instanceof Uint8Array) || Buffer.isBuffer(chunk);
+            return Reflect.apply(end, response, [isLegible ? chunk : chunk.toString(), ...rest]);
+          }) as never;
+        }),
+      ],
+    },
     meter: { isAlwaysEarlier: true, make: () => [step((request) => request.on('data', () => undefined))] },
   };
 }

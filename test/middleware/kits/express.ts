@@ -11,10 +11,9 @@ const endings: Record<string, Ending<End>> = {
   json: { end: (response, receipt) => response.status(202).vary('Accept').cookie('a', '1').json({ receipt }) },
   sendStatus: { end: (response) => response.sendStatus(204) },
   redirect: { end: (response) => response.redirect(303, '/receipts/1') },
-  sendFile: { needsClient: true, end: (response) => response.sendFile(import.meta.filename, { dotfiles: 'allow' }) },
+  sendFile: { end: (response) => response.sendFile(import.meta.filename, { dotfiles: 'allow' }) },
   'a missing file': {
     error: 404,
-    needsClient: true,
     end: (response) => response.sendFile('none', { root: import.meta.dirname }),
   },
   'a missing view': { error: 500, end: (response) => response.render('none.txt') },
@@ -37,7 +36,7 @@ function kitOf(express: typeof express5): Kit {
       const pass: express5.RequestHandler = (_request, _response, next) => next();
       const guard = () => stele?.recipes.expressIdempotency(stele.registers, stele.options) ?? pass;
       const handler: express5.RequestHandler = (request, response, next) => {
-        const handling = handle(copy, named(endings, scenario.ending).end, request, response, next);
+        const handling = handle(copy, named(endings, scenario.ending), request, response, next);
         if (scenario.usesCallbacks) return void handling.catch(next);
         return express === express5 ? handling : handling.catch(next);
       };

@@ -10,9 +10,15 @@ import session from '@fastify/session';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { TIMEOUT_MS } from '../timers.ts';
 import { ORDER } from './connect-parts.ts';
-import { type Copy, type Ending, fail, type Kit, named, type Part, stackOf } from './kit.ts';
+import { awaitPool, type Copy, type Ending, fail, fromPool, type Kit, named, type Part, stackOf } from './kit.ts';
 
 const visitorOf = (request?: FastifyRequest) => `${request?.headers['x-visitor']}`;
+
+/** What handlers and hooks leave for each other. */
+const commits = new WeakMap<FastifyRequest, () => void>();
+const receipts = new WeakMap<FastifyRequest, string>();
+const answers = new WeakMap<FastifyRequest, (status: number) => unknown>();
+const replies = new WeakSet<FastifyReply>();
 
 /** Hooks run for each request wherever they were registered, so they all count as earlier. */
 const plugins: Record<string, (app: FastifyInstance) => unknown> = {
@@ -36,6 +42,15 @@ const plugins: Record<string, (app: FastifyInstance) => unknown> = {
     app.addHook('onSend', async (request, _, payload) =>
       typeof payload === 'string' ? `${visitorOf(request)}: ${payload}` : payload,
     ),
+  commit: (app) =>
+    app.addHook('onSend', async (request) => {
+      const commit = commits.get(request);
+      commits.delete(request);
+      commit?.();
+    }),
+  location: (app) =>
+    app.addHook('onSend', async (request, reply) => void reply.header('Location', `/${receipts.get(request)}`)),
+  'state by reply': (app) => app.addHook('onRequest', async (_, reply) => void replies.add(reply)),
   serialization: (app) => app.addHook('preSerialization', async (_request, _reply, data) => ({ data })),
   shutdown: (app) =>
     app.addHook(
@@ -78,6 +93,26 @@ const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy
   hijack: { end: (reply, receipt) => void reply.hijack().raw.writeHead(202, { 'X-Own': '2' }).end(receipt) },
   'the response of Node': { end: (reply, receipt) => void reply.raw.end(receipt) },
   callNotFound: { end: (reply) => reply.callNotFound() },
+  'from a pool': {
+    usesPool: true,
+    end(reply, receipt) {
+      fromPool(() => reply.send({ receipt }));
+      return reply;
+    },
+  },
+  'a 502 from a pool': {
+    usesPool: true,
+    end(reply) {
+      fromPool(() => reply.code(502).send('no bank'));
+      return reply;
+    },
+  },
+  'a 502 from a pool, awaited': {
+    usesPool: true,
+    end: (reply) => awaitPool(() => reply.code(502).send('no bank')).then(() => reply),
+  },
+  'a 502 through a function of a hook': { end: ({ request }) => answers.get(request)?.(502) },
+  'a commit that fails': { error: 500, end: ({ request }, receipt) => commits.set(request, fail) && receipt },
   'a 503': { end: (reply) => reply.code(503).send('no bank') },
   '502, and more work': {
     lingers: true,
@@ -106,9 +141,12 @@ async function bodyOf(request: FastifyRequest): Promise<unknown> {
 }
 
 function handlerOf(copy: Copy) {
+  const keepsState = [...copy.scenario.before, ...copy.scenario.after].includes('state by reply');
   const handle = async (request: FastifyRequest, reply: FastifyReply) => {
     reply.code(201).header('X-Own', '1').setCookie('cart', 'paid').removeHeader('X-Default');
     const receipt = await copy.work(bodyOf(request));
+    receipts.set(request, `${receipt.length}`);
+    if (keepsState && !replies.has(reply)) reply.header('X-State', 'lost');
     return named(endings, copy.scenario.ending).end(reply, receipt, copy);
   };
   if (!copy.scenario.usesCallbacks) return handle;
@@ -129,6 +167,10 @@ export const fastifyKit: Kit = {
     const guard = (app: FastifyInstance) =>
       stele && app.register(stele.recipes.fastifyIdempotency(stele.registers, stele.options));
     const app = fastify().register(cookie);
+    app.addHook(
+      'onRequest',
+      async (request, reply) => void answers.set(request, (status) => reply.code(status).send('no')),
+    );
     app.addContentTypeParser('*', (_request, _payload, done) => done(null));
     if (scenario.hasErrorHandler) {
       app.setErrorHandler(async (error, _, reply) =>

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import type { RequestListener } from 'node:http';
 import type { RegisterClient } from '../../../src/index.ts';
 import type * as recipes from '../../../src/recipes/index.ts';
@@ -36,8 +37,10 @@ export interface Ending<End = unknown> {
   readonly end: End;
   /** The status by which `releaseOn` judges it, if it is an error. */
   readonly error?: number;
-  /** Whether it gives up once the connection has closed, as `pipeline` does. */
-  readonly needsClient?: boolean;
+  /** Whether it responds from a callback that has lost its async context. */
+  readonly usesPool?: boolean;
+  /** The function of adapters.ts that takes the whole request. That file is slow to load. */
+  readonly adapter?: 'serveTrpc' | 'serveYoga';
   /** Whether it calls `linger`. */
   readonly lingers?: boolean;
 }
@@ -57,6 +60,13 @@ export function stackOf<Mount>(parts: Record<string, Part<Mount>>, { scenario, h
     names.filter((name) => hasTimeout || !name.startsWith('timeout')).map((name) => named(parts, name).make(isEarlier));
   return [made(scenario.before, true), made(scenario.after, false)];
 }
+
+/** Calls back in a context of its own, as a pool of connections does. */
+export const fromPool = AsyncResource.bind((callback: () => unknown) => void setImmediate(callback));
+
+/** Calls back from a pool, and waits for that. */
+export const awaitPool = (callback: () => unknown) =>
+  new Promise<void>((resolve) => fromPool(() => resolve(void callback())));
 
 export function named<Item>(items: Record<string, Item>, name: string): Item {
   return items[name] ?? fail(new Error(`There is no "${name}".`));

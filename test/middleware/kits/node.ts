@@ -1,18 +1,14 @@
-import { AsyncResource } from 'node:async_hooks';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import express from 'express';
 import { bodyOf, connectParts } from './connect-parts.ts';
-import { type Copy, type Ending, fail, type Kit, named, stackOf } from './kit.ts';
+import { awaitPool, type Copy, type Ending, fail, fromPool, type Kit, named, stackOf } from './kit.ts';
 
 export type End = (
   response: express.Response,
   receipt: string,
   more: { next: express.NextFunction; copy: Copy },
 ) => unknown;
-
-/** Calls back in a context of its own, as a pool of connections does. */
-const pool = new AsyncResource('pool');
 
 export const NODE_ENDINGS: Record<string, Ending<End>> = {
   end: { end: (response, receipt) => response.end(receipt) },
@@ -28,15 +24,12 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
   },
   'unless answered': { end: (response, receipt) => response.headersSent || response.end(receipt) },
   pipe: { end: (response, receipt) => Readable.from([receipt, '!']).pipe(response) },
-  pipeline: { needsClient: true, end: (response, receipt) => pipeline(Readable.from([receipt, '!']), response) },
-  'from a pool': {
-    needsClient: true,
-    end: (response, receipt) => pool.runInAsyncScope(() => setImmediate(() => response.end(receipt))),
-  },
-  'from a pool, awaited': {
-    needsClient: true,
-    end: (response, receipt) => pool.runInAsyncScope(() => response.end(receipt)),
-  },
+  pipeline: { end: (response, receipt) => pipeline(Readable.from([receipt, '!']), response) },
+  'from a pool': { usesPool: true, end: (response, receipt) => fromPool(() => response.end(receipt)) },
+  'from a pool, awaited': { usesPool: true, end: (response, receipt) => awaitPool(() => response.end(receipt)) },
+  'a 502 from a pool': { usesPool: true, end: (response) => fromPool(() => response.writeHead(502).end('no bank')) },
+  tRPC: { adapter: 'serveTrpc', end: fail },
+  Yoga: { adapter: 'serveYoga', end: fail },
   'a 404': { end: (response) => response.writeHead(404).end('no such cart') },
   'a 503': { end: (response) => response.writeHead(503).end('no bank') },
   '502, and more work': {
@@ -49,7 +42,7 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
 /** Sets a part of the head before the work, and ends after it. */
 export async function handle(
   copy: Copy,
-  end: End,
+  { end, adapter }: Ending<End>,
   ...[request, response, next]: Parameters<express.RequestHandler>
 ): Promise<void> {
   response.statusCode = 201;
@@ -57,7 +50,9 @@ export async function handle(
   response.appendHeader('Set-Cookie', 'cart=paid');
   response.appendHeader('Link', '<receipt>');
   response.removeHeader('X-Default');
-  await end(response, await copy.work(bodyOf(request)), { next, copy });
+  const work = (input?: unknown) => copy.work(input ?? bodyOf(request));
+  if (adapter === undefined) await end(response, await work(), { next, copy });
+  else await (await import('./adapters.ts'))[adapter](request, response, work);
 }
 
 export function answerError(error: unknown, _: unknown, response: express.Response): void {
@@ -90,8 +85,8 @@ export const nodeKit: Kit = {
   build(copy) {
     const { stele, scenario } = copy;
     const [before, after] = stackOf(parts, copy);
-    const { end } = named(NODE_ENDINGS, scenario.ending);
-    const handler = chained(after.flat(), (request, response) => handle(copy, end, request, response, fail));
+    const ending = named(NODE_ENDINGS, scenario.ending);
+    const handler = chained(after.flat(), (request, response) => handle(copy, ending, request, response, fail));
     const guarded = (inner: Listener): Listener =>
       stele?.recipes.idempotentListener(stele.registers, { ...stele.options, onError: answerError }, inner) ??
       ((request, response) =>

@@ -1,8 +1,10 @@
 import { tagOf } from '../../idempotent/fingerprint.ts';
-import { pairsOf } from '../node/response.ts';
+import { pairsOf, valuesOf } from '../node/response.ts';
 import { type Answer, overlaid } from '../responses.ts';
 import { takeCookies } from './internals.ts';
 import { addCookies, type Done, describesBody, payloadOf, type Reply, responseIn, setHead } from './reply.ts';
+
+type Instead = { readonly answer: Answer } | { readonly error: unknown };
 
 /**
  * One response on its way through the `onSend` hooks. It is read before them, because they run again for a replay. It
@@ -10,21 +12,34 @@ import { addCookies, type Done, describesBody, payloadOf, type Reply, responseIn
  */
 export class Delivery {
   readonly outcome: Promise<Answer>;
-  /** Continues a response that has passed the hooks, or failed in one. Another answer or an error takes its place. */
-  proceed: ((instead?: { readonly answer: Answer } | { readonly error: unknown }) => void) | undefined;
+  /** Whether the response counts as the handler's. */
+  readonly isOwn: boolean;
   readonly #reply: Reply;
   readonly #earlierCookies: readonly unknown[];
+  readonly #status: number;
   #resolve!: (response: Answer) => void;
   #reject!: (error: unknown) => void;
   #read: Answer | undefined;
+  #proceed: ((instead?: Instead) => void) | undefined;
 
-  constructor(reply: Reply, earlierCookies: readonly unknown[]) {
+  constructor(reply: Reply, earlierCookies: readonly unknown[], isOwn: boolean) {
     this.#reply = reply;
     this.#earlierCookies = earlierCookies;
+    this.#status = reply.statusCode;
+    this.isOwn = isOwn;
     this.outcome = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
+  }
+
+  get hasReachedHooks(): boolean {
+    return this.#read !== undefined;
+  }
+
+  /** Takes back the status of a second response, which was not sent. */
+  resetStatus(): void {
+    this.#reply.code(this.#read?.status ?? this.#status);
   }
 
   beforeHooks(payload: unknown, done: Done): void {
@@ -38,33 +53,59 @@ export class Delivery {
     responseIn(reply, payload).then(pass).catch(done);
   }
 
-  async afterHooks(payload: unknown, done: Done): Promise<void> {
+  afterHooks(payload: unknown, done: Done): void {
     const [reply, read] = [this.#reply, this.#read];
-    if (read === undefined) return done();
-    const headers = pairsOf(reply.getHeaders());
     const status = tagOf(payload) === 'Response' ? (payload as Response).status : reply.statusCode;
-    const refusal = status !== read.status && status >= 400 ? await responseIn(reply, payload) : undefined;
-    const added = headers.filter((one) => !read.headers.some(([name, value]) => name === one[0] && value === one[1]));
-    const outcome = refusal === undefined ? read : refused(read, refusal);
-    this.proceed = (instead) => {
-      if (instead !== undefined && 'error' in instead) {
-        setHead(reply, 500, read.headers);
-        done(instead.error);
-      } else if (instead === undefined || instead.answer === outcome) {
-        setHead(reply, status, refusal?.headers ?? headers);
-        done(null, refusal && payloadOf(refusal));
-      } else {
-        const kept = added.filter((one) => !describesBody(one) && !['etag', 'location'].includes(one[0]));
-        setHead(reply, instead.answer.status, overlaid(kept, instead.answer.headers));
-        done(null, payloadOf(instead.answer));
-      }
-    };
-    this.#resolve(outcome);
+    if (read !== undefined && (status === read.status || status < 400)) this.#hold(read, done);
+    else {
+      responseIn(reply, payload).then(
+        (refusal) => this.#hold(read ?? refusal, done, refusal),
+        (error: unknown) => this.fail(error, () => done(error)),
+      );
+    }
   }
 
   fail(error: unknown, done: Done): void {
-    this.proceed = () => done();
+    this.#proceed = () => done();
     this.#reject(error);
+  }
+
+  /** Continues a response that has passed the hooks, or has failed. Another answer or an error may take its place. */
+  proceed(instead?: Instead): void {
+    const proceed = this.#proceed;
+    this.#proceed = undefined;
+    proceed?.(instead);
+  }
+
+  /** @param refusal the error that a hook has made of the response. */
+  #hold(read: Answer, done: Done, refusal?: Answer): void {
+    const reply = this.#reply;
+    const { status, headers } = refusal ?? { status: reply.statusCode, headers: pairsOf(reply.getHeaders()) };
+    const before = valuesOf(read.headers);
+    const changed = [...valuesOf(headers)].filter(([name, value]) => `${before.get(name)}` !== `${value}`);
+    // A cookie of a hook may hold a session.
+    const hookHeaders = Object.fromEntries(changed.filter((one) => !describesBody(one) && one[0] !== 'set-cookie'));
+    const outcome = refusal === undefined ? { ...read, hookHeaders } : refused(read, refusal);
+    this.#proceed = (instead = { answer: outcome }) => {
+      if ('error' in instead) {
+        setHead(reply, 500, read.headers);
+        done(instead.error);
+      } else if (instead.answer === outcome) {
+        setHead(reply, status, headers);
+        done(null, refusal && payloadOf(refusal));
+      } else {
+        // The hooks do not run twice, so only what they add to every response stays.
+        const { etag, location, ...general } = hookHeaders;
+        const { answer } = instead;
+        setHead(
+          reply,
+          answer.status,
+          overlaid(overlaid(pairsOf(general), answer.headers), pairsOf(answer.hookHeaders ?? {})),
+        );
+        done(null, payloadOf(answer));
+      }
+    };
+    this.#resolve(outcome);
   }
 }
 

@@ -1,201 +1,211 @@
-import type { Attempt } from '../attempt.ts';
-import { Capture } from '../node/capture.ts';
-import { pairsOf, spareResponse } from '../node/response.ts';
-import type { Answer } from '../responses.ts';
+import { type Attempt, isTimeoutStatus } from '../attempt.ts';
+import { divert } from '../divert.ts';
+import { Layers } from '../layers.ts';
+import { HeldResponse } from '../node/held-response.ts';
+import { pairsOf } from '../node/response.ts';
+import { responseFor } from '../problems.ts';
 import { Delivery } from './delivery.ts';
 import { pendingCookiesOf, spareReply, takeCookies } from './internals.ts';
-import type { FastifyRequestLike } from './plugin.ts';
-import { addCookies, type Reply, responseIn, setHead } from './reply.ts';
+import { addCookies, type FastifyRequestLike, type Reply, setHead } from './reply.ts';
 
-export type Handler = (request: object, reply: Reply) => unknown;
+const STATUS_WRITERS = ['code', 'status', 'redirect'];
+const HEAD_WRITERS = [...STATUS_WRITERS, 'header', 'type', 'removeHeader'];
+const MEMBERS = [
+  ...HEAD_WRITERS,
+  ...['getHeader', 'getHeaders', 'hasHeader', 'serializer', 'hijack', 'setCookie', 'cookie', 'clearCookie'],
+];
 
-const HEAD_WRITERS = new Set<PropertyKey>(['code', 'status', 'header', 'headers', 'type', 'removeHeader']);
+const isThenable = (value: unknown): value is PromiseLike<unknown> => typeof Object(value).then === 'function';
+const isHandlerTimeout = (error: unknown) => Object(error).code === 'FST_ERR_HANDLER_TIMEOUT';
 
 /**
- * Calls a handler as Fastify does, but also takes its result after a timeout, or when the client has left.
- *
- * The handler gets a proxy of the reply, which tells its calls from those of hooks. Async context would tell that too,
- * but slows every promise of the process. Once a hook has answered, the proxy leads to a spare reply.
+ * Calls a handler as Fastify does, but also takes its result after a timeout, or when the client has left. Once somebody
+ * else has answered, the handler's calls of its reply lead to a spare one.
  */
-export class HandlerRun implements ProxyHandler<Reply> {
+export class HandlerRun {
   readonly attempt: Attempt;
+  readonly held: HeldResponse;
+  /** The handler's response, if the client is to get it. */
+  own: Delivery | undefined;
   readonly #request: FastifyRequestLike;
+  readonly #reply: Reply;
+  /** The run of an earlier plugin with another scope. */
+  readonly #outer: HandlerRun | undefined;
+  readonly #layers: Layers;
+  /** The layer in which the handler's response passes the hooks, which are no part of the handler. */
+  readonly #hooksLayer: number;
   readonly #earlierCookies: readonly unknown[];
-  #reply: Reply;
+  /** The responses that are in the hooks. */
+  readonly #deliveries = new Map<Reply, Delivery>();
+  /** Resolves once the handler has responded, or may have. */
+  readonly #answered: Promise<unknown>;
   #spare: Reply | undefined;
-  /** The status and headers after the handler's last change. */
-  #head: { readonly status: number; readonly headers: ReturnType<Reply['getHeaders']> };
-  #sent: { readonly payload: unknown; readonly status: number } | undefined;
-  #usesRaw = false;
-  /** Whether the handler is just calling a function that a hook has put on the reply, and may have bound to it. */
-  #callsHelper = false;
-  /** The signs that the handler has responded past the proxy. `weak`: a status of its own outweighs them. */
-  #bypassSigns: 'none' | 'weak' | 'strong' = 'none';
-  #hasFallback = false;
-  readonly #awaitingReply: (() => void)[] = [];
+  #handlersCookies: readonly string[] = [];
+  #hasSent = false;
+  #hasAwaitedReply = false;
 
-  constructor(request: FastifyRequestLike, reply: Reply, attempt: Attempt) {
+  constructor(request: FastifyRequestLike, reply: Reply, attempt: Attempt, outer: HandlerRun | undefined) {
+    this.#outer = outer;
     this.#request = request;
     this.#reply = reply;
     this.attempt = attempt;
+    this.#layers = new Layers([request, request.raw]);
+    this.#hooksLayer = this.#layers.enter((layer) => layer);
     this.#earlierCookies = pendingCookiesOf(reply);
-    this.#head = headOf(reply);
+    let noteAnswer!: () => void;
+    this.#answered = new Promise<void>((resolve) => {
+      noteAnswer = resolve;
+      attempt.outcome.then(() => resolve(), noteAnswer);
+    });
+    this.held = new HeldResponse(request.raw, reply.raw, attempt, this.#layers, {
+      headers: () => pairsOf(reply.getHeaders()),
+      outcomeOf: (written) => ({ ...written, form: 'raw' }),
+      onInterrupt: () => {
+        this.#handlersCookies = takeCookies(reply, this.#earlierCookies);
+        addCookies(reply, this.#handlersCookies);
+        divert(reply, MEMBERS, (_, name) => {
+          if (STATUS_WRITERS.includes(name) && this.#layers.isInHandler) this.held.isEmptyInDoubt = false;
+          return this.#spareReply();
+        });
+        noteAnswer();
+      },
+    });
+    this.held.watchHead(reply, HEAD_WRITERS);
+    this.#intercept(reply);
   }
 
-  /** The status with which the handler has called `send`. Undefined if it has not. */
-  get sentStatus(): number | undefined {
-    return this.#sent?.status ?? (this.#callsHelper ? this.#reply.statusCode : undefined);
+  /** Runs the later `preHandler` hooks, or the handler, in a new layer. */
+  enter<Result>(work: () => Result): Result {
+    return this.#layers.enter(work);
   }
 
-  /** Whether the handler has asked for the response of Node. */
-  get usesRaw(): boolean {
-    return this.#usesRaw;
+  start(handler: () => unknown): void {
+    // A hook after the plugin has been interrupted, or has answered from a callback.
+    if (this.held.isInterrupted) this.attempt.takeFallback();
+    else this.enter(() => this.#call(handler));
   }
 
-  isSpare(reply: Reply): boolean {
-    return reply === this.#spare;
+  /** Lets the guard's answer be sent. */
+  letGo(): void {
+    this.held.release();
+    this.#hasSent &&= this.held.isInterrupted;
   }
 
-  start(handler: Handler): void {
+  /** Returns the delivery of a response that has reached the hooks. Undefined if the response decides nothing. */
+  deliveryOf(reply: Reply, error?: unknown): Delivery | undefined {
+    return this.#deliveries.get(reply) ?? this.#deliver(reply, error);
+  }
+
+  /** Ends a delivery, whose response has passed the hooks or failed. The page for `handlerTimeout` is a response. */
+  takeDelivery(reply: Reply, error?: unknown): Delivery | undefined {
+    const delivery = isHandlerTimeout(error) ? undefined : this.#deliveries.get(reply);
+    if (delivery !== undefined) this.#deliveries.delete(reply);
+    return delivery;
+  }
+
+  #intercept(reply: Reply): void {
+    const { send, then } = reply;
+    const layers = this.#layers;
+    const sendTo = (target: Reply, payload: unknown) => (target === reply ? send : target.send).call(target, payload);
+    reply.send = (payload) => {
+      const target = this.#spareReply() ?? reply;
+      const error = payload instanceof Error ? payload : undefined;
+      const isBlank = payload === undefined && target !== reply && layers.isInHandler && this.held.isEmptyInDoubt;
+      if (this.#isSent) this.#deliveries.get(target)?.resetStatus();
+      else if (isBlank) this.attempt.takeFallback();
+      else if (error !== undefined && layers.isInHandler && !this.attempt.hasOutcome) this.#fail(error);
+      else if (this.#deliveries.has(target) || !this.#deliver(target, error)?.isOwn) sendTo(target, payload);
+      else layers.within(this.#hooksLayer, () => sendTo(target, payload));
+      return reply;
+    };
+    // Sending a response may have to wait for the handler's end, so `await reply` ends when the response is complete.
+    // biome-ignore lint/suspicious/noThenProperty: A reply of Fastify is a thenable.
+    reply.then = (resolve, reject) => {
+      if (!layers.isInHandler) return then.call(reply, resolve, reject);
+      this.#hasAwaitedReply = true;
+      void this.#answered.then(() => resolve());
+    };
+    divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
+  }
+
+  /** Whether the handler has responded, so that nobody may respond again while its response is in the hooks. */
+  get #isSent(): boolean {
+    if (!this.#hasSent || this.#isInHooks) return false;
+    return this.#layers.isInHandler || this.#deliveries.get(this.#reply)?.isOwn === true;
+  }
+
+  get #isInHooks(): boolean {
+    return this.#layers.current === this.#hooksLayer || (this.#outer !== undefined && this.#outer.#isInHooks);
+  }
+
+  #spareReply(): Reply | undefined {
+    const raw = this.held.spare;
+    if (raw === undefined) return undefined;
+    if (this.#spare?.raw !== raw) {
+      this.#spare = spareReply(this.#request, this.#reply, raw);
+      setHead(this.#spare, raw.statusCode, this.held.handlersHead.allHeaders ?? []);
+      addCookies(this.#spare, this.#handlersCookies);
+    }
+    return this.#spare;
+  }
+
+  /** Decides whose a new response is, and what follows from it. */
+  #deliver(reply: Reply, error: unknown): Delivery | undefined {
+    const { attempt, held } = this;
+    const { isInterrupted } = held;
+    if (attempt.hasOutcome || held.isTaken || (isInterrupted && held.spare === undefined)) return undefined;
+    const mayBeTimeout = isTimeoutStatus(error === undefined ? reply.statusCode : responseFor(error).status);
+    const isOwn = this.#layers.isInHandler || attempt.takesAtOnce(mayBeTimeout);
+    const delivery = new Delivery(reply, this.#earlierCookies, isOwn);
+    this.#deliveries.set(reply, delivery);
+    this.#hasSent ||= isOwn;
+    if (isHandlerTimeout(error)) held.isEmptyInDoubt = false;
+    if (!isOwn) {
+      attempt.fallBackOn(delivery.outcome, mayBeTimeout);
+      if (isInterrupted) held.renewSpare();
+      else held.interrupt();
+    } else if (isInterrupted) {
+      // The hooks have run for the other response, and may fail only because they run twice. That response then stands.
+      const fail = (cause: unknown) => (delivery.hasReachedHooks ? attempt.takeFallback() : attempt.fail(cause));
+      attempt.watch(delivery.outcome.then((response) => attempt.respond(response), fail));
+    } else {
+      this.own = delivery;
+      attempt.respond(delivery.outcome);
+    }
+    return delivery;
+  }
+
+  #call(handler: () => unknown): void {
     try {
-      const result = handler(this.#request, new Proxy(this.#reply, this));
-      if (isThenable(result)) this.attempt.watch(this.#finish(result));
-      else if (result !== undefined) this.#send(result);
+      const result = handler();
+      if (isThenable(result)) this.#watch(this.#finish(result));
+      else if (result !== undefined) this.#reply.send(result);
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  /** Reads the response that a reply is about to send, with the handler's cookies. */
-  read(reply: Reply, payload: unknown): Promise<Answer> {
-    addCookies(reply, takeCookies(reply, this.#earlierCookies));
-    return responseIn(reply, payload);
-  }
-
-  deliver(): Delivery {
-    return new Delivery(this.#reply, this.#earlierCookies);
-  }
-
-  /** Notes a response that went past the proxy, and may be the handler's. */
-  fallBackOn(response: Answer | Promise<Answer>): void {
-    this.attempt.fallBackOn(response);
-    for (const resolve of this.#awaitingReply.splice(0)) resolve();
-    this.#hasFallback = true;
-  }
-
-  /**
-   * Lets the handler go on with a spare reply.
-   * @param isForeign whether the response that the client gets is known not to be the handler's.
-   */
-  moveToSpare(isForeign: boolean): void {
-    this.#watchForBypass(this.#reply, isForeign);
-    const spare = spareReply(this.#request, this.#reply, spareResponse(this.#request.raw));
-    new Capture(spare.raw, { isHandler: () => true, onEnd: (raw) => this.attempt.respond({ ...raw, form: 'raw' }) });
-    setHead(spare, this.#head.status, pairsOf(this.#head.headers));
-    const cookies = takeCookies(this.#reply, this.#earlierCookies);
-    for (const reply of [this.#reply, spare]) addCookies(reply, cookies);
-    this.#reply = spare;
-    this.#spare = spare;
-    // Its response was still in a `preSerialization` hook.
-    if (this.#sent !== undefined) spare.send(this.#sent.payload);
-  }
-
-  get(_: Reply, name: PropertyKey, proxy: Reply): unknown {
-    if (name === 'then') return (resolve: () => void) => this.#whenSent(resolve);
-    if (name === 'sent') return this.#sent !== undefined || this.attempt.hasOutcome || this.#reply.sent;
-    if (name === 'raw') this.#usesRaw = true;
-    const value = Reflect.get(this.#reply, name);
-    if (name !== 'send' && !HEAD_WRITERS.has(name)) {
-      if (typeof value === 'function' && Object.hasOwn(this.#reply, name)) this.#noteHelper();
-      return value;
-    }
-    // The handler may replace a method with one that calls it, so the method is the one of this moment.
-    const owner = this.#reply;
-    return (...args: unknown[]) => {
-      const method = owner === this.#reply ? value : Reflect.get(this.#reply, name);
-      if (name === 'send') this.#send(args[0], method);
-      else {
-        Reflect.apply(method, this.#reply, args);
-        this.#noteHead();
-      }
-      return proxy;
-    };
-  }
-
-  set(_: Reply, name: PropertyKey, value: unknown): boolean {
-    const isSet = Reflect.set(this.#reply, name, value);
-    if (name === 'statusCode') this.#noteHead();
-    return isSet;
-  }
-
-  #noteHead(): void {
-    // A handler that still changes its status has not responded.
-    if (this.#reply.statusCode !== this.#head.status && this.#bypassSigns === 'strong') this.#bypassSigns = 'weak';
-    this.#head = headOf(this.#reply);
-  }
-
-  #noteHelper(): void {
-    this.#callsHelper = true;
-    queueMicrotask(() => {
-      this.#callsHelper = false;
-    });
-  }
-
-  /** A handler that ends together with a response has probably sent it. So has one whose old reply is sent again. */
-  #watchForBypass(reply: Reply, isForeign: boolean): void {
-    const { send } = reply;
-    let isSentAgain = false;
-    reply.send = (payload) => {
-      isSentAgain ||= reply.sent;
-      if (isSentAgain) this.#bypassSigns = 'strong';
-      return send.call(reply, payload);
-    };
-    if (this.#usesRaw) this.#bypassSigns = 'weak';
-    if (isForeign) return;
-    this.#bypassSigns = 'strong';
-    const weaken = () => {
-      if (!isSentAgain) this.#bypassSigns = 'weak';
-    };
-    reply.raw.once('close', () => setImmediate(weaken));
+  #watch(running: Promise<void>): void {
+    this.attempt.watch(running);
+    if (this.#outer !== undefined) this.#outer.#watch(running);
   }
 
   async #finish(result: PromiseLike<unknown>): Promise<void> {
     try {
-      const payload = await result;
-      const reply = this.#reply;
-      if (this.#sent !== undefined || reply.raw.headersSent) return;
-      // Returning nothing is an empty response, unless the handler may have responded past the proxy.
-      const signs = this.#bypassSigns;
-      const mayHaveResponded = signs === 'strong' || (signs === 'weak' && reply.statusCode === 200);
-      if (payload !== undefined || !mayHaveResponded) this.#send(payload);
+      const [payload, reply] = [await result, this.#reply];
+      if (this.attempt.hasOutcome || reply.sent || reply.raw.headersSent) return;
+      if (payload !== undefined || !this.#hasAwaitedReply) reply.send(payload);
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  #send(payload: unknown, send = this.#reply.send): void {
-    if (this.attempt.hasOutcome || this.#reply.sent) return;
-    if (payload instanceof Error) {
-      this.#fail(payload);
+  #fail(error: unknown): void {
+    if (this.#hasSent || this.attempt.hasOutcome) {
+      this.#reply.log.error({ err: error }, 'The handler failed after its response.');
       return;
     }
-    this.#sent = { payload, status: this.#reply.statusCode };
-    send.call(this.#reply, payload);
-  }
-
-  #fail(error: unknown): void {
-    if (this.attempt.hasOutcome) this.#reply.log.error({ err: error }, 'The handler failed after its response.');
-    else this.attempt.fail(error);
-  }
-
-  /** Ends an `await reply` once the response is complete, because sending it may have to wait for the handler's end. */
-  #whenSent(resolve: () => void): void {
-    const settle = () => resolve();
-    if (this.#hasFallback) settle();
-    this.#awaitingReply.push(settle);
-    this.attempt.outcome.then(settle, settle);
+    this.#hasSent = true;
+    this.attempt.fail(error);
   }
 }
-
-export const isThenable = (value: unknown): value is PromiseLike<unknown> => typeof Object(value).then === 'function';
-const headOf = (reply: Reply) => ({ status: reply.statusCode, headers: reply.getHeaders() });

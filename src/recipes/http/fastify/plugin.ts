@@ -1,28 +1,20 @@
 import type { Registers } from '../../../index.ts';
 import { drain } from '../drain.ts';
 import { Guard } from '../guard.ts';
-import type { NodeRequest } from '../node/request.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
+import { warnOfSkippedHooks } from '../problems.ts';
 import { ensureRun } from '../runs.ts';
-import type { Handler } from './handler-run.ts';
-import { type Hook, type RouteContext, routeOf } from './internals.ts';
-import { afterHooks, stelePlaceholder, takeLaterHooks } from './later-hooks.ts';
+import { hasHooksAfter, type RouteContext, routeOf, surround } from './internals.ts';
 import { FastifyPassage } from './passage.ts';
 import { tapBody } from './raw-body.ts';
-import type { Done, Reply } from './reply.ts';
+import type { Done, FastifyRequestLike, Reply } from './reply.ts';
 
-/** The part of a `FastifyRequest` that the plugin uses. */
-export interface FastifyRequestLike {
-  readonly raw: NodeRequest;
-  readonly headers: NodeRequest['headers'];
-  readonly originalUrl: string;
-  readonly body: unknown;
-  readonly is404: boolean;
-  readonly routeOptions: { readonly config: object };
-}
-
-/** Each route's own handler, and the wrappers of the plugins that cover it, in the order of their registration. */
-const wrappings = new WeakMap<RouteContext, { handler: Handler; wrappers: ((handler: Handler) => Handler)[] }>();
+/** The passage of a request through each plugin. A property costs the garbage collector less than a WeakMap. */
+const PASSAGES = Symbol('stele.passages');
+type Passages = Map<object, FastifyPassage<never>>;
+const passagesOf = (request: object): Passages | undefined => Reflect.get(request, PASSAGES);
+const lastRunOf = (request: object) => [...(passagesOf(request)?.values() ?? [])].findLast(({ run }) => run)?.run;
+const wrapped = new WeakSet<RouteContext>();
 
 /**
  * Returns a plugin for Fastify that runs the handlers of its context once for each `Idempotency-Key`, and replays their
@@ -36,56 +28,55 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   options: HttpIdempotencyOptions<[request: Request]>,
 ): (app: { addHook(name: never, hook: never): unknown }) => Promise<void> {
   const guard = new Guard(registers, options);
-  // A property costs the garbage collector less than a WeakMap whose values refer to their keys.
-  const slot = Symbol('stele.passage');
-  const passageOf = (request: object): FastifyPassage<Request> | undefined => Reflect.get(request, slot);
-  const wrap =
-    (laterHooks: readonly Hook[], inner: Handler): Handler =>
-    (given, reply) => {
-      const request = given as Request;
-      const handler = afterHooks(laterHooks, reply, inner);
-      if (guard.passes(request.raw.method)) {
-        ensureRun(request);
-        return handler(request, reply);
-      }
-      const passage = new FastifyPassage(request, reply);
-      Reflect.set(request, slot, passage);
-      return passage.serve(guard, handler);
-    };
+  const hasOwnHook = Symbol('stele.hasOwnHook');
+  function steleInRoute(request: Request, reply: Reply, done: Done): void {
+    if (guard.passes(request.raw.method)) {
+      ensureRun(request);
+      done();
+      return;
+    }
+    const passage = new FastifyPassage(request, reply, lastRunOf(request));
+    Reflect.set(request, PASSAGES, (passagesOf(request) ?? new Map()).set(guard, passage));
+    passage.serve(guard, done);
+  }
+  // Fastify does not call `onRoute` for the routes that were declared before the plugin had loaded.
+  function steleInContext(request: Request, reply: Reply, done: Done): void {
+    if (request.is404 || hasOwnHook in request.routeOptions.config) done();
+    else steleInRoute(request, reply, done);
+  }
   const hookOf =
-    (name: 'onSend' | 'onError' | 'afterHooks') => (request: Request, reply: Reply, value: unknown, done: Done) => {
-      const passage = passageOf(request);
+    (name: 'onError' | 'beforeHooks' | 'afterHooks') => (request: object, reply: Reply, value: unknown, done: Done) => {
+      const passage = passagesOf(request)?.get(guard);
       if (passage === undefined) done();
       else passage[name](reply, value, done);
     };
   const covered = new WeakSet<RouteContext>();
-  const declaredAfter = Symbol('stele.declaredAfter');
   const cover = (request: Request) => {
     const route = routeOf(request);
     if (covered.has(route)) return;
     covered.add(route);
-    const laterHooks = takeLaterHooks(route, declaredAfter in request.routeOptions.config);
-    const { handler, wrappers } = wrappings.get(route) ?? { handler: route.handler, wrappers: [] };
-    wrappers.push((inner) => wrap(laterHooks, inner));
-    wrappings.set(route, { handler, wrappers });
-    route.handler = wrappers.reduceRight((inner, wrapper) => wrapper(inner), handler);
-    route.onError = [hookOf('onError'), ...(route.onError ?? [])];
-    route.onSend.unshift(hookOf('onSend'));
-    route.onSend.push(hookOf('afterHooks'));
+    const { config } = request.routeOptions;
+    if (hasHooksAfter(route, hasOwnHook in config ? steleInRoute : steleInContext, [steleInRoute, steleInContext])) {
+      warnOfSkippedHooks(`${Object(config).method} ${Object(config).url}`);
+    }
+    surround(route, hookOf('onError'), hookOf('beforeHooks'), hookOf('afterHooks'));
+    if (!wrapped.has(route)) wrapHandler(route);
   };
   const hooks = {
-    onRoute(route: { config?: object }) {
-      route.config = { ...route.config, [declaredAfter]: true };
+    onRoute(route: { preHandler?: unknown; config?: object }) {
+      route.preHandler = [route.preHandler ?? [], steleInRoute].flat();
+      route.config = { ...route.config, [hasOwnHook]: true };
     },
-    preHandler: stelePlaceholder,
-    // Each route is covered at its first request, because `onRoute` misses those declared before the plugin has loaded.
+    preHandler: steleInContext,
     onRequest(request: Request, _: Reply, done: Done) {
-      if (!request.is404) cover(request);
-      if (options.payloadOf === undefined && !guard.passes(request.raw.method)) tapBody(request.raw);
+      if (!request.is404 && !guard.passes(request.raw.method)) {
+        cover(request);
+        if (options.payloadOf === undefined) tapBody(request.raw);
+      }
       done();
     },
     onSend: (request: Request, _reply: Reply, _payload: unknown, done: Done) =>
-      done(null, passageOf(request)?.afterEarlierHooks()),
+      done(null, passagesOf(request)?.get(guard)?.afterEarlierHooks()),
     // The hook that is added last runs first, and so before one of the service that closes the connection to NATS.
     preClose(this: { onClose(hook: () => Promise<void>): unknown }, done: Done) {
       this.onClose(() => drain(registers, guard));
@@ -97,4 +88,14 @@ export function fastifyIdempotency<Request extends FastifyRequestLike = FastifyR
   };
   // The hooks apply to the context that registers the plugin, as with the package fastify-plugin.
   return Object.assign(plugin, { [Symbol.for('skip-override')]: true, [Symbol.for('fastify.display-name')]: 'stele' });
+}
+
+/** Lets the last plugin that holds a key for a request call its handler. */
+function wrapHandler(route: RouteContext): void {
+  const { handler } = route;
+  wrapped.add(route);
+  route.handler = (request, reply) => {
+    const run = lastRunOf(request);
+    return run === undefined ? handler(request, reply) : run.start(() => handler(request, reply));
+  };
 }

@@ -21,5 +21,7 @@ export function finishReplay(reply: Reply, replay: Answer, cookieHeader = ''): u
   const all = [...stored.filter(([, cookie]) => !taken.includes(cookieNameOf(cookie))), ...headers];
   const restored = () => [...all.filter((one) => !describesBody(one)), ...replay.headers.filter(describesBody)];
   setHead(reply, reply.statusCode, isOld ? restored() : all);
+  const location = isOld && replay.headers.find(([name]) => name === 'location');
+  if (location) reply.header(...location);
   return isOld ? payloadOf(replay) : undefined;
 }

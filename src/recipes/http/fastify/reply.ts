@@ -1,6 +1,17 @@
 import { isBytes, tagOf } from '../../idempotent/fingerprint.ts';
-import { type NodeResponse, pairsOf, valuesOf } from '../node/response.ts';
+import type { NodeRequest } from '../node/request.ts';
+import { bufferOf, type NodeResponse, pairsOf, valuesOf } from '../node/response.ts';
 import { type Answer, type HeaderPairs, joinBytes, overlaid, readResponse } from '../responses.ts';
+
+/** The part of a `FastifyRequest` that the plugin uses. */
+export interface FastifyRequestLike {
+  readonly raw: NodeRequest;
+  readonly headers: NodeRequest['headers'];
+  readonly originalUrl: string;
+  readonly body: unknown;
+  readonly is404: boolean;
+  readonly routeOptions: { readonly config: object };
+}
 
 /** The part of a `FastifyReply` that the plugin uses. */
 export interface Reply {
@@ -16,11 +27,12 @@ export interface Reply {
   serializer(serialize: unknown): Reply;
   hijack(): Reply;
   send(payload?: unknown): Reply;
+  then(resolve: () => void, reject?: unknown): void;
 }
 
 export type Done = (error?: unknown, payload?: unknown) => void;
 
-export const describesBody = ([name]: HeaderPairs[number]) => /^content-(type|encoding|length)$/.test(name);
+export const describesBody = ([name]: readonly [string, unknown]) => /^content-(type|encoding|length)$/.test(name);
 
 /** Reads what Fastify is about to send: nothing, text, bytes, a stream of either kind, or a `Response`. */
 export async function responseIn(reply: Reply, payload: unknown): Promise<Answer> {
@@ -41,7 +53,7 @@ export async function responseIn(reply: Reply, payload: unknown): Promise<Answer
 
 /** Returns a body in the form in which its handler sent it, because `onSend` hooks treat the forms differently. */
 export function payloadOf({ body, form }: Answer): unknown {
-  const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
+  const bytes = bufferOf(body);
   if (form === 'text') return bytes.toString();
   if (form === 'stream') return process.getBuiltinModule('node:stream').Readable.from([bytes], { objectMode: false });
   return form === 'bytes' || body.length > 0 ? bytes : null;

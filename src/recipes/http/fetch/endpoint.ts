@@ -6,7 +6,7 @@ import { Layers } from '../layers.ts';
 import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
 import { readResponse, toResponse } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
-import { copyOf, copyWithoutBody, identityOf, isUnread, peekAtRequest } from './request.ts';
+import { copyOf, copyWithoutBody, hideAbort, identityOf, isUnread, peekAtRequest } from './request.ts';
 
 /** Each function gets a copy of the request, and the further arguments of the endpoint. */
 export interface IdempotentEndpointOptions<Rest extends unknown[] = []>
@@ -56,7 +56,13 @@ export function idempotentEndpoint<Rest extends unknown[] = []>(
         });
       },
       body: () => body ?? Promise.reject(bodyIsGone()),
-      run: async (run) => await readResponse(await new Layers([identity]).enter(() => handler(request, run, ...rest))),
+      run(run, attempt) {
+        hideAbort(request, attempt);
+        attempt.respond(
+          new Layers([identity]).enter(async () => await readResponse(await handler(request, run, ...rest))),
+        );
+        return attempt.outcome;
+      },
     });
     return answer === undefined ? await handler(request, ensureRun(identity), ...rest) : toResponse(answer);
   };

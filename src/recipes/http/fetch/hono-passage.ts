@@ -2,29 +2,13 @@ import type { Attempt } from '../attempt.ts';
 import { divert } from '../divert.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
 import { type Answer, type HeaderPairs, readResponse, toResponse } from '../responses.ts';
-import type { HonoContext } from './hono.ts';
-
-type Next = () => Promise<void>;
-type Handler = (context: object, next: Next) => unknown;
-
-/** What a `Context` has beyond `HonoContext`, which a test double may lack. */
-export interface FullContext extends HonoContext {
-  readonly req: HonoContext['req'] & {
-    readonly routeIndex?: number;
-    readonly matchedRoutes?: readonly { method: string; path: string; handler: Handler }[];
-  };
-  readonly env?: { readonly incoming?: { readonly rawHeaders?: string[] } };
-  readonly finalized?: boolean;
-  status?(status: number): void;
-  header?(name: string, value: string, options: { append: true }): void;
-}
+import type { FullContext, HonoContext, Next } from './hono-context.ts';
+import { spareContext, watchLaterMiddleware } from './hono-internals.ts';
 
 /** The outcome of a handler that has returned nothing. Hono reports that by itself. */
 export class NoResponse extends Error {}
 
 const MEMBERS = ['res', 'error', 'finalized', 'status', 'header', 'newResponse', 'body', 'text', 'json', 'html'];
-const passages = new WeakMap<object, HonoPassage>();
-const wrappers = new WeakSet<Handler>();
 
 /**
  * One run of the handlers after the middleware. Hono drops a response once the context has one. So if a layer answers
@@ -54,10 +38,9 @@ export class HonoPassage {
   async run(next: Next, onAnswered: () => void): Promise<Answer> {
     const context = this.#context;
     const ownIndex = context.req.routeIndex;
-    passages.set(context, this);
-    wrapLaterMiddleware(context.req);
+    watchLaterMiddleware(context, (later) => this.#enter(later));
     divert(context, MEMBERS, (access) => this.#targetOf(access));
-    await this.enter(next);
+    await this.#enter(next);
     if (this.#spare !== undefined) onAnswered();
     await this.#attempt.ended();
     const source = this.#spare ?? context;
@@ -71,7 +54,7 @@ export class HonoPassage {
     return response.status === 404 && !isRouted(context.req, ownIndex) ? { ...response, isUnrouted: true } : response;
   }
 
-  enter(next: Next): Promise<void> {
+  #enter(next: Next): Promise<void> {
     const running = this.#layers.enter(async (layer) => {
       this.#open.add(layer);
       try {
@@ -101,7 +84,7 @@ export class HonoPassage {
   }
 
   #newSpare(): FullContext {
-    const spare: FullContext = Reflect.construct(this.#context.constructor, [this.#context.req.raw]);
+    const spare = spareContext(this.#context);
     const { status, headers } = this.#handlersHead ?? this.#head();
     if (status !== 200) spare.status?.(status);
     for (const [name, value] of headers) spare.header?.(name, value, { append: true });
@@ -121,23 +104,4 @@ function isRouted({ matchedRoutes, routeIndex = 0 }: FullContext['req'], ownInde
   if (last === undefined) return true;
   if (last.path.includes('*')) return last.method !== 'ALL' && routeIndex !== ownIndex;
   return last.method !== 'ALL' || last.handler.length < 2;
-}
-
-/**
- * Lets each later middleware start a layer when it calls `next`, so that a timeout among them is not taken for the
- * handler. The list that Hono runs is behind the only symbol of its request. Without it, they all are one layer.
- */
-function wrapLaterMiddleware(request: FullContext['req']): void {
-  const [symbol] = Object.getOwnPropertySymbols(Object.getPrototypeOf(request));
-  const matches: unknown = symbol && Reflect.get(request, symbol)?.[0];
-  if (!Array.isArray(matches)) return;
-  for (const [entry] of matches.slice((request.routeIndex ?? 0) + 1) as [[Handler]][]) {
-    const [handler] = entry;
-    if (handler.length < 2 || wrappers.has(handler)) continue;
-    entry[0] = (context, next) => {
-      const passage = passages.get(context);
-      return handler(context, passage === undefined ? next : () => passage.enter(next));
-    };
-    wrappers.add(entry[0]);
-  }
 }

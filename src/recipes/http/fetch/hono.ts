@@ -6,23 +6,9 @@ import { Layers } from '../layers.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import type { Answer } from '../responses.ts';
 import { ensureRun } from '../runs.ts';
-import { type FullContext, HonoPassage, NoResponse, setResponse } from './hono-passage.ts';
-import { identityOf, peekAtRequest } from './request.ts';
-
-/** The part of Hono's `Context` that the middleware uses. */
-export interface HonoContext {
-  readonly req: {
-    readonly raw: Request;
-    readonly bodyCache: object;
-    header(name: string): string | undefined;
-    arrayBuffer(): Promise<ArrayBuffer>;
-    formData(): Promise<FormData>;
-  };
-  readonly error: Error | undefined;
-  get res(): Response;
-  set res(response: Response | undefined);
-  newResponse(body: null): Response;
-}
+import type { FullContext, HonoContext } from './hono-context.ts';
+import { HonoPassage, NoResponse, setResponse } from './hono-passage.ts';
+import { hideAbort, identityOf, peekAtRequest } from './request.ts';
 
 /**
  * Returns middleware for Hono that runs what follows it once for each `Idempotency-Key`, and replays its response.
@@ -78,10 +64,10 @@ function exchangeOf<Context extends FullContext>(
     body: () => body ?? cachedBodyOf(context.req),
     run(_, attempt) {
       hasRun = true;
-      return new HonoPassage(context, attempt, new Layers(identities)).run(
-        () => withoutCompression(raw.headers, next),
-        onAnswered,
-      );
+      hideAbort(raw, attempt);
+      const passage = new HonoPassage(context, attempt, new Layers(identities));
+      attempt.respond(passage.run(() => withoutCompression(raw.headers, next), onAnswered));
+      return attempt.outcome;
     },
   };
 }

@@ -1,3 +1,4 @@
+import type { Attempt } from '../attempt.ts';
 import type { Body } from '../bodies.ts';
 import { isInLayerOf } from '../layers.ts';
 import { Abandoned, BodyTooLarge } from '../problems.ts';
@@ -26,6 +27,23 @@ export function identityOf(request: Request): object {
   const identity = known !== undefined && isInLayerOf(known) ? known : {};
   identities.set(request, identity);
   return identity;
+}
+
+/** Gives a request a signal that tells the handler of its client's departure only once its attempt is over. */
+export function hideAbort(request: Request, attempt: Attempt): void {
+  const [{ signal }, late] = [request, new AbortController()];
+  const earlier = Object.getOwnPropertyDescriptor(request, 'signal');
+  // A deadline is the service's own wish.
+  const pass = () => late.abort(signal.reason);
+  const passDeadline = () => signal.reason?.name === 'TimeoutError' && pass();
+  const follow = (act: () => unknown) => (signal.aborted ? act() : signal.addEventListener('abort', act));
+  follow(passDeadline);
+  Reflect.defineProperty(request, 'signal', { configurable: true, value: late.signal });
+  void attempt.over.then(() => {
+    if (earlier === undefined) Reflect.deleteProperty(request, 'signal');
+    else Reflect.defineProperty(request, 'signal', earlier);
+    follow(pass);
+  });
 }
 
 export function isUnread(request: Request): boolean {

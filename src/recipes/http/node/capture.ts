@@ -1,4 +1,4 @@
-import { isGivingUp } from '../attempt.ts';
+import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
 import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, valuesOf } from './response.ts';
 
@@ -12,6 +12,8 @@ export interface CaptureListener {
   onHead?(): void;
   /** @param isOwn whether the handler began the response. */
   onEnd(response: HttpResponse, isOwn: boolean): void;
+  /** Gets an error of unknown origin, which came in the middle of the handler's response and was not sent. */
+  onIntrusion?(response: HttpResponse): void;
 }
 
 /** Collects what is written to a response, and sends nothing until `restore` is called. */
@@ -82,7 +84,9 @@ export class Capture {
   /** Returns whether a timeout is writing into the middle of the handler's response. */
   #isIntruder(): boolean {
     const { statusCode } = this.#response;
-    return this.#isOwn && statusCode !== this.#head?.status && isGivingUp(statusCode) && !this.#listener.isHandler();
+    return (
+      this.#isOwn && statusCode !== this.#head?.status && isTimeoutStatus(statusCode) && !this.#listener.isHandler()
+    );
   }
 
   #write([chunk, ...rest]: unknown[]): boolean {
@@ -94,7 +98,11 @@ export class Capture {
 
   #end(args: unknown[]): NodeResponse {
     const response = this.#response;
-    if (this.#state === 'ended' || this.#isIntruder()) return response;
+    if (this.#state === 'ended') return response;
+    if (this.#isIntruder()) {
+      this.#listener.onIntrusion?.({ status: response.statusCode, statusText: '', headers: [], body: Buffer.of() });
+      return response;
+    }
     const [chunk, encoding] = args;
     if (chunk && typeof chunk !== 'function') this.#write([chunk, typeof encoding === 'string' ? encoding : undefined]);
     this.#begin();

@@ -4,7 +4,7 @@ import type { Attempt } from '../attempt.ts';
 import { Guard } from '../guard.ts';
 import type { HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
-import { type Next, type RouteCall, type RouteWatcher, watchRoutes } from './express-routes.ts';
+import { type Next, type RouteCall, type RouteWatcher, watchRouterNext, watchRoutes } from './express-internals.ts';
 import { NodePassage } from './passage.ts';
 import type { NodeRequest } from './request.ts';
 import type { NodeResponse } from './response.ts';
@@ -70,7 +70,9 @@ class ExpressRun implements RouteWatcher {
     this.#onward = next;
     this.#outer = watchRoutes(request, this) as ExpressRun | undefined;
     passage.isRouted = false;
-    this.#watchRouterNext(request);
+    watchRouterNext(request, (given, onward) =>
+      isError(given) && passage.layers.isInHandler ? this.#fail(given, onward) : onward(given),
+    );
   }
 
   onCall(call: RouteCall): unknown {
@@ -129,15 +131,5 @@ class ExpressRun implements RouteWatcher {
   #setRouted(): void {
     this.#passage.isRouted = true;
     if (this.#outer !== undefined) this.#outer.#setRouted();
-  }
-
-  /** `render`, `sendFile` and `format` report their errors to `request.next`, past the route. Each router replaces it. */
-  #watchRouterNext(request: { next?: Next }): void {
-    let watched: Next | undefined;
-    const set = (next: Next = () => undefined) => {
-      watched = (given) => (isError(given) && this.#passage.layers.isInHandler ? this.#fail(given, next) : next(given));
-    };
-    set(request.next);
-    Object.defineProperty(request, 'next', { configurable: true, enumerable: true, get: () => watched, set });
   }
 }

@@ -58,8 +58,11 @@ export function setHead(response: NodeResponse, { status, statusText, headers }:
 
 export function send(response: NodeResponse, answer: HttpResponse): void {
   setHead(response, answer);
-  response.end(answer.body);
+  // Loggers that wrap `end` call `toString` on the body.
+  response.end(bufferOf(answer.body));
 }
+
+export const bufferOf = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Returns a response without a connection. */
 export function spareResponse(request: object, head?: Head): NodeResponse {

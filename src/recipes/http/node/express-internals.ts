@@ -1,8 +1,10 @@
+import { warnOfVersion } from '../problems.ts';
 import type { NodeRequest } from './request.ts';
 
 /*
- * Express tells middleware nothing of what happens after it. So the functions of each route that a request enters are
- * wrapped, once. The wrappers do nothing for other requests.
+ * This file has all that the middleware knows beyond the public interface of Express, which tells middleware nothing of
+ * what happens after it. So the functions of each route that a request enters are wrapped, once. The wrappers do nothing
+ * for other requests.
  */
 
 export type Next = (error?: unknown) => void;
@@ -43,11 +45,24 @@ export function watchRoutes(request: NodeRequest & { route?: Route }, watcher: R
   let { route } = request;
   const set = (entered: Route | undefined) => {
     route = entered;
-    for (const layer of entered?.stack ?? []) if (entered && !wrapped.has(layer)) wrap(entered, layer);
+    if (!entered) return;
+    if (Array.isArray(entered.stack) && entered.stack.every(({ handle }) => typeof handle === 'function')) {
+      for (const layer of entered.stack) if (!wrapped.has(layer)) wrap(entered, layer);
+    } else warnOfVersion('Express', 'It takes the page of an error handler for the response, and stores it.');
   };
   set(route);
   Object.defineProperty(request, 'route', { configurable: true, enumerable: true, get: () => route, set });
   return replaced;
+}
+
+/** `render`, `sendFile` and `format` report their errors to `request.next`, past the route. Each router replaces it. */
+export function watchRouterNext(request: { next?: Next }, onCall: (given: unknown, onward: Next) => void): void {
+  let watched: Next | undefined;
+  const set = (next: Next = () => undefined) => {
+    watched = (given) => onCall(given, next);
+  };
+  set(request.next);
+  Object.defineProperty(request, 'next', { configurable: true, enumerable: true, get: () => watched, set });
 }
 
 /** Express knows an error handler by its four parameters. */

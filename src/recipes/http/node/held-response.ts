@@ -1,0 +1,165 @@
+import { type Attempt, isTimeoutStatus } from '../attempt.ts';
+import { divert } from '../divert.ts';
+import type { Layers } from '../layers.ts';
+import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
+import { Capture } from './capture.ts';
+import { hideDeparture, isClosed } from './departure.ts';
+import type { NodeRequest } from './request.ts';
+import { type Head, headOf, type NodeResponse, send, spareResponse } from './response.ts';
+
+/** What connect-timeout adds to a request. */
+type Request = NodeRequest & { readonly timedout?: boolean; clearTimeout?(): void };
+
+/** What differs between frameworks. */
+interface Framework {
+  /** Returns the headers that are set so far, if the framework keeps some outside the response of Node. */
+  headers?(): HeaderPairs;
+  outcomeOf(response: HttpResponse): Answer;
+  onInterrupt?(): void;
+}
+
+type FullHead = Head & { readonly allHeaders: HeaderPairs | undefined };
+
+const HEAD_WRITERS = ['statusCode', 'setHeader', 'appendHeader', 'removeHeader'];
+const STATE = ['statusCode', 'headersSent', 'writableEnded'];
+const MEMBERS = [
+  ...new Set([...HEAD_WRITERS, ...STATE]),
+  ...['setHeaders', 'getHeader', 'getHeaders', 'getHeaderNames', 'hasHeader'],
+  ...['writeHead', 'flushHeaders', 'write', 'end'],
+];
+
+/**
+ * A response of Node while its handler runs. The handler's own is held until it is stored. Any other is sent at once,
+ * and the handler goes on with a spare response that only the register gets.
+ */
+export class HeldResponse {
+  readonly headAtStart: FullHead;
+  /**
+   * Whether an empty response of the handler would be no sign of success. It may have sent the response of unknown
+   * origin itself, and only clean up. That doubt ends when it sets a status, or if a timeout is known to have fired.
+   */
+  isEmptyInDoubt = true;
+  readonly #request: Request;
+  readonly #response: NodeResponse;
+  readonly #attempt: Attempt;
+  readonly #layers: Layers;
+  readonly #framework: Framework;
+  readonly #capture: Capture;
+  /** The head as the handler left it, once somebody else has touched it. */
+  #handlersHead: FullHead | undefined;
+  #isHolding = true;
+  #hasClosed: boolean;
+  #spare: NodeResponse | undefined;
+
+  constructor(request: Request, response: NodeResponse, attempt: Attempt, layers: Layers, framework: Framework) {
+    this.#request = request;
+    this.#response = response;
+    this.#attempt = attempt;
+    this.#layers = layers;
+    this.#framework = framework;
+    this.headAtStart = this.#head();
+    this.#hasClosed = isClosed(response);
+    response.once('close', async () => {
+      // Loggers read the response in their listeners.
+      await undefined;
+      this.#hasClosed = true;
+    });
+    hideDeparture(request, response, attempt, layers);
+    this.watchHead(response, HEAD_WRITERS);
+    this.#capture = new Capture(response, {
+      isHandler: () => layers.isInHandler,
+      // connect-timeout stops its timer when the head is written, which it does not see yet.
+      onHead: () => request.clearTimeout?.(),
+      onEnd: (written, isOwn) => {
+        const mayBeTimeout = isTimeoutStatus(written.status) || request.timedout === true;
+        if (isOwn || attempt.takesAtOnce(mayBeTimeout)) return attempt.respond(framework.outcomeOf(written));
+        attempt.fallBackOn(framework.outcomeOf(written), mayBeTimeout);
+        this.interrupt(written);
+      },
+      onIntrusion: (written) => attempt.fallBackOn(framework.outcomeOf(written), true),
+    });
+  }
+
+  /** Whether a response is being written or held, so that nobody else can answer. */
+  get isTaken(): boolean {
+    return this.#isHolding && this.hasBegun;
+  }
+
+  get hasBegun(): boolean {
+    return this.#capture.hasBegun;
+  }
+
+  /** Whether the client has been given a response of unknown origin. */
+  get isInterrupted(): boolean {
+    return this.#spare !== undefined;
+  }
+
+  /** The status and headers of the handler at the interruption. */
+  get handlersHead(): FullHead {
+    return this.#handlersHead ?? this.headAtStart;
+  }
+
+  /**
+   * The spare response, if the running code is to use it. The handler is. So is all other code once the real response
+   * is complete, because it may be a callback of the handler that has lost its context.
+   */
+  get spare(): NodeResponse | undefined {
+    if (this.#spare === undefined || this.#layers.isInHandler) return this.#spare;
+    return this.#hasClosed && this.#response.writableEnded && !this.#attempt.hasOutcome ? this.#spare : undefined;
+  }
+
+  /** Notes the handler's head before other code uses these members. */
+  watchHead(object: object, names: readonly string[]): void {
+    divert(object, names, () => void this.#noteHead());
+  }
+
+  #head(): FullHead {
+    return { ...headOf(this.#response), allHeaders: this.#framework.headers?.() };
+  }
+
+  #noteHead(): void {
+    if (!this.#isHolding) return;
+    // Reading the head uses the members that are watched.
+    this.#isHolding = false;
+    this.#handlersHead = this.#layers.isInHandler ? undefined : (this.#handlersHead ?? this.#head());
+    this.#isHolding = true;
+  }
+
+  /** Gives the real response to somebody else. @param written what that one has written already. */
+  interrupt(written?: HttpResponse): void {
+    this.#noteHead();
+    this.release();
+    this.renewSpare();
+    this.#framework.onInterrupt?.();
+    if (written !== undefined) send(this.#response, written);
+    if (this.#request.timedout) this.isEmptyInDoubt = false;
+    divert(this.#response, MEMBERS, (access, name) => {
+      if (!this.#layers.isInHandler) return access === 'use' && STATE.includes(name) ? undefined : this.spare;
+      if (name === 'writeHead' || (name === 'statusCode' && access === 'assign')) this.isEmptyInDoubt = false;
+      return this.spare;
+    });
+  }
+
+  /** Leaves the handler an unused spare response. */
+  renewSpare(): void {
+    this.#spare = spareResponse(this.#request, this.handlersHead);
+    new Capture(this.#spare, {
+      isHandler: () => this.#layers.isInHandler,
+      onEnd: (written, isOwn) => {
+        const outcome = this.#framework.outcomeOf(written);
+        if (isOwn && written.body.length === 0 && this.isEmptyInDoubt) return this.#attempt.takeFallback();
+        if (isOwn) return this.#attempt.respond(outcome);
+        // Cleanup code may call `end()` on a response that has ended.
+        if (written.body.length > 0) this.#attempt.fallBackOn(outcome, isTimeoutStatus(written.status));
+        this.renewSpare();
+      },
+    });
+  }
+
+  /** Lets the real response be sent. */
+  release(): void {
+    if (!this.#isHolding) return;
+    this.#isHolding = false;
+    this.#capture.restore();
+  }
+}
