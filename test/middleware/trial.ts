@@ -21,6 +21,9 @@ const isReplay = ({ headers }: Received) => 'idempotent-replayed' in headers;
 export const leavesDoubt = (one: Scenario) =>
   one.ending === 'a commit that fails' || (one.ending === 'nothing' && uses(one, 'timeout: a timer'));
 
+const frees = ({ releases }: Scenario, status: number, isError: boolean) =>
+  releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && isError;
+
 const RELEASES = { never: {}, 'on errors': { releaseOnError: true }, 'on 5xx': { releaseOn: ['5xx'] } } as const;
 
 /**
@@ -74,7 +77,8 @@ class Trial {
     if (await this.#isRefused()) return;
     await this.#firstRequest();
     this.#bank.mayRespond.open();
-    await this.#retries();
+    const timeouts = leavesDoubt(this.#scenario) ? this.#timeouts : undefined;
+    await (timeouts === undefined ? this.#retries() : this.#expectTimeoutKept(timeouts));
     const { registers, options } = this.#stele;
     for await (const { name } of registers.list(`${options.scope}.>`)) {
       const stored = new TextDecoder().decode(await registers.readBytes(name));
@@ -164,12 +168,9 @@ class Trial {
   }
 
   async #retries(): Promise<void> {
-    const { releases } = this.#scenario;
     const { error, lingers, usesPool } = endingOf(this.#scenario);
-    if (this.#timeouts !== undefined && leavesDoubt(this.#scenario))
-      return await this.#expectTimeoutKept(this.#timeouts);
     const status = error ?? (await this.#bare.send({ visitor: 4 })).status;
-    const isFreed = releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && error !== undefined;
+    const isFreed = frees(this.#scenario, status, error !== undefined);
     const waitsForLease = usesPool === true && status >= 500;
     if (waitsForLease && isFreed) return await this.#expectHeld();
     if (isFreed && lingers) await this.#expectHeld();
@@ -182,7 +183,7 @@ class Trial {
   }
 
   async #expectTimeoutKept({ status }: Received): Promise<void> {
-    const isFreed = this.#scenario.releases === 'on 5xx' && status >= 500;
+    const isFreed = frees(this.#scenario, status, false);
     const got = await this.#poll({ visitor: 4 }, false);
     const holds = isFreed ? this.#bank.runs === 2 : this.#bank.runs === 1 && got.status === status;
     check('once', holds, `a retry after a timeout got ${got.status}, after ${this.#bank.runs} runs`);

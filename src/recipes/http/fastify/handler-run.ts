@@ -135,7 +135,8 @@ export class HandlerRun {
   }
 
   get #isInHooks(): boolean {
-    return this.#layers.current === this.#hooksLayer || (this.#outer !== undefined && this.#outer.#isInHooks);
+    if (this.#layers.current === this.#hooksLayer) return true;
+    return this.#outer === undefined ? false : this.#outer.#isInHooks;
   }
 
   #spareReply(): Reply | undefined {
