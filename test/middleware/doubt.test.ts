@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import express from 'express';
@@ -60,6 +61,39 @@ test.each<[string, (note: () => void) => RequestListener | Promise<RequestListen
   expect(await send()).toMatchObject({ status: 502, isReplay: true });
   expect(note).toHaveBeenCalledTimes(1);
 });
+
+test.each(['Express', 'Fastify'])(
+  "each of two scopes gets the handler's response after a timeout in %s",
+  async (name) => {
+    const bank = new Bank();
+    const [outer, inner] = [
+      { ...OPTIONS, leaseMs: 120_000 },
+      { ...OPTIONS, leaseMs: 120_000, scope: 'inner' },
+    ];
+    const timeOut = (answer: () => unknown) =>
+      bank.runs === 0 && void bank.begun.opened.then(AsyncResource.bind(answer));
+    const app = fastify().addHook(
+      'onRequest',
+      async (_, reply) => void timeOut(() => void reply.code(504).send('late')),
+    );
+    for (const options of [outer, inner]) await app.register(recipes.fastifyIdempotency(registers, options));
+    await app.post('/pay', () => bank.work('amount 20')).ready();
+    const router = express().post(
+      '/pay',
+      (_, response, next) => {
+        timeOut(() => response.status(504).send('late'));
+        next();
+      },
+      ...[outer, inner].map((options) => recipes.expressIdempotency(registers, options)),
+      async (_, response) => void response.send(await bank.work('amount 20')),
+    );
+    const send = await clientOf(name === 'Express' ? router : app.routing);
+    expect(await send()).toMatchObject({ status: 504 });
+    bank.openAll();
+    expect(await send()).toMatchObject({ status: 200, body: 'paid 20', isReplay: true });
+    expect(bank.runs).toBe(1);
+  },
+);
 
 describe('a handler whose client has left', () => {
   test('learns of it when its lease ends, and the response that it then cuts short is not stored', async () => {

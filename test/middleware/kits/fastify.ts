@@ -152,7 +152,7 @@ function handlerOf(copy: Copy) {
   if (!copy.scenario.usesCallbacks) return handle;
   return (request: FastifyRequest, reply: FastifyReply) => {
     const send = (payload: unknown) => void (reply.sent || reply.send(payload));
-    handle(request, reply).then(send, send);
+    handle(request, reply).then(named(endings, copy.scenario.ending).usesPool ? undefined : send, send);
   };
 }
 

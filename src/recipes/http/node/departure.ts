@@ -44,7 +44,7 @@ export function hideDeparture(request: Request, response: NodeResponse, attempt:
       if (held.size === 0) divert(emitter, flags, standIn);
       held.set(event, args);
     };
-    if (hasLeft) hold('close', []);
+    if (hasLeft) hold(events.at(-1) ?? 'close', []);
     const filter: Emitter['emit'] = (event, ...args) => {
       if (isOver && events.includes(event) && laterOf(event).length > 0) attempt.noteDeparture();
       if (isOver || !events.includes(event)) return emit.call(emitter, event, ...args);
