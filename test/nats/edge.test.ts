@@ -38,7 +38,6 @@ test('no timer of a member, of the library or of the command line can end the pr
     // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
     './observe/listeners.ts: setImmediate(',
     // Recipes cannot import the guard. These only resolve a promise, set a field, or add listeners to a stream and resume it.
-    './recipes/http/attempt.ts: setTimeout(',
     './recipes/http/drain.ts: setTimeout(',
     './recipes/http/guard.ts: setTimeout(',
     './recipes/http/node/body.ts: setTimeout(',
