@@ -176,8 +176,9 @@ class Trial {
     if (isFreed && lingers) await this.#expectHeld();
     this.#bank.mayEnd.open();
     if (error !== undefined && !isFreed) await this.#expectHeld();
-    else for (const visitor of isFreed ? [4] : [4, 5]) await this.#retry({ visitor }, isFreed, waitsForLease);
+    else await this.#retry({ visitor: 4 }, isFreed, waitsForLease);
     if (isFreed) return;
+    if (error === undefined) await this.#retry({ visitor: 5 }, false, false);
     const other = await this.#guarded.send({ visitor: 6, amount: 9_000 });
     check('other', other.status === 422 && this.#bank.runs === 1, `another request got ${other.status} ${other.body}`);
   }
