@@ -44,6 +44,11 @@ const CORRECTED: Record<string, Correction> = {
     of: ['0.5.0'],
     applies: (one) => one.story === 'times out' && leavesDoubt(one),
   },
+  // No wrong result: such an error now looks like a timeout's, so it frees its key only with the lease. See UPGRADES.md.
+  'an error from a pool freed its key at once': {
+    of: VERSIONS,
+    applies: (one) => one.ending.includes('502 from a pool') && one.releases === 'on 5xx',
+  },
   'the handler got a proxy of its reply': { of: ['0.5.0'], applies: (one) => uses(one, 'state by reply') },
   "a timeout's response was stored, a second mounting waited for the first, or an upload froze the process": {
     of: ['0.4.1'],
