@@ -32,6 +32,7 @@ import type {
   FailedOutcome,
   ListedOutcome,
   Listing,
+  PingOutcome,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
@@ -40,6 +41,7 @@ import type {
   WriteOutcome,
 } from './outcomes.ts';
 import { Outgoing } from './outgoing.ts';
+import { answerPings, type Pinged, ping } from './pings.ts';
 import type { Many, RegisterClient } from './registers.ts';
 import type { Answer } from './requests/attempt.ts';
 import { untilItsTurn } from './requests/refetches.ts';
@@ -247,6 +249,16 @@ export class Client implements RegisterClient {
     return mirror;
   }
 
+  async ping(name: string, options: CallOptions = {}): Promise<PingOutcome> {
+    this.#assertCall(name, options);
+    return await ping(this.#pinged(name), this.#shared.newOpId().replace('.', '-'), options ?? {});
+  }
+
+  async answerPings(name: string, options: Pick<CallOptions, 'signal'> = {}): Promise<never> {
+    this.#assertCall(name, options);
+    return await answerPings(this.#pinged(name), options?.signal);
+  }
+
   typed<Schema extends StandardSchema>(
     scope: string,
     schema: Schema,
@@ -278,6 +290,11 @@ export class Client implements RegisterClient {
       hold: this.#hold,
       onStarting: (started) => void this.#delayWrites(started),
     };
+  }
+
+  #pinged(name: string): Pinged {
+    const { connection, subjects } = this.#shared;
+    return { connection, subject: `${subjects.prefix}.ping.${name}`, hold: this.#hold };
   }
 
   async #delayWrites(started: Promise<void>): Promise<void> {

@@ -112,3 +112,6 @@ export interface KeptDecision<Value = unknown>
   /** The sequence in the stream, which rises. */
   readonly sequence: number;
 }
+
+/** The outcome of a ping. `nobody`: NATS knows no client that would answer. `silent`: no answer came in time. */
+export type PingOutcome = 'answered' | 'nobody' | 'silent';

@@ -14,6 +14,7 @@ import type {
   FailedOutcome,
   ListedOutcome,
   Listing,
+  PingOutcome,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
@@ -202,6 +203,24 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   retire(name: string, options: RetireOptions & { readonly dryRun: true }): Promise<RetirePreview>;
   /** Does either, as `dryRun` says. */
   retire(name: string, options?: RetireOptions): Promise<RetireOutcome | RetirePreview>;
+
+  /**
+   * Asks whether another client answers pings for a name, as the recipe `lead` does. It uses NATS alone, and no
+   * register. Its outcome proves nothing: a client that lives may be out of reach.
+   * @param options `timeoutMs` is 1,000 by default.
+   * @throws BadInputError for an invalid name.
+   * @throws RefusedError if NATS does not permit it (403), or the connection is closed.
+   * @example
+   * if ((await registers.ping('billing.epoch-9')) === 'nobody') console.log('its leader seems to be gone');
+   */
+  ping(name: string, options?: CallOptions): Promise<PingOutcome>;
+
+  /**
+   * Answers the pings for a name until the signal aborts, and then throws its reason. Throws the errors of `ping`.
+   * @example
+   * await registers.answerPings('billing.epoch-9', { signal });
+   */
+  answerPings(name: string, options?: Pick<CallOptions, 'signal'>): Promise<never>;
 
   /** Returns the same registers without the scope and the schema of `typed`. */
   untyped(): RegisterClient;

@@ -19,6 +19,7 @@ export type {
   IdempotentRun,
 } from './idempotent/options.ts';
 export { runIdempotent } from './idempotent/run.ts';
+export { type LeadOptions, lead, type OwnTerm } from './lead/lead.ts';
 export { currentTerm, elect, nextTerm, type Term } from './leader.ts';
 export { runOnce } from './run-once.ts';
 export { type LogEntry, SharedLog } from './shared-log.ts';

@@ -33,7 +33,7 @@ async function latestFrom(registers: Registers, office: string, from: number): P
  * Elects the leader of the next epoch. One candidate wins, and all of them get the same term. If that epoch is
  * retired, it returns the latest term; if all terms are, it elects the leader of the first epoch that is not.
  *
- * It does not detect the failure of a leader: use heartbeats. A false alarm only costs a change of leader. The old
+ * It does not detect the failure of a leader, and does not wait for its lease: `lead` does both. The old
  * leader may continue until it learns of the new term. So each system that a leader changes must store the highest
  * epoch that it has seen, in the same transaction as the change, and refuse lower ones.
  * @param candidate a new name for each start of a process. Otherwise a restarted process believes that it still leads.
@@ -42,7 +42,7 @@ async function latestFrom(registers: Registers, office: string, from: number): P
  * @throws the errors of `Registers.write`. Calling again with the same arguments is safe.
  * @example
  * const term = await elect(registers, 'billing', candidate, await currentTerm(registers, 'billing'));
- * if (term.leader === candidate) await lead(term.epoch);
+ * if (term.leader === candidate) await sendInvoices(term.epoch);
  */
 export async function elect(registers: Registers, office: string, candidate: string, ended?: Term): Promise<Term> {
   assertId('The candidate', candidate);
@@ -80,7 +80,8 @@ function epochAfter(term: Term): number {
   return term.epoch + 1;
 }
 
-function nameOf(office: string, epoch: number): string {
+/** Returns the name of the register that holds the leader of an epoch. */
+export function nameOf(office: string, epoch: number): string {
   assertText('The name of the office', office);
   return `${office}.epoch-${epoch}`;
 }

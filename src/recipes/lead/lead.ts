@@ -1,0 +1,136 @@
+import type { Registers } from '../../index.ts';
+import { assertFunction, assertOptions, assertText, refuse } from '../arguments.ts';
+import { clientOf } from '../doubles.ts';
+import type { Term } from '../leader.ts';
+import { answerQuestions, Follower } from './follower.ts';
+import { Lease, waitOutEarlierTerms } from './lease.ts';
+import { LEASE_MS_MAX, Office } from './office.ts';
+import { link, race, sleep } from './tasks.ts';
+
+/** A term of this process. */
+export interface OwnTerm extends Term {
+  /** Aborts when the work must stop: the term is lost or cannot be confirmed, or the caller's signal has aborted. */
+  readonly signal: AbortSignal;
+}
+
+export interface LeadOptions {
+  /** Ends the work and the campaign. `lead` then resigns, and throws the reason. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * How long a leader may work without reaching the members, and so how long its successor waits after a crash: 100 to
+   * 60,000 ms. The default, 15,000 ms, outlasts the loss of a member or a NATS server. Candidates may differ in it.
+   */
+  readonly leaseMs?: number | undefined;
+}
+
+type Work<Result> = (term: OwnTerm) => Result | Promise<Result>;
+
+/** NATS can send requests to a frozen member for 12 seconds, with the pings of `deploy/nats`. */
+const LEASE_MS = 15_000;
+const LEASE_MS_MIN = 100;
+/** The time that a leader who leaves spends on recording that. Without the record, its successor waits for a lease. */
+const RESIGN_MS_MAX = 3_000;
+/** Leaves room for the names below it. */
+const OFFICE_LENGTH_MAX = 200;
+
+/**
+ * Campaigns for an office, also through outages, and runs the work whenever this process leads. If the term is lost,
+ * the work's signal aborts; once the work has ended, its result or error is dropped and the campaign goes on. If the
+ * work returns or throws by itself, this resigns and does the same.
+ *
+ * Two processes work at once only if one is paused or ignores its signal. So each system that the work changes must
+ * store the highest epoch that it has seen, in the same transaction as the change, and refuse lower ones.
+ * @throws the reason of `options.signal`, after the work has ended and this has resigned.
+ * @throws BadInputError for an invalid argument.
+ * @throws RefusedError if NATS denies a permission (403), the connection is closed, or the registers are disposed of.
+ * @throws RetiredError if the whole office is retired.
+ * @example
+ * await lead(registers, 'billing', async ({ epoch, signal }) => {
+ *   while (!signal.aborted) await sendNextInvoice(epoch, signal);
+ * }, { signal: shutdown });
+ */
+export async function lead<Result>(
+  registers: Registers,
+  office: string,
+  work: (term: OwnTerm) => Result | Promise<Result>,
+  options: LeadOptions = {},
+): Promise<Result> {
+  assertFunction('The work', work);
+  assertOptions(options);
+  return await campaign(officeOf(registers, office, options), work, options.signal);
+}
+
+function officeOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: LeadOptions): Office {
+  const client = Object(registers) === registers ? clientOf(registers) : undefined;
+  if (client?.ping === undefined) refuse('The argument registers', registers, 'from createRegisters or stele/testing');
+  assertText('The name of the office', name);
+  if (name.length > OFFICE_LENGTH_MAX) refuse('The office', name, `at most ${OFFICE_LENGTH_MAX} characters long`);
+  if (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_MIN || leaseMs > LEASE_MS_MAX)
+    refuse('The option leaseMs', leaseMs, `a whole number of milliseconds from ${LEASE_MS_MIN} to ${LEASE_MS_MAX}`);
+  return new Office(client.untyped(), name, leaseMs);
+}
+
+async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortSignal | undefined): Promise<Result> {
+  const follower = new Follower(office);
+  let epoch = await office.latestEpoch(1, stop);
+  // A candidate that may not use pings must not win an epoch. Nobody has epoch 0, so this only tries the permissions.
+  await office.ping(0, undefined, stop);
+  for (; ; epoch = await office.latestEpoch(epoch + 1, stop)) {
+    if (epoch > 0) await follower.untilVacant(epoch, stop);
+    const lease = new Lease(office, epoch + 1);
+    const done = await serve(office, epoch + 1, lease, work, stop);
+    if (done !== undefined) return done.result;
+    if (lease.isDeposed) follower.distrustPings();
+  }
+}
+
+/**
+ * Runs for an epoch, and works in it if this candidate wins.
+ * @returns the result, if the work has returned by itself; undefined if the election or the term is lost.
+ */
+async function serve<Result>(
+  office: Office,
+  epoch: number,
+  lease: Lease,
+  work: Work<Result>,
+  stop: AbortSignal | undefined,
+): Promise<{ readonly result: Result } | undefined> {
+  // The caller's signal stops the work, but not the lease: that is renewed until the work has ended.
+  const ending = new AbortController();
+  const { signal } = ending;
+  const unlinks = [link(ending, stop), link(ending, lease.signal)];
+  let hasWaited = false;
+  let isLeaving = true;
+  try {
+    // The others may hear of a win before the winner does.
+    lease.alongside((held) => office.answerPings(epoch, held));
+    if (!(await office.win(epoch, signal))) return undefined;
+    lease.alongside((held) => answerQuestions(office, epoch, held));
+    await waitOutEarlierTerms(office, epoch, signal);
+    hasWaited = true;
+    await office.note(epoch, 'began', signal);
+    await lease.renew(signal);
+    signal.throwIfAborted();
+    const result = await work({ epoch, leader: office.candidate, signal });
+    signal.throwIfAborted();
+    return { result };
+  } catch (error) {
+    // After a pause, the work may be refused for its epoch before the timer of the lease fires.
+    lease.leftMs();
+    if (stop?.aborted) throw Object(error).name === 'AbortError' ? stop.reason : error;
+    if (lease.failure !== undefined) throw lease.failure.error;
+    if (!lease.signal.aborted) throw error;
+    isLeaving = false;
+    return undefined;
+  } finally {
+    lease.release();
+    for (const unlink of unlinks) unlink();
+    if (hasWaited) await (isLeaving ? resign(office, epoch) : office.note(epoch, 'ended', stop));
+  }
+}
+
+/** Tries to record the end of a term. A failure must not hide the outcome of the work. */
+async function resign(office: Office, epoch: number): Promise<void> {
+  const giveUp = (signal: AbortSignal) => sleep(Math.min(RESIGN_MS_MAX, office.leaseMs), signal);
+  await race(undefined, (signal) => office.note(epoch, 'ended', signal), giveUp).catch(() => undefined);
+}

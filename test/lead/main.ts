@@ -1,0 +1,55 @@
+import { Command, InvalidArgumentError } from 'commander';
+import { Election } from './election.ts';
+import { MISTAKES, seedThatShows } from './mistakes.ts';
+import { underRandomFaults } from './random-faults.ts';
+import { SCENES } from './scenes.ts';
+
+function positive(text: string): number {
+  if (!(Number(text) > 0)) throw new InvalidArgumentError('It must be a number above 0.');
+  return Number(text);
+}
+
+const flags = new Command('npm run test:lead --')
+  .description('Runs candidates of `lead` under seeded faults, on virtual time. Every third seed has regions.')
+  .option('--minutes <minutes>', 'how long to go on', positive, 1)
+  .option('--seed <seed>', 'the first seed', positive, 1)
+  .option('--runs <runs>', 'stop after this many seeds', positive, Infinity)
+  .option('--trace', 'print what happens')
+  .option('--scenes', 'play each directed scene instead of random faults')
+  .option('--mistakes', 'only check that the judge finds each planted mistake')
+  .parse()
+  .opts<{ minutes: number; seed: number; runs: number; trace?: true; scenes?: true; mistakes?: true }>();
+
+async function findMistakes(): Promise<void> {
+  for (const mistake of MISTAKES) {
+    const seed = await seedThatShows(mistake);
+    console.log(`${seed === undefined ? 'NOT FOUND' : `found with seed ${seed}`}: ${mistake.name}`);
+    if (seed === undefined) process.exitCode = 1;
+  }
+}
+
+async function runSeeds(): Promise<void> {
+  const endMs = Date.now() + flags.minutes * 60_000;
+  const scenes = Object.entries(flags.scenes ? SCENES : { 'random faults': underRandomFaults });
+  const counts = new Map<string, number>();
+  const count = (name: string, times: number) => counts.set(name, (counts.get(name) ?? 0) + times);
+  for (let seed = flags.seed; seed < flags.seed + flags.runs && Date.now() < endMs; seed += 1) {
+    for (const [name, scene] of scenes) {
+      const hasRegions = !flags.scenes && seed % 3 === 0;
+      const { world, stints, violations } = await Election.play(seed, scene, { hasRegions });
+      if (flags.trace) console.log([name, ...world.log].join('\n'));
+      for (const { property, detail } of violations.slice(0, 3))
+        console.log(`seed ${seed}, ${name}: ${property}: ${detail}`);
+      for (const [fault, times] of world.faults) count(`fault: ${fault}`, times);
+      count('runs', 1);
+      count('runs with a violation', Math.sign(violations.length));
+      count('terms', stints.length);
+    }
+  }
+  for (const [name, times] of [...counts].sort()) console.log(`${name.padEnd(55)} ${String(times).padStart(8)}`);
+  if (counts.get('runs with a violation') === 0) return;
+  console.log('To repeat one, add: --seed <seed> --runs 1 --trace');
+  process.exitCode = 1;
+}
+
+await (flags.mistakes ? findMistakes() : runSeeds());
