@@ -20,7 +20,9 @@ const PUBLISH: readonly (readonly [subject: string, users: readonly string[]])[]
   ['register.batch.write.orders', ['writer', 'admin']],
   ['register.read.orders.17', ['writer', 'reader', 'consumer', 'operator', 'admin']],
   ['register.batch.read.orders', ['writer', 'reader', 'consumer', 'operator', 'admin']],
+  ['register.ping.orders.epoch-1', ['writer']],
   // Another's registers.
+  ['register.ping.users.epoch-1', []],
   ['register.write.users.17', ['admin']],
   ['register.read.users.17', ['operator', 'admin']],
   ['register.batch.write.users', ['admin']],
@@ -65,6 +67,7 @@ const SUBSCRIBE: typeof PUBLISH = [
   ['_INBOX.>', []],
   ['register.decided.orders.>', ['writer', 'reader', 'watcher', 'consumer', 'operator']],
   ['register.decided.>', ['operator']],
+  ['register.ping.orders.epoch-1', ['writer']],
   ['register.write', MEMBERS],
   ['register.write.>', MEMBERS],
   ['register.batch.write.>', MEMBERS],

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { Election } from './election.ts';
+import { Election, type Scene } from './election.ts';
 import { MISTAKES, seedThatShows } from './mistakes.ts';
 import { underRandomFaults } from './random-faults.ts';
 import { SCENES } from './scenes.ts';
@@ -28,23 +28,27 @@ async function findMistakes(): Promise<void> {
   }
 }
 
+const counts = new Map<string, number>();
+
+function count(name: string, times: number): void {
+  counts.set(name, (counts.get(name) ?? 0) + times);
+}
+
+async function play(seed: number, name: string, scene: Scene): Promise<void> {
+  const { world, stints, violations } = await Election.play(seed, scene, { hasRegions: seed % 3 === 0 });
+  if (flags.trace) console.log([name, ...world.log].join('\n'));
+  for (const { property, detail } of violations.slice(0, 3)) console.log(`seed ${seed}, ${name}: ${property}: ${detail}`);
+  for (const [fault, times] of world.faults) count(`fault: ${fault}`, times);
+  count('runs', 1);
+  count('runs with a violation', Math.sign(violations.length));
+  count('terms', stints.length);
+}
+
 async function runSeeds(): Promise<void> {
   const endMs = Date.now() + flags.minutes * 60_000;
   const scenes = Object.entries(flags.scenes ? SCENES : { 'random faults': underRandomFaults });
-  const counts = new Map<string, number>();
-  const count = (name: string, times: number) => counts.set(name, (counts.get(name) ?? 0) + times);
   for (let seed = flags.seed; seed < flags.seed + flags.runs && Date.now() < endMs; seed += 1) {
-    for (const [name, scene] of scenes) {
-      const hasRegions = !flags.scenes && seed % 3 === 0;
-      const { world, stints, violations } = await Election.play(seed, scene, { hasRegions });
-      if (flags.trace) console.log([name, ...world.log].join('\n'));
-      for (const { property, detail } of violations.slice(0, 3))
-        console.log(`seed ${seed}, ${name}: ${property}: ${detail}`);
-      for (const [fault, times] of world.faults) count(`fault: ${fault}`, times);
-      count('runs', 1);
-      count('runs with a violation', Math.sign(violations.length));
-      count('terms', stints.length);
-    }
+    for (const [name, scene] of scenes) await play(seed, name, scene);
   }
   for (const [name, times] of [...counts].sort()) console.log(`${name.padEnd(55)} ${String(times).padStart(8)}`);
   if (counts.get('runs with a violation') === 0) return;

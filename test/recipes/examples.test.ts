@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startScript, temporaryDirectory } from '../cli/support.ts';
 import { blocksOf, startText } from '../docs/page.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
@@ -46,11 +46,18 @@ test('run-once: one of four sends the report, and all know it', async () => {
   expect(count(lines, new RegExp(`knows: 12 pages, sent by ${sender}$`))).toBe(4);
 });
 
-test('leader: each epoch has one leader, and one that slept is refused', async () => {
-  const lines = await linesOf('leader');
-  expect(lines.flatMap((line) => / leads epoch (\d)/.exec(line)?.[1] ?? [])).toEqual(['1', '2', '3']);
-  expect(count(lines, /✓ written .* slept/)).toBe(0);
-  expect(count(lines, /✗ refused .* slept/)).toBe(2);
+test('leader: one of two processes works, and the other takes over after Ctrl-C', async () => {
+  const first = start('leader');
+  onTestFinished(() => void first.process.kill('SIGKILL'));
+  await first.untilPrinted(/works in epoch 1/);
+  const second = start('leader');
+  onTestFinished(() => void second.process.kill('SIGKILL'));
+  await second.untilPrinted(/campaigns/);
+  first.process.kill('SIGINT');
+  expect(await first.ended).toMatchObject({ code: 0, stderr: '' });
+  await second.untilPrinted(/works in epoch 2/);
+  second.process.kill('SIGINT');
+  expect(await second.ended).toMatchObject({ code: 0, stderr: '', stdout: expect.not.stringContaining('epoch 1') });
 });
 
 test('commit: both services do the same', async () => {
@@ -95,7 +102,7 @@ test('the leader of the recipes leaves as the guide says, and its wait for the n
   expect(abort).toContain('await isOver');
   for (const end of [stop, 'await nats.close();', 'await nats.drain();']) {
     const text = [head, waiting, waits, end].join('\n').replace('nats://127.0.0.1:4222', cluster.url);
-    const { code, stderr } = await (await startText(text.replaceAll("'billing'", `'billing-${end.length}'`))).ended;
+    const { code, stderr } = await (await startText(text.replaceAll("'shipping'", `'shipping-${end.length}'`))).ended;
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   }
 });

@@ -57,6 +57,8 @@ export async function lead<Result>(
 ): Promise<Result> {
   assertFunction('The work', work);
   assertOptions(options);
+  // A signal in the place of the options would never stop the work.
+  if ('aborted' in options) refuse('The argument options', options, 'an object such as { signal }');
   return await campaign(officeOf(registers, office, options), work, options.signal);
 }
 
@@ -115,11 +117,7 @@ async function serve<Result>(
     signal.throwIfAborted();
     return { result };
   } catch (error) {
-    // After a pause, the work may be refused for its epoch before the timer of the lease fires.
-    lease.leftMs();
-    if (stop?.aborted) throw Object(error).name === 'AbortError' ? stop.reason : error;
-    if (lease.failure !== undefined) throw lease.failure.error;
-    if (!lease.signal.aborted) throw error;
+    throwUnlessLost(error, lease, stop);
     isLeaving = false;
     return undefined;
   } finally {
@@ -127,6 +125,14 @@ async function serve<Result>(
     for (const unlink of unlinks) unlink();
     if (hasWaited) await (isLeaving ? resign(office, epoch) : office.note(epoch, 'ended', stop));
   }
+}
+
+/** Throws the error that ends the campaign, unless only the term has ended. */
+function throwUnlessLost(error: unknown, lease: Lease, stop: AbortSignal | undefined): void {
+  if (stop?.aborted) throw Object(error).name === 'AbortError' ? stop.reason : error;
+  if (lease.failure !== undefined) throw lease.failure.error;
+  // After a pause, the work may be refused for its epoch before the timer of the lease fires.
+  if (lease.leftMs() > 0 && !lease.signal.aborted) throw error;
 }
 
 /** Tries to record the end of a term. A failure must not hide the outcome of the work. */
