@@ -39,6 +39,14 @@ function runNode(...args) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
+/** Replaces the import of package.json in `src/version.ts` by the version itself. */
+function writeVersion() {
+  const version = JSON.stringify(JSON.parse(readFileSync('package.json', 'utf8')).version);
+  writeFileSync('dist/version.js', `export const VERSION = ${version};\n`);
+  writeFileSync('dist/version.cjs', `exports.VERSION = ${version};\n`);
+  rmSync('dist/version.js.map', { force: true });
+}
+
 process.chdir(join(import.meta.dirname, '..'));
 // The hash is taken first, so that a file that changes during this build causes another.
 const sources = hashOfSources();
@@ -47,6 +55,7 @@ if (!isCurrent || !process.argv.includes('--if-changed')) {
   rmSync(STAMP, { force: true });
   runNode(createRequire(import.meta.url).resolve('typescript/bin/tsc'), '-p', 'tsconfig.build.json');
   runNode('--import', 'tsx', 'scripts/build-commonjs.ts');
+  writeVersion();
   runNode('--import', 'tsx', 'scripts/build-page.ts');
   writeFileSync(STAMP, sources);
 }

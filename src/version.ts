@@ -1,2 +1,4 @@
-/** The version of stele, as in package.json, which a bundled application does not have beside it. */
-export const VERSION = '0.5.0';
+import manifest from '../package.json' with { type: 'json' };
+
+/** The version of stele. The build writes it out in this module's place, so that no bundler has to load JSON. */
+export const VERSION: string = manifest.version;

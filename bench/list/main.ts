@@ -1,5 +1,4 @@
 import { Command, Option } from 'commander';
-import { Etcd3 } from 'etcd3';
 import { wholeNumber } from '../../src/cli/options.ts';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
 import { exitOf, startCluster } from '../../test/support/cluster.ts';
@@ -7,6 +6,7 @@ import { Undo } from '../../test/support/undo.ts';
 import { median } from '../harness/median.ts';
 import { onSite, type Site } from '../harness/site.ts';
 import { startEtcd } from '../harness/systems/etcd.ts';
+import { createEtcdClient } from '../harness/systems/etcd-library.ts';
 import { fillStores, MATCHES, measureIndex, nameOf, untilIndexed, VALUE } from './stores.ts';
 import { measureWrites } from './writes.ts';
 
@@ -115,7 +115,7 @@ async function medianMs(lists: readonly ((round: number) => Promise<number>)[], 
 
 async function filledEtcd(site: Site, size: number): Promise<Count> {
   const { load } = await startEtcd(site, flags.etcd, '');
-  const client = new Etcd3({ hosts: [...load.servers] });
+  const client = await createEtcdClient({ hosts: load.servers });
   site.undo.add(async () => client.close());
   const value = Buffer.from(JSON.stringify(VALUE));
   let next = 0;

@@ -1,4 +1,5 @@
 import { Command, Option } from 'commander';
+import { installTool } from '../../scripts/tools.ts';
 import { commonOptions, positiveNumbers, systemOptions, wholeNumbers } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
 import { SYSTEMS } from '../service/contenders.ts';
@@ -60,5 +61,7 @@ if (program.getOptionValueSource('parts') !== 'default' && !options.parts.every(
   program.error(`error: ${options.regions ? 'with' : 'without'} --regions, the parts are ${parts.join(', ')}.`);
 if (options.regions && (options.roundTrip?.length ?? 1) > 1) program.error('error: --regions takes one round trip.');
 if (options.rates && !options.regions) program.error('error: --rates needs --regions.');
+// The namespace of the run has no network.
+if (options.only.includes('etcd')) await installTool('etcd3');
 const compare = options.regions ? compareRegions : compareOverNetwork;
 process.exitCode = isApart() ? await onSite(options.work, (site) => compare(site, options)) : await runApart();

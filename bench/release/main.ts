@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { installTool } from '../../scripts/tools.ts';
 import { commonOptions, etcdOption, words } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
 import { isApart, runApart } from '../network/apart.ts';
@@ -26,4 +27,6 @@ const program = new Command('npm run bench -- release')
 for (const option of commonOptions('release', FULL)) if (option.long !== '--in-flight') program.addOption(option);
 
 const options = program.parse().opts<Options>();
+// The namespace of the run has no network.
+await installTool('etcd3');
 process.exitCode = isApart() ? await onSite(options.work, (site) => measureRelease(site, options)) : await runApart();

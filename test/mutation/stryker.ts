@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { Stryker } from '@stryker-mutator/core';
+import { urlOfTool } from '../../scripts/tools.ts';
 import type { Mutant } from './judge.ts';
 import { oneLine, type Position, selectedIn } from './source-file.ts';
 
@@ -7,6 +7,15 @@ export interface RunOptions {
   readonly workers: number;
   /** Whether to run the mutants again whose code and tests have not changed. */
   readonly isFresh: boolean;
+}
+
+/** The fields of Stryker's results that are read here. That package is not there when the types are checked. */
+interface Result {
+  readonly fileName: string;
+  readonly location: { readonly start: Position; readonly end: Position };
+  readonly replacement: string;
+  readonly status: string;
+  readonly statusReason?: string;
 }
 
 /** Holds the results of earlier runs. */
@@ -18,9 +27,10 @@ export async function runMutants(part: string, paths: readonly string[], options
   const incrementalFile = `${DIRECTORY}/${part}.json`;
   forgetStaticSurvivors(incrementalFile);
   process.env.MUTATED_PART = part;
-  const results = await new Stryker({
+  const { Stryker } = await import(await urlOfTool('stryker', '@stryker-mutator/core'));
+  const results: Result[] = await new Stryker({
     mutate: selected.map(({ path, start, end }) => `src/${path}:${placeOf(start)}-${placeOf(end)}`),
-    plugins: ['@stryker-mutator/vitest-runner', './test/mutation/ignorer.mjs'],
+    plugins: [await urlOfTool('stryker', '@stryker-mutator/vitest-runner'), './test/mutation/ignorer.mjs'],
     ignorers: ['without-effect'],
     testRunner: 'vitest',
     vitest: { configFile: 'test/mutation/vitest.config.ts' },
@@ -78,7 +88,7 @@ function isBefore(a: Position, b: Position): boolean {
   return a.line < b.line || (a.line === b.line && a.column < b.column);
 }
 
-function codeAt(fileName: string, { start, end }: { readonly start: Position; readonly end: Position }): string {
+function codeAt(fileName: string, { start, end }: Result['location']): string {
   const lines = readFileSync(fileName, 'utf8')
     .split('\n')
     .slice(start.line - 1, end.line);

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { cp, mkdir, rename, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startScript, temporaryDirectory } from '../cli/support.ts';
@@ -12,6 +12,7 @@ test('a checkout is built again only if a source has changed, or the last build 
   await cp(join(ROOT, 'scripts/build.mjs'), at('scripts/build.mjs'));
   await symlink(join(ROOT, 'node_modules'), at('node_modules'));
   await mkdir(at('src'));
+  await writeFile(at('package.json'), '{ "version": "1.2.3" }');
   await writeFile(at('tsconfig.build.json'), JSON.stringify({ compilerOptions, include: ['src'] }));
   await writeFile(at('scripts/build-commonjs.ts'), '');
   await writeFile(at('scripts/build-page.ts'), 'console.log("built");');
@@ -23,6 +24,7 @@ test('a checkout is built again only if a source has changed, or the last build 
 
   expect(await prepareWith('1;')).toBe('built');
   expect(await prepareWith('1;')).toBe('skipped');
+  expect(await readFile(at('dist/version.js'), 'utf8')).toBe('export const VERSION = "1.2.3";\n');
   expect(await prepareWith('1(')).toBe('failed');
   expect(await prepareWith('1;')).toBe('built');
   await rename(at('src/a.ts'), at('src/b.ts'));

@@ -1,11 +1,8 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { symlink } from 'node:fs/promises';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
-import { blocksOf, ROOT, readPage } from '../docs/page.ts';
+import { blocksOf, readPage } from '../docs/page.ts';
 import { createProject, type Project } from './project.ts';
 
 const PAGE = 'docs/IDEMPOTENCY.md';
@@ -14,9 +11,7 @@ const [expressService = '', jestTest = ''] = blocksOf(PAGE, 'js');
 async function projectWith(packages: readonly string[]): Promise<Project> {
   const project = await createProject();
   onTestFinished(() => project.remove());
-  for (const name of packages) {
-    await symlink(join(ROOT, 'node_modules', name), join(project.directory, 'node_modules', name), 'dir');
-  }
+  await project.link(...packages);
   return project;
 }
 
@@ -35,13 +30,11 @@ test('the Fastify example passes its test under Vitest, and IDEMPOTENCY.md compi
   expect(project.compile(['page.ts'], { module: ts.ModuleKind.NodeNext })).toEqual([]);
 });
 
-test.skipIf(!existsSync(join(ROOT, 'node_modules/jest')))(
-  'the Express service of IDEMPOTENCY.md passes its test under Jest (needs Jest)',
-  async () => {
-    const project = await projectWith(['express', 'jest']);
-    await project.write('package.json', JSON.stringify({ name: 'project', private: true }));
-    await project.write('service.js', expressService);
-    await project.write('service.test.js', jestTest);
-    expect(await printedBy(project, 'node_modules/jest/bin/jest.js')).toMatch(/Tests: +1 passed/);
-  },
-);
+test('the Express service of IDEMPOTENCY.md passes its test under Jest', async () => {
+  const project = await projectWith(['express']);
+  await project.linkJest();
+  await project.write('package.json', JSON.stringify({ name: 'project', private: true }));
+  await project.write('service.js', expressService);
+  await project.write('service.test.js', jestTest);
+  expect(await printedBy(project, 'node_modules/jest/bin/jest.js')).toMatch(/Tests: +1 passed/);
+});

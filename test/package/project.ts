@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import ts from 'typescript';
+import { installTool } from '../../scripts/tools.ts';
 
 const execute = promisify(execFile);
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
@@ -17,6 +18,8 @@ export interface Project {
   compile(files: readonly string[], options: ts.CompilerOptions): readonly string[];
   /** Installs packages of this repository. */
   link(...names: readonly string[]): Promise<void>;
+  /** Installs Jest and ts-jest. The first call in a checkout fetches them from the registry. */
+  linkJest(): Promise<void>;
   remove(): Promise<void>;
 }
 
@@ -56,6 +59,10 @@ export async function createProject(): Promise<Project> {
     write,
     compile: (files, options) => problems(directory, files, options),
     link: async (...names) => void (await Promise.all(names.map((name) => link(name, modules)))),
+    linkJest: async () => {
+      const from = await installTool('jest');
+      for (const name of ['jest', 'ts-jest', '@jest/globals']) await link(name, modules, from);
+    },
     remove: () => rm(directory, { recursive: true, force: true }),
   };
 }
@@ -86,7 +93,7 @@ async function readPackage(directory: string) {
   return JSON.parse(text) as Record<'dependencies' | 'optionalDependencies', Record<string, string>>;
 }
 
-async function link(name: string, modules: string): Promise<void> {
+async function link(name: string, modules: string, from = join(ROOT, 'node_modules')): Promise<void> {
   await mkdir(dirname(join(modules, name)), { recursive: true });
-  await symlink(join(ROOT, 'node_modules', name), join(modules, name), 'dir');
+  await symlink(join(from, name), join(modules, name), 'dir');
 }

@@ -18,7 +18,8 @@ let project: Project;
 let suite: string;
 beforeAll(async () => {
   project = await createProject();
-  await project.link('jest', 'ts-jest', '@jest/globals', 'typescript', 'vitest');
+  await project.link('typescript', 'vitest');
+  await project.linkJest();
   suite = await readFile(new URL('children/any-runner.ts', import.meta.url), 'utf8');
 });
 afterAll(() => project.remove());

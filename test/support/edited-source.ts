@@ -38,7 +38,7 @@ export function compiledStore(folder: string): string {
 export function editedSource(name: string, edits: readonly Edit[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'stele-source-'));
   cpSync(join(PROJECT, 'src'), join(folder, 'src'), { recursive: true });
-  writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
+  cpSync(join(PROJECT, 'package.json'), join(folder, 'package.json'));
   symlinkSync(join(PROJECT, 'node_modules'), join(folder, 'node_modules'));
   for (const { file, from, to } of edits) {
     const path = join(folder, 'src', file);

@@ -1,5 +1,4 @@
-import { copyFile, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import type { Cluster } from '../support/cluster.ts';
@@ -40,7 +39,6 @@ async function openingsOf({ connection }: Cluster, name: string): Promise<Set<nu
 test('members speak the next version of their messages once all of them know it, and serve all the while', async () => {
   const folder = editedSource('version 7', NEXT);
   try {
-    await copyFile(join(ROOT, 'package.json'), join(folder, 'package.json'));
     await compile(folder);
     const problems = await rollUpgrade({
       from: { name: 'this', folder: ROOT },

@@ -1,8 +1,8 @@
-import { Etcd3 } from 'etcd3';
+import { createEtcdClient } from '../../harness/systems/etcd-library.ts';
 import { type Connect, PATIENCE_MS } from './store.ts';
 
 export const connectEtcd: Connect = async ({ servers }) => {
-  const etcd = new Etcd3({
+  const etcd = await createEtcdClient({
     hosts: servers.map((server) => `http://${server}`),
     defaultCallOptions: () => ({ deadline: Date.now() + PATIENCE_MS }),
   });
