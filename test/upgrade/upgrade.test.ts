@@ -5,19 +5,24 @@ import { builtRelease } from './releases.ts';
 import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-/** The first release that takes part in a rolling upgrade, the last without floors, one without regions, and the last. */
-const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', LAST_VERSION] as const;
+/**
+ * The first release that takes part in a rolling upgrade, the last without floors, one without regions, one with them,
+ * and the last.
+ */
+const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', '0.4.1', LAST_VERSION] as const;
 
 test.each(VERSIONS)('members of %s are replaced one at a time, and every write and read is right', async (version) => {
   const folder = await builtRelease(version);
   const lines: string[] = [];
+  // The last release must also serve from the stores that this one has used.
+  const isWithReturn = version === LAST_VERSION;
   const problems = await rollUpgrade({
     from: { name: 'earlier', folder },
     to: { name: 'this', folder: ROOT },
     perSecond: 50,
-    isWithReturn: false,
+    isWithReturn,
     report: (line) => lines.push(line),
   });
   expect(problems).toEqual([]);
-  expect(lines).toHaveLength(3);
+  expect(lines).toHaveLength(isWithReturn ? 9 : 3);
 });
