@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { DrawnMember } from '../drawing/frame.ts';
 import type { Player } from '../playing/player.ts';
+import { SEAT } from '../simulated/scenario.ts';
 import type { Action } from '../source.ts';
 import { view } from './view.ts';
 
@@ -76,9 +77,18 @@ function makesSense({ type }: Action, member: DrawnMember | undefined, isCut: bo
   }
 }
 
+/**
+ * Picks a seat that is probably free, behind the rows that the manual uses. A write to a decided register loses at once,
+ * so the members would exchange no message for the page to show.
+ */
+function freeSeat(): string {
+  const below = (count: number) => Math.floor(Math.random() * count);
+  return `seats.${20 + below(80)}${'ABCDEFGHJK'[below(10)]}`;
+}
+
 /** Lets the reader write a register, if the source can. */
 export function WriteForm({ player }: { readonly player: Player }) {
-  const [register, setRegister] = useState('seats.14C');
+  const [register, setRegister] = useState(player.isLive ? freeSeat : SEAT);
   const [value, setValue] = useState('alice');
   const action = player.source.actions.find(({ type }) => type === 'write');
   if (action === undefined) return null;

@@ -62,6 +62,14 @@ test('a write by the command line shows up, with its messages and what came of i
   await page.locator('[data-member=n1] .cartouche.decided').getByText('alice').waitFor();
 });
 
+test('the first click writes a register that README has left free, and shows the vote', async () => {
+  const register = await page.getByLabel('Register', { exact: true }).inputValue();
+  expect(register).not.toBe('seats.14C');
+  await page.locator('form.write button').click();
+  await page.getByRole('button', { name: `write ${register} alice won` }).waitFor();
+  await page.getByText(`A majority has “alice”. ${register} has this value for ever`).first().waitFor();
+});
+
 test('a message that has arrived is there again when time goes back', async () => {
   const messages = page.locator('[data-message]');
   const stepUntil = async (key: string, isThere: boolean) => {
