@@ -2,7 +2,7 @@ import { LRUCache } from 'lru-cache';
 import type { Connection } from '../connection.ts';
 import type { Answer } from '../requests/attempt.ts';
 import { decidedIn } from './announcements.ts';
-import { OrderedConsumer } from './consumers.ts';
+import { OrderedConsumer } from './ordered-consumer.ts';
 import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
 import type { Kept } from './reader.ts';
