@@ -6,7 +6,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   peers: ['peers/main.ts', 'plain requests on one machine, beside JetStream KV and etcd'],
   service: ['service/main.ts', 'calls of a Node service through the library of each system'],
   network: ['network/main.ts', 'the same over a network with a set round trip, or in three regions'],
-  growth: ['growth/main.ts', 'large stores, failover, changes of members, observers and retiring'],
+  growth: ['growth/main.ts', 'large stores, membership changes, and the stream under --keep'],
   overload: ['overload/main.ts', 'more requests than the members can serve'],
   list: ['list/main.ts', 'lists beside etcd, and the cost of the index of names'],
   groups: ['groups.ts', 'writes to one group and to three'],
@@ -19,10 +19,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
 
 const MORE = `
 Run "npm run build" first. Each benchmark has its own help:
-  npm run bench -- service --help
-
-The former scripts bench:service, bench:peers, bench:growth and so on are now "npm run bench -- service",
-"npm run bench -- peers" and "npm run bench -- growth", with the same flags. The former "npm run bench" is "plain".`;
+  npm run bench -- service --help`;
 
 const program = new Command('npm run bench --')
   .usage('<benchmark> [flags]')

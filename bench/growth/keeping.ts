@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decisionsStreamOf } from '../../src/contract/decisions-stream.ts';
+import type { RetireResult } from '../../src/contract/retirement.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { stepOf } from '../../src/protocol/marks.ts';
@@ -8,13 +9,13 @@ import { until } from '../harness/site.ts';
 import { startNatsCluster } from '../harness/systems/nats-cluster.ts';
 import { type MemberCommand, type Stele, startStele } from '../harness/systems/stele.ts';
 import { aside, type Setting } from './clusters.ts';
-import { retire, uuid7 } from './retiring.ts';
 
 const NAMES = 20;
 const VALUE = 'x'.repeat(62);
 const TICK_MS = 10;
 const POLL_MS = 100;
 const IN_FLIGHT_MAX = 8_192;
+const RETIRE_TIMEOUT_MS = 10_000;
 /** Samples are taken this long before a mark moves, when a stream that keeps up has finished the previous move. */
 const BEFORE_MOVE_MS = 100;
 
@@ -182,4 +183,19 @@ async function sampleOf({ connection }: Stele): Promise<Sample> {
 function ratesBetween(first: Sample, last: Sample): Rates {
   const seconds = (last.atMs - first.atMs) / 1_000;
   return { stored: (last.stored - first.stored) / seconds, deleted: (last.deleted - first.deleted) / seconds };
+}
+
+/** Sends a request to retire until it succeeds. */
+async function retire({ site }: Setting, { connection }: Stele, name: string, body: object): Promise<void> {
+  await until(`retiring ${name}`, site.signal, async () => {
+    const reply = await connection.request(subjectsOf().retireOf(name), JSON.stringify(body), { timeout: RETIRE_TIMEOUT_MS });
+    if (reply.json<RetireResult>().outcome === 'retired') return true;
+    throw new Error(reply.string());
+  });
+}
+
+/** Makes a UUIDv7 of the present time. */
+function uuid7(): string {
+  const time = Date.now().toString(16).padStart(12, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }

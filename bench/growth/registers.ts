@@ -68,7 +68,7 @@ async function storeFigures({ site }: Setting, cluster: Stele): Promise<Omit<Sto
   return { registers, diskBytes: Math.max(...sizes), restartMs };
 }
 
-export async function bytesIn(directory: string): Promise<number> {
+async function bytesIn(directory: string): Promise<number> {
   const files = await readdir(directory);
   const sizes = await Promise.all(files.map(async (file) => (await stat(join(directory, file))).size));
   return sizes.reduce((sum, size) => sum + size, 0);

@@ -19,7 +19,7 @@ const FIGURE = z.object({
 /** The figures of a run of the load client. The timeline has a bin for each tenth of a second. */
 export type Figure = z.infer<typeof FIGURE>;
 
-export type Operation = 'create' | 'lose' | 'read' | 'batch' | 'race' | 'burst';
+export type Operation = 'create' | 'lose' | 'read' | 'batch';
 
 /** A program that understands a load: the one of `bench/harness/client/`, or of `bench/service/load/`. */
 export type LoadClient = readonly [program: string, ...args: string[]];

@@ -3,12 +3,11 @@ import { canSyncAlways, versionOf } from './machine.ts';
 import type { Site } from './site.ts';
 import type { Contender } from './systems/contender.ts';
 import { startEtcd } from './systems/etcd.ts';
-import { startFloor } from './systems/floor.ts';
 import { startJetStream } from './systems/jetstream.ts';
 import { startStele } from './systems/stele.ts';
 
 export const NO_ETCD_LIBRARY = 'the client in Go lacks the library of etcd (Debian: golang-etcd-server-dev).';
-export const SYSTEMS = ['stele', 'before', 'floor', 'machines', 'jetstream-durable', 'jetstream', 'etcd'] as const;
+export const SYSTEMS = ['stele', 'before', 'jetstream-durable', 'jetstream', 'etcd'] as const;
 export type SystemId = (typeof SYSTEMS)[number];
 
 export interface Where {
@@ -48,13 +47,6 @@ export async function gather(site: Site, wanted: readonly SystemId[], where: Whe
 
 type Start = (site: Site, where: Where) => Promise<Contender | string>;
 
-function baseline(id: 'floor' | 'machines'): Start {
-  return async (site, { natsServer }) => {
-    if ((await versionOf(natsServer)) === undefined) return `No ${id}: there is no nats-server at ${natsServer}.`;
-    return startFloor(site, natsServer, id);
-  };
-}
-
 /** The starters of the systems. Each returns its system, or a sentence that says why it cannot be measured. */
 const START: Record<SystemId, Start> = {
   stele: async (site, { stele: main, natsServer, hasGateways = false }) => {
@@ -71,8 +63,6 @@ const START: Record<SystemId, Start> = {
     const before = await startStele(site, { name: 'before', main, natsServer, members: 3, hasGateways });
     return { ...before, label: 'stele before' };
   },
-  floor: baseline('floor'),
-  machines: baseline('machines'),
   'jetstream-durable': async (site, { natsServer: binary }) => {
     const version = await versionOf(binary);
     if (version === undefined) return `No durable JetStream: there is no nats-server at ${binary}.`;

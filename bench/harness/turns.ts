@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { drive, type Figure, type Load, type LoadClient, type Operation } from './client.ts';
 import { cpuSeconds } from './cpu.ts';
 import { freshPrefix, READS } from './prepare.ts';
-import { endedOf, NATS_SERVER } from './servers.ts';
+import { endedOf } from './servers.ts';
 import type { Site } from './site.ts';
 import type { Contender } from './systems/contender.ts';
 
@@ -19,8 +19,6 @@ export interface Turn {
   /** How many cores the system kept busy, and how many all other running systems did meanwhile. */
   readonly systemCores: number;
   readonly otherCores: number;
-  /** The same of its busiest process alone, NATS servers apart; 0 if it has no others. */
-  readonly busiestCores: number;
 }
 
 /** All turns of a system with one operation and one number in flight. */
@@ -138,13 +136,12 @@ async function takeTurn(plan: Plan, contender: Contender, inFlight: number): Pro
   await sleep(PAUSE_MS);
   const own = pidsOf([contender]);
   const others = pidsOf(plan.everyone).filter((pid) => !own.includes(pid));
-  const served = contender.servers.filter(({ name }) => !name.startsWith(NATS_SERVER)).map(({ pid }) => pid);
-  const now = () => [own, others, ...served.map((pid) => [pid])].map(cpuSeconds);
+  const now = () => [own, others].map(cpuSeconds);
   const [before, startedMs] = [now(), performance.now()];
   const figure = await driven(plan, contender, loadOf(plan, contender, inFlight));
   const tookSeconds = (performance.now() - startedMs) / 1_000;
-  const [systemCores = 0, otherCores = 0, ...each] = now().map((cpu, at) => (cpu - (before[at] ?? 0)) / tookSeconds);
-  return { figure, systemCores, otherCores, busiestCores: Math.max(0, ...each) };
+  const [systemCores = 0, otherCores = 0] = now().map((cpu, at) => (cpu - (before[at] ?? 0)) / tookSeconds);
+  return { figure, systemCores, otherCores };
 }
 
 /** Adds to a failure which of the servers has ended, if any. */

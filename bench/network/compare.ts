@@ -65,9 +65,7 @@ async function start(
   const asked = options.parts.includes('reads')
     ? await prepare(site, client, known)
     : { contenders: known, missing: [] };
-  const libraries = everyone
-    .filter(({ id }) => id !== 'floor')
-    .map((contender) => throughLibrary(contender, options, inFlightMax));
+  const libraries = everyone.map((contender) => throughLibrary(contender, options, inFlightMax));
   const called = options.parts.includes('calls')
     ? await prepare(site, SERVICE, libraries)
     : { contenders: libraries, missing: [] };

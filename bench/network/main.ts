@@ -50,7 +50,7 @@ const program = new Command('npm run bench -- network')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
 for (const option of [
-  ...systemOptions([...SYSTEMS, 'floor'], [...PARTS, ...REGION_PARTS]),
+  ...systemOptions(SYSTEMS, [...PARTS, ...REGION_PARTS]),
   ...commonOptions('network', FULL),
 ])
   program.addOption(option);

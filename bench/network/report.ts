@@ -1,7 +1,6 @@
 import type { Operation } from '../harness/client.ts';
 import type { Extent } from '../harness/options.ts';
 import { cellOf, middleOf, ratioOf } from '../harness/report/figures.ts';
-import { GOAL_HEAD, type Goal, goal, goalCells } from '../harness/report/goals.ts';
 import { figure, table } from '../harness/report/markdown.ts';
 import type { Row } from '../harness/report/peers-report.ts';
 import { failureLines, operationTable } from '../harness/report/tables.ts';
@@ -37,23 +36,6 @@ const KINDS = [
   { from: 'calls', operation: 'read', words: 'Reads by a Node service' },
 ] as const;
 
-/** The round trip between zones, for which there are goals. */
-const GOALS_MS = 2.5;
-const REQUEST_GOALS: readonly Goal[] = [
-  { ...goal('p50 of creates', 'create', 1, 'jetstream-durable', 0.85), name: 'p50Ms' },
-  { ...goal('p50 of creates', 'create', 1, 'etcd', 0.8), name: 'p50Ms' },
-  goal('creates', 'create', 16, 'jetstream-durable', 1.05),
-  goal('creates', 'create', 16, 'etcd', 1.6),
-  goal('creates', 'create', 64, 'jetstream-durable', 1.15),
-  goal('creates', 'create', 64, 'etcd', 1.8),
-  goal('creates', 'create', 1_024, 'jetstream-durable', 1.1),
-  goal('creates', 'create', 1_024, 'etcd', 2),
-];
-const CALL_GOALS: readonly Goal[] = [
-  goal('creates of a service', 'create', 1_024, 'jetstream-durable', 4),
-  goal('creates of a service', 'create', 1_024, 'etcd', 8),
-];
-
 /** Writes the report in words and tables. */
 export function networkMarkdown(report: NetworkReport): string {
   const { startedAt, machine, extent, contenders, missing, distances } = report;
@@ -68,7 +50,6 @@ export function networkMarkdown(report: NetworkReport): string {
     '',
     ...glance(report),
     ...distances.flatMap((distance) => section(report, distance)),
-    ...goals(report),
   ].join('\n');
 }
 
@@ -120,13 +101,4 @@ function section({ contenders }: NetworkReport, distance: Distance): string[] {
 /** Returns the numbers in flight that there are figures for. */
 function countsOf(cells: readonly Cell[], operation: Operation): number[] {
   return [...new Set(cells.filter((cell) => cell.operation === operation).map(({ inFlight }) => inFlight))];
-}
-
-function goals({ extent, contenders, distances }: NetworkReport): string[] {
-  const between = distances.find(({ roundTripMs }) => roundTripMs === GOALS_MS);
-  if (between === undefined) return [];
-  const rowsOf = (cells: readonly Cell[], wanted: readonly Goal[]) =>
-    wanted.map((one) => goalCells({ extent, contenders, cells }, one));
-  const rows = [...rowsOf(between.requests, REQUEST_GOALS), ...rowsOf(between.calls, CALL_GOALS)];
-  return [`## What it should reach over ${GOALS_MS} ms`, '', table(GOAL_HEAD, rows), ''];
 }

@@ -1,6 +1,5 @@
 import { median } from '../harness/median.ts';
 import { cellOf, coldRatio, loneP50Ms, middleOf } from '../harness/report/figures.ts';
-import { goalsTable } from '../harness/report/goals.ts';
 import { figure, table, times } from '../harness/report/markdown.ts';
 import { COLD_WRITES, ECHO, type PeersReport } from '../harness/report/peers-report.ts';
 import {
@@ -40,10 +39,6 @@ export function peersMarkdown(report: PeersReport): string {
     'Reads:',
     '',
     processorTable(contenders, cells, 'read', extent.inFlight),
-    '',
-    '## What it should reach',
-    '',
-    goalsTable(report),
     '',
     '## How far the figures can be trusted',
     '',

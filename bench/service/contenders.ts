@@ -26,7 +26,7 @@ const ROUTES: Record<string, Pick<Contender, 'id' | 'label' | 'note'>> = {
 };
 
 /** More heap than this ends the load process, and with it the turn. */
-export const HEAP_MAX_MIB = 1_024;
+const HEAP_MAX_MIB = 1_024;
 const MAIN = fileURLToPath(new URL('./load/main.ts', import.meta.url));
 
 /** The process that stands for a service. Each turn has a new one. */

@@ -1,14 +1,11 @@
 import { cellOf } from '../harness/report/figures.ts';
-import { GOAL_HEAD, type Goal, goal, goalCells, verdict } from '../harness/report/goals.ts';
-import { figure, table, times } from '../harness/report/markdown.ts';
+import { figure, table } from '../harness/report/markdown.ts';
 import type { Figures } from '../harness/report/peers-report.ts';
 import { clientTable, failureLines, operationTable, ratioTables } from '../harness/report/tables.ts';
-import { BURST, BY_HAND, HEAP_MAX_MIB, PLUGIN, PLUGIN_BEFORE, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
+import { BURST, BY_HAND, PLUGIN, PLUGIN_BEFORE, ROUTE_IN_FLIGHT, WARM } from './contenders.ts';
 import { KEEP, type MemorySample } from './expiring.ts';
 
 const MIB_BYTES = 1_048_576;
-/** Memory is flat if its peak in the second half of the keys is at most this many times that in the first. */
-const FLAT = 1.15;
 
 export interface ServiceReport extends Figures {
   readonly startedAt: string;
@@ -17,17 +14,6 @@ export interface ServiceReport extends Figures {
   readonly missing: readonly string[];
   readonly memory: readonly MemorySample[];
 }
-
-const GOALS: readonly Goal[] = [
-  goal('creates', 'create', 1_024, 'jetstream-durable', 4),
-  goal('creates', 'create', 1_024, 'etcd', 8),
-  goal('creates', 'create', 64, 'jetstream-durable', 2),
-  { words: 'p50 of creates', operation: 'create', inFlight: 1, peer: 'etcd', name: 'p50Ms', ratio: 1 },
-  goal('first reads', 'read', 1_024, 'jetstream-durable', 3),
-  { ...goal('reads of what was read before', 'read', 1_024, 'jetstream-durable', 50), own: WARM },
-  { ...goal('first requests to the Fastify plugin', 'create', ROUTE_IN_FLIGHT, BY_HAND, 1.5), own: PLUGIN },
-  { ...goal('first requests to the Fastify plugin', 'create', ROUTE_IN_FLIGHT, PLUGIN_BEFORE, 0.95), own: PLUGIN },
-];
 
 /** Writes the report in words and tables. */
 export function serviceMarkdown(report: ServiceReport): string {
@@ -60,12 +46,9 @@ export function serviceMarkdown(report: ServiceReport): string {
     '',
     ...section('Creates', 'create', called),
     ...section('Reads of keys that exist', 'read', readers),
+    ...burstSection(report),
     ...routeSection(report, routes),
     ...failureLines(cells),
-    '## What it should reach',
-    '',
-    table(GOAL_HEAD, [...GOALS.map((one) => goalCells(report, one)), burstCells(report), memoryCells(report)]),
-    '',
   ].join('\n');
 }
 
@@ -83,30 +66,20 @@ function routeSection({ cells, memory }: ServiceReport, routes: ServiceReport['c
   ];
 }
 
-/** Shows whether all calls of a burst were answered. A turn where one was not, or where the heap was too small, has failed. */
-function burstCells({ cells }: ServiceReport): string[] {
+/** Shows how long a burst took. A turn in which a call got no answer, or the heap was too small, has failed. */
+function burstSection({ cells }: ServiceReport): string[] {
   const burst = cellOf(cells, 'stele', 'create', BURST);
-  const what = `${BURST.toLocaleString('en')} creates at once`;
-  const wanted = `all won, heap ≤ ${HEAP_MAX_MIB} MiB`;
-  if (burst === undefined) return [what, wanted, 'not measured', ''];
-  if (burst.failure !== undefined) return [what, wanted, 'failed', 'not reached'];
+  if (burst === undefined || burst.failure !== undefined) return [];
   const seconds = Math.max(...burst.turns.map((turn) => turn.figure.seconds));
   const bytes = Math.max(...burst.turns.map((turn) => turn.figure.memoryPeakBytes ?? Number.NaN));
-  return [what, wanted, `all won in ${figure(seconds)} s, process ≤ ${figure(bytes / MIB_BYTES)} MiB`, 'reached'];
+  return [
+    `## ${BURST.toLocaleString('en')} creates of stele at once`,
+    '',
+    `All won within ${figure(seconds)} s. The process took up to ${figure(bytes / MIB_BYTES)} MiB.`,
+    '',
+  ];
 }
 
 function sampleCells({ keys, serviceBytes, memberBytes }: MemorySample): string[] {
   return [keys.toLocaleString('en'), figure(serviceBytes / MIB_BYTES), figure(memberBytes / MIB_BYTES)];
-}
-
-function memoryCells({ memory }: ServiceReport): string[] {
-  const what = `memory over ${(memory.at(-1)?.keys ?? 0).toLocaleString('en')} keys with keep, second half ÷ first`;
-  const wanted = `≤ ${FLAT} ×`;
-  if (memory.length === 0) return [what, wanted, 'not measured', ''];
-  const growthOf = (bytes: number[]) =>
-    Math.max(...bytes.slice(bytes.length / 2)) / Math.max(...bytes.slice(0, bytes.length / 2));
-  const service = growthOf(memory.map(({ serviceBytes }) => serviceBytes));
-  const member = growthOf(memory.map(({ memberBytes }) => memberBytes));
-  const worst = Math.max(service, member);
-  return [what, wanted, `service ${times(service)}, member ${times(member)}`, verdict(worst, worst <= FLAT)];
 }

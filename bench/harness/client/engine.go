@@ -62,13 +62,9 @@ func (e *engine) run(d driver) (*result, error) {
 	}
 	go e.endWhenAsked()
 	cpuBefore := cpuSeconds()
-	if _, inRounds := d.(*rounds); inRounds {
-		e.startRound()
-	} else {
-		e.live.Store(int64(e.inFlight))
-		for slot := 0; slot < e.inFlight; slot++ {
-			e.start(slot)
-		}
+	e.live.Store(int64(e.inFlight))
+	for slot := 0; slot < e.inFlight; slot++ {
+		e.start(slot)
 	}
 	stop := make(chan struct{})
 	defer close(stop)
@@ -117,19 +113,6 @@ func (e *engine) startDue(slot int, n, due int64) {
 	}
 	e.begun[slot].Store(due + 1)
 	e.driver.begin(slot, n)
-}
-
-// startRound begins an operation in every slot, or ends the run.
-func (e *engine) startRound() {
-	now := e.now()
-	if now >= e.to.Load() {
-		close(e.ended)
-		return
-	}
-	for slot := range e.begun {
-		e.begun[slot].Store(e.now() + 1)
-		e.driver.begin(slot, e.next.Add(1)-1)
-	}
 }
 
 // done ends the operation of a slot and begins the next. An error ends the whole run: a figure counts right answers only.

@@ -90,7 +90,7 @@ func parse() (config, error) {
 	var c config
 	servers := flag.String("servers", "", "addresses (host:port) with commas between them; requests go to each in turn")
 	flag.StringVar(&c.system, "system", "", "one of "+strings.Join(names(), ", "))
-	flag.StringVar(&c.operation, "operation", "create", "create, read, or lose, which creates keys that exist; for stele also batch, race and burst")
+	flag.StringVar(&c.operation, "operation", "create", "create, read, or lose, which creates keys that exist; for stele also batch")
 	flag.IntVar(&c.inFlight, "in-flight", 1, "operations under way at any time")
 	flag.DurationVar(&c.warmup, "warmup", time.Second, "what is not measured at the start")
 	flag.DurationVar(&c.duration, "duration", 3*time.Second, "what is measured after it")

@@ -18,9 +18,6 @@ type stele struct {
 }
 
 func newStele(c config, e *engine) (driver, error) {
-	if c.operation == "race" || c.operation == "burst" {
-		return newRounds(c, e)
-	}
 	s := &stele{engine: e, asked: make([]string, c.inFlight)}
 	onReply := map[string]func(int, []byte, []byte){"create": s.written, "lose": s.lost, "read": s.read, "batch": s.batchWritten}[c.operation]
 	if onReply == nil {

@@ -3,8 +3,6 @@ import type { Cell } from '../turns.ts';
 
 /** The id of the client itself among the cells. */
 export const ECHO = 'echo';
-/** The messages and commits of stele without its protocol: see `bench/harness/floor/member.ts`. */
-export const FLOOR = 'floor';
 /** How many of its first writes count as those of a cold system. */
 export const COLD_WRITES = 1_000;
 

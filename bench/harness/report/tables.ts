@@ -41,9 +41,6 @@ function processorTableOf(cores: (turn: Turn) => number) {
 /** That of all processes of the system, without the client. */
 export const processorTable = processorTableOf(({ systemCores }) => systemCores);
 
-/** That of its busiest process, NATS servers apart. */
-export const busiestTable = processorTableOf(({ busiestCores }) => busiestCores);
-
 /** That of the client alone. */
 export const clientTable = processorTableOf(({ figure: { clientCpu } }) => clientCpu);
 

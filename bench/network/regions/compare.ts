@@ -30,9 +30,7 @@ export async function compareRegions(local: Site, options: Options): Promise<voi
   const network = await layNetwork(local);
   const measuredMs = await network.setRoundTrip(roundTripMs);
   const site = { ...local, ...network };
-  // The baseline has no regions.
-  const wanted = only.filter((id) => id !== 'floor');
-  const { contenders, missing } = await gather(site, wanted, { ...options, speaksEtcd, hasGateways: true });
+  const { contenders, missing } = await gather(site, only, { ...options, speaksEtcd, hasGateways: true });
   if (contenders.length === 0) throw new Error('There is no system to measure.');
   await Promise.all(contenders.filter(({ load }) => load.system === 'stele').map((one) => homeInCharge(site, one)));
   const stage: Stage = { site, client, contenders, warmSeconds: warmSecondsOf(options), failures: [] };

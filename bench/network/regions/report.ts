@@ -1,11 +1,10 @@
 import { median } from '../../harness/median.ts';
 import type { Extent } from '../../harness/options.ts';
-import { GOAL_HEAD } from '../../harness/report/goals.ts';
 import { figure, table, times } from '../../harness/report/markdown.ts';
 import type { Row } from '../../harness/report/peers-report.ts';
 import type { Arrived } from './arrivals.ts';
 import { REGIONS } from './clients.ts';
-import { arrivalGoalRows, goalRows, mean, pauseWords, rateRatio, roundsAt, sum } from './goals.ts';
+import { mean, pauseWords, rateRatio, roundsAt, sum } from './figures.ts';
 import { IN_FLIGHT, type Rates } from './load.ts';
 import { AGE_MS, KINDS, type Latencies } from './lone.ts';
 import type { Pauses } from './pauses.ts';
@@ -46,7 +45,6 @@ export function regionsMarkdown(report: RegionsReport): string {
     ...loadSection(report),
     ...pauseSection(report),
     ...(failures.length === 0 ? [] : ['## Failed', '', ...failures.map((sentence) => `- ${sentence}`), '']),
-    ...section('What it should reach', [], GOAL_HEAD, [...arrivalGoalRows(report.arrivals), ...goalRows(report)]),
   ].join('\n');
 }
 

@@ -2,7 +2,7 @@ import { layNetwork } from '../../network/network.ts';
 import { measureArrivals, RATES } from '../../network/regions/arrivals.ts';
 import type { Stage } from '../../network/regions/clients.ts';
 import { REGIONS_MS } from '../../network/regions/compare.ts';
-import { sum } from '../../network/regions/goals.ts';
+import { sum } from '../../network/regions/figures.ts';
 import { measureLoad } from '../../network/regions/load.ts';
 import { measureLone } from '../../network/regions/lone.ts';
 import { homeInCharge } from '../../network/regions/pauses.ts';
