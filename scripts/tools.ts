@@ -28,7 +28,14 @@ export async function installTool(tool: Tool): Promise<string> {
     const draft = await mkdtemp(`${folder}.`);
     try {
       await cp(source, draft, { recursive: true });
-      await promisify(execFile)('npm', ['ci', '--prefix', draft, '--legacy-peer-deps', '--ignore-scripts', '--no-audit']);
+      await promisify(execFile)('npm', [
+        'ci',
+        '--prefix',
+        draft,
+        '--legacy-peer-deps',
+        '--ignore-scripts',
+        '--no-audit',
+      ]);
       await rename(draft, folder);
     } catch (cause) {
       if (!existsSync(folder)) throw new Error(`scripts/tools/${tool} could not be installed. ${cause}`, { cause });

@@ -188,7 +188,9 @@ function ratesBetween(first: Sample, last: Sample): Rates {
 /** Sends a request to retire until it succeeds. */
 async function retire({ site }: Setting, { connection }: Stele, name: string, body: object): Promise<void> {
   await until(`retiring ${name}`, site.signal, async () => {
-    const reply = await connection.request(subjectsOf().retireOf(name), JSON.stringify(body), { timeout: RETIRE_TIMEOUT_MS });
+    const reply = await connection.request(subjectsOf().retireOf(name), JSON.stringify(body), {
+      timeout: RETIRE_TIMEOUT_MS,
+    });
     if (reply.json<RetireResult>().outcome === 'retired') return true;
     throw new Error(reply.string());
   });

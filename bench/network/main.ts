@@ -49,10 +49,7 @@ const program = new Command('npm run bench -- network')
   .option('--rates <list>', `arrivals: writes per second in each region (default: ${RATES})`, wholeNumbers(1))
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [
-  ...systemOptions(SYSTEMS, [...PARTS, ...REGION_PARTS]),
-  ...commonOptions('network', FULL),
-])
+for (const option of [...systemOptions(SYSTEMS, [...PARTS, ...REGION_PARTS]), ...commonOptions('network', FULL)])
   program.addOption(option);
 
 const options = program.parse().opts<Options & { readonly regions?: true }>();

@@ -35,14 +35,7 @@ function registersSection(part: RegistersPart, inFlight: readonly number[]): str
     `${figure(peakMemoryBytes / MIB_BYTES)} MiB`,
   ]);
   const head = ['registers held', 'disk', 'disk a register', 'serves after a kill', 'peak memory, turns included'];
-  return [
-    ...requestLines(part, inFlight),
-    ...batches,
-    'What the largest member needed:',
-    '',
-    table(head, stores),
-    '',
-  ];
+  return [...requestLines(part, inFlight), ...batches, 'What the largest member needed:', '', table(head, stores), ''];
 }
 
 /** Compares the creates and reads of each row with those of the first. */

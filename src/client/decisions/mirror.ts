@@ -2,9 +2,9 @@ import { LRUCache } from 'lru-cache';
 import type { Connection } from '../connection.ts';
 import type { Answer } from '../requests/attempt.ts';
 import { decidedIn } from './announcements.ts';
-import { OrderedConsumer } from './ordered-consumer.ts';
 import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
+import { OrderedConsumer } from './ordered-consumer.ts';
 import type { Kept } from './reader.ts';
 
 /** The approximate size of an entry beside its name and value. */

@@ -9,10 +9,10 @@ import type { Decisions } from '../subscriptions.ts';
 import { decidedIn, type Watched } from './announcements.ts';
 import type { Position } from './consumers.ts';
 import { DurableConsumer } from './durable-consumer.ts';
-import { OrderedConsumer } from './ordered-consumer.ts';
 import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
 import { type AckMode, keptDecisionOf } from './kept-decision.ts';
+import { OrderedConsumer } from './ordered-consumer.ts';
 
 /** A loop sends a sign of life for each of its unacknowledged decisions every few seconds. */
 const UNACKNOWLEDGED_LIMIT = 100_000;
