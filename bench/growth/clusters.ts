@@ -1,7 +1,6 @@
-import { Undo } from '../../test/support/undo.ts';
 import { drive, type Load, type LoadClient } from '../harness/client.ts';
 import type { Extent } from '../harness/options.ts';
-import type { Site } from '../harness/site.ts';
+import { inNewSite, type Site } from '../harness/site.ts';
 import { type Stele, startStele } from '../harness/systems/stele.ts';
 
 /** The surroundings of each part of the growth benchmark. */
@@ -20,15 +19,8 @@ const PREFILL_TRY_TIMEOUT = '10s';
 const PROGRESS_EVERY_S = 5;
 
 /** Runs a part on its own site, and ends its clusters before the next part begins. */
-export async function aside<T>(setting: Setting, part: (setting: Setting) => Promise<T>): Promise<T> {
-  const undo = new Undo();
-  // The site of the whole run ends what this part leaves, however the run ends.
-  setting.site.undo.add(() => undo.all());
-  try {
-    return await part({ ...setting, site: { ...setting.site, undo } });
-  } finally {
-    await undo.all();
-  }
+export function aside<Own extends Setting, T>(setting: Own, part: (setting: Own) => Promise<T>): Promise<T> {
+  return inNewSite(setting.site, (site) => part({ ...setting, site }));
 }
 
 /** @param name is unique in this run. */

@@ -37,6 +37,7 @@ export interface Load {
   readonly rate?: number;
   readonly prefix: string;
   readonly keys?: number;
+  readonly atRandom?: true;
   /** Whether each key has a first token of its own. */
   readonly oneToken?: true;
   readonly valueBytes?: number;

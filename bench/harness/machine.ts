@@ -10,7 +10,7 @@ export function machineWords(): string {
   const [first] = cpus();
   const memory = Math.round(totalmem() / GIB_BYTES);
   const [kernel] = release().split('-');
-  return `${cpus().length} × ${first?.model ?? 'unknown processor'}, ${memory} GiB, ${process.platform} ${kernel}, Node ${process.versions.node}`;
+  return `${cpus().length} logical CPUs (${first?.model.trim() ?? 'unknown model'}), ${memory} GiB, ${process.platform} ${kernel}, Node ${process.versions.node}`;
 }
 
 /** Asks a program for its version; undefined when it cannot be run. */

@@ -28,12 +28,13 @@ export async function prepareReads(
   site: Site,
   client: LoadClient,
   { load, label, reads = READS }: Contender,
+  inFlight = PREPARE_IN_FLIGHT,
 ): Promise<void> {
   site.tell(`writing ${reads.keys.toLocaleString('en')} keys to be read: ${label}`);
   const { prefix, keys: count } = reads;
   // Nothing is measured here, so writes with the outcome `unknown` are sent again, with their operation ids.
   const patience = load.system === 'stele' ? ({ retry: true } as const) : {};
-  const fill: Load = { ...load, operation: 'create', prefix, inFlight: PREPARE_IN_FLIGHT, count, ...patience };
+  const fill: Load = { ...load, operation: 'create', prefix, inFlight, count, ...patience };
   await drive(client, fill, site.signal);
 }
 

@@ -51,6 +51,20 @@ export async function onSite(parent: string | undefined, body: (site: Site) => P
   }
 }
 
+/** Runs some work in a new directory, and then ends its processes and deletes its files. */
+export async function inNewSite<T>(site: Site, work: (site: Site) => Promise<T>): Promise<T> {
+  const undo = new Undo();
+  // The site of the whole run ends what this work leaves, however the run ends.
+  site.undo.add(() => undo.all());
+  try {
+    const directory = await mkdtemp(join(site.directory, 'part-'));
+    undo.add(() => rm(directory, { recursive: true, force: true }));
+    return await work({ ...site, directory, undo });
+  } finally {
+    await undo.all();
+  }
+}
+
 /** Asks until there is an answer. A failure counts as no answer. */
 export async function until<T>(
   what: string,

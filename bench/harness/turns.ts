@@ -110,7 +110,7 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
 }
 
 /** Sends the load that is about to be measured. Code that V8 has compiled under another load may not fit this one. */
-async function warm(plan: Plan, contender: Contender, inFlight: number): Promise<void> {
+export async function warm(plan: Plan, contender: Contender, inFlight: number): Promise<void> {
   const { site, operation, warmSeconds = 0 } = plan;
   if (warmSeconds === 0 || (plan.warmsOnlyCold && !contender.startsCold)) return;
   const isFirst = operation === 'create' && inFlight === Math.min(...plan.inFlight);

@@ -2,8 +2,10 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { asError } from '../../src/contract/thrown.ts';
+import { aside } from '../growth/clusters.ts';
 import { buildClient } from '../harness/client-build.ts';
 import { NO_ETCD_LIBRARY } from '../harness/gather.ts';
+import { KEYS, QUICK_KEYS } from '../harness/large-loads.ts';
 import { canSyncAlways, machineWords, versionOf } from '../harness/machine.ts';
 import type { CommonOptions } from '../harness/options.ts';
 import { json, save } from '../harness/save.ts';
@@ -12,8 +14,9 @@ import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
 import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
-import { afresh, type Run } from './parts/run.ts';
+import type { Run } from './parts/run.ts';
 import { measureSize } from './parts/size.ts';
+import { measureValues } from './parts/values.ts';
 import { type Figures, isFinished, readResult } from './results.ts';
 import { tablesOf } from './tables.ts';
 
@@ -23,13 +26,15 @@ const MEASURE = {
   machine: measureMachine,
   network: measureNetwork,
   failover: measureFailover,
-  size: measureSize,
+  values: measureValues,
+  size: (run: Run) => measureSize(run, 'size', run.keys[0]),
+  millions: (run: Run) => measureSize(run, 'millions', run.keys[1]),
 };
 type Part = keyof typeof MEASURE;
 export const PARTS = Object.keys(MEASURE) as Part[];
 
-export const FULL = { rounds: 3, seconds: 1, warmupSeconds: 0.3, warmSeconds: 2, arrivalSeconds: 3, keys: 200_000 };
-const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, arrivalSeconds: 0.5, keys: 2_000 };
+export const FULL = { rounds: 3, seconds: 1, warmupSeconds: 0.3, warmSeconds: 2, arrivalSeconds: 3, keys: KEYS };
+const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, arrivalSeconds: 0.5, keys: QUICK_KEYS };
 
 export type Options = CommonOptions & { readonly etcd: string; readonly parts?: readonly Part[] };
 
@@ -64,7 +69,7 @@ async function measurePart(run: Run, part: Part): Promise<Figures | undefined> {
   const startedMs = performance.now();
   tell(`\nPART ${part}`);
   try {
-    return await afresh(run, MEASURE[part]);
+    return await aside(run, MEASURE[part]);
   } catch (error) {
     signal.throwIfAborted();
     tell(`FAILED ${part}: ${asError(error).message}`);

@@ -1,3 +1,4 @@
+import { VALUE_BYTES } from '../harness/large-loads.ts';
 import { median } from '../harness/median.ts';
 import { RATES } from '../network/regions/arrivals.ts';
 import { IN_FLIGHT } from '../network/regions/load.ts';
@@ -9,6 +10,21 @@ import { COLUMNS, type Figures, hasFailed, SYSTEMS } from './results.ts';
 type Layout = readonly [head: string, rows: Record<string, string>];
 
 const NETWORK = `${NETWORK_MS} ms round trip`;
+const SMALLER_VALUES = `values.plain.${VALUE_BYTES[0]}.create.64.perSecond`;
+
+function sizeLayout(name: string): Layout {
+  return [
+    '',
+    {
+      [`${name}.keys`]: 'keys',
+      [`${name}.diskMib`]: 'disk of one server, MiB',
+      [`${name}.memoryMib`]: 'peak memory of one server, MiB',
+      [`${name}.restartMs`]: 'start after `kill -9`, ms',
+      [`${name}.read.64.perSecond`]: 'reads per second at random, 64 in flight',
+      [`${name}.read.64.p99Ms`]: 'their p99, ms',
+    },
+  ];
+}
 
 const LAYOUTS: Record<string, Layout> = {
   latency: [
@@ -37,6 +53,14 @@ const LAYOUTS: Record<string, Layout> = {
       'regions.perSecond': `three regions: writes, ${IN_FLIGHT} in flight in each`,
     },
   ],
+  values: [
+    'per second; higher is better',
+    {
+      [SMALLER_VALUES]: 'writes of 4 KiB',
+      [`values.plain.${VALUE_BYTES[1]}.create.64.perSecond`]: 'writes of 60 KiB',
+      [`values.service.${VALUE_BYTES[0]}.create.64.perSecond`]: 'writes of 4 KiB from a Node service',
+    },
+  ],
   regions: [
     'round trips; lower is better',
     {
@@ -53,29 +77,27 @@ const LAYOUTS: Record<string, Layout> = {
   failover: [
     'milliseconds; lower is better',
     {
-      'failover.pauseMs': 'from the kill until a new write succeeds',
-      'failover.slowestMs': `the slowest write, with ${FAILOVER_IN_FLIGHT} in flight`,
+      'failover.pauseMs': 'the leader is killed: until a new write succeeds',
+      'failover.slowestMs': `the leader is killed: the slowest write, with ${FAILOVER_IN_FLIGHT} in flight`,
+      'failover.serverPauseMs': "the leader's NATS server is killed: until a new write succeeds",
     },
   ],
-  size: [
-    '',
-    {
-      'size.keys': 'keys',
-      'size.diskMib': 'disk of one server, MiB',
-      'size.memoryMib': 'peak memory of one server, MiB',
-      'size.restartMs': 'start after `kill -9`, ms',
-      'size.read.64.perSecond': 'reads per second across all keys, 64 in flight',
-    },
-  ],
+  size: sizeLayout('size'),
+  millions: sizeLayout('millions'),
+  // README's table. It keeps the rows in which stele is behind.
   summary: [
     '',
     {
       'regions.50.p50': 'round trips of a write from the slowest of three regions, at 50 per second',
       'network.create.1.p50Ms': `milliseconds for a write, ${NETWORK}`,
       'failover.pauseMs': 'milliseconds without writes after the leader is killed',
+      'failover.slowestMs': 'milliseconds for the slowest write that was in flight then',
+      'failover.serverPauseMs': "milliseconds without writes after the leader's NATS server is killed",
       'service.create.1024.perSecond': 'writes per second from a Node service, one machine, 1,024 in flight',
+      'network.create.64.perSecond': `writes per second, ${NETWORK}, 64 in flight`,
       'network.create.1024.perSecond': `writes per second, ${NETWORK}, 1,024 in flight`,
-      'network.read.1024.perSecond': `reads per second, ${NETWORK}, 1,024 in flight`,
+      [SMALLER_VALUES]: 'writes of 4 KiB per second, one machine, 64 in flight',
+      'size.read.64.perSecond': 'reads per second at random of 200,000 keys, one machine, 64 in flight',
     },
   ],
 };

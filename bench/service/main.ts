@@ -1,8 +1,10 @@
 import { Command } from 'commander';
-import { commonOptions, systemOptions, wholeNumbers } from '../harness/options.ts';
-import { onSite } from '../harness/site.ts';
+import { gather } from '../harness/gather.ts';
+import { compareLargeLoads, type LargeOptions, VALUE_BYTES, valueBytesOption } from '../harness/large-loads.ts';
+import { commonOptions, extentOf, systemOptions, wholeNumbers } from '../harness/options.ts';
+import { inNewSite, onSite, type Site } from '../harness/site.ts';
 import { compareServices, type Options, PARTS } from './compare.ts';
-import { FULL, SYSTEMS } from './contenders.ts';
+import { FULL, SERVICE, SYSTEMS, throughLibrary } from './contenders.ts';
 
 const MORE = `
 One Node process stands for a service: it awaits 1, 64, 1,024 and 10,000 calls at once, of stele through its library, of a
@@ -10,6 +12,8 @@ JetStream KV that syncs every write through nats, and of etcd through etcd3. The
 round. Then it makes 100,000 calls of stele at once. A Fastify route takes 256 first requests at once, with stele's plugin and
 with JetStream KV by hand, and then a million keys that expire. Where one answer is wrong or missing there is no figure, and
 exit code 1.
+
+The part values writes large values to new servers, with 64 calls at once unless --in-flight is given.
 
 Examples:
   npm run build && npm run bench -- service
@@ -25,12 +29,22 @@ const program = new Command('npm run bench -- service')
   .description('Measures what a Node service gets of stele, JetStream KV and etcd through their libraries.')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of [...systemOptions(SYSTEMS, PARTS), ...commonOptions('service', FULL)]) program.addOption(option);
+for (const option of [...systemOptions(SYSTEMS, [...PARTS, 'values']), ...commonOptions('service', FULL)])
+  program.addOption(option);
 program.option(
   '--expiring-keys <n>',
   'keys for the memory under keep; 0 skips it (default: 1000000; quick: 5000)',
   (text) => wholeNumbers(0)(text)[0],
 );
+program.addOption(valueBytesOption([VALUE_BYTES[0]]));
 
-const options = program.parse().opts<Options>();
-process.exitCode = await onSite(options.work, (site) => compareServices(site, options));
+const options = program.parse().opts<Options & LargeOptions>();
+process.exitCode = await onSite(options.work, async (site) => {
+  if (PARTS.some((part) => options.parts.includes(part))) await inNewSite(site, (own) => compareServices(own, options));
+  await compareLargeLoads(site, { client: SERVICE, extent: extentOf(options, FULL), start }, options);
+});
+
+async function start(site: Site) {
+  const { contenders, missing } = await gather(site, options.only, { ...options, speaksEtcd: true });
+  return { contenders: contenders.map((contender) => throughLibrary(contender, options, 1)), missing };
+}

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math/rand"
 	"os"
 	"sort"
 	"strings"
@@ -25,6 +26,7 @@ type config struct {
 	rate       int64
 	prefix     string
 	keys       int64
+	atRandom   bool
 	oneToken   bool
 	valueBytes int
 	batch      int
@@ -50,6 +52,7 @@ type maker func(config, *engine) (driver, error)
 var systems = map[string]maker{}
 
 func main() {
+	rand.Seed(time.Now().UnixNano())
 	c, err := parse()
 	if err == nil {
 		var result any
@@ -98,6 +101,7 @@ func parse() (config, error) {
 	flag.Int64Var(&c.rate, "rate", 0, "begin so many operations a second, whether or not earlier ones are answered; 0: as many as there is room for")
 	flag.StringVar(&c.prefix, "prefix", "k", "what each key begins with; create wants one that was never used")
 	flag.Int64Var(&c.keys, "keys", 1, "read and lose: how many keys of the prefix exist")
+	flag.BoolVar(&c.atRandom, "at-random", false, "read: pick each key at random, so that no run repeats the reads of another")
 	flag.BoolVar(&c.oneToken, "one-token", false, "name keys k-1 and not k.1, so that groups of clusters share them")
 	flag.IntVar(&c.valueBytes, "value-bytes", 64, "the size of a value")
 	flag.IntVar(&c.batch, "batch", 100, "batch: registers a request")

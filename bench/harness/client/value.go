@@ -1,13 +1,19 @@
 package main
 
-import "strconv"
+import (
+	"bytes"
+	"math/rand"
+	"strconv"
+)
 
 // Reads jump about among the keys that exist: a prime, so that they meet every key before they come back to one.
 const readStride = 7_919
 
 // nameOf is the key of the n-th operation.
 func (c config) nameOf(n int64) string {
-	if c.operation == "read" || c.operation == "lose" {
+	if c.atRandom {
+		n = rand.Int63n(c.keys)
+	} else if c.operation == "read" || c.operation == "lose" {
 		n = n * readStride % c.keys
 	}
 	if c.oneToken {
@@ -27,11 +33,9 @@ func (c config) proposalOf(name string) []byte {
 // valueOf is the value that belongs to a name, so that a read can tell it from every other: a JSON string, which can stand
 // in a batch as it is.
 func (c config) valueOf(name string) []byte {
-	value := make([]byte, c.valueBytes)
+	value := bytes.Repeat([]byte{'x'}, c.valueBytes)
 	value[0] = '"'
-	for at := 1 + copy(value[1:], name); at < len(value); at++ {
-		value[at] = 'x'
-	}
+	copy(value[1:], name)
 	value[len(value)-1] = '"'
 	return value
 }

@@ -5,6 +5,8 @@ import type { Server } from '../servers.ts';
 export interface Keys {
   readonly prefix: string;
   readonly keys: number;
+  /** Whether each read picks a random key. Otherwise every turn reads the same keys in the same order. */
+  readonly atRandom?: true;
 }
 
 /** A process that holds a copy of the data. */

@@ -1,14 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { aside } from '../../growth/clusters.ts';
 import { drive, LIBRARY_TRIES } from '../../harness/client.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
-import type { Server } from '../../harness/servers.ts';
+import { NATS_SERVER, type Server } from '../../harness/servers.ts';
 import { until } from '../../harness/site.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
 import { pauseOf } from '../../network/regions/pauses.ts';
 import { throughLibrary } from '../../service/contenders.ts';
 import { connectWriter, VALUE } from '../../service/load/libraries.ts';
 import { type Figures, record, SYSTEMS, type System } from '../results.ts';
-import { afresh, type Run, startAll } from './run.ts';
+import { type Run, startAll } from './run.ts';
 
 export const FAILOVER_IN_FLIGHT = 256;
 const PROBE_MS = 20;
@@ -17,23 +18,30 @@ const CALM_MS = 2_000;
 /** The load goes on for this long after the kill. If the answers have not resumed by then, there is no figure. */
 const AFTER_MS = 4_000;
 
-/** Kills the process that leads the writes, in a new cluster for each sample. */
+/** Kills the process that leads the writes, or the NATS server of stele's home, in a new cluster for each sample. */
 export async function measureFailover(run: Run): Promise<Figures> {
   const figures: Figures = {};
   for (let round = 0; round < run.extent.rounds; round += 1) {
     for (const system of SYSTEMS) {
-      record(figures, 'failover.pauseMs', system, [await afresh(run, (own) => pauseMs(own, system))]);
+      const tookMs = await aside(run, (own) => pauseMs(own, system, 'leader'));
+      record(figures, 'failover.pauseMs', system, [tookMs]);
+      // The leader of a bucket is a NATS server.
+      if (system === 'jetstream-durable') record(figures, 'failover.serverPauseMs', system, [tookMs]);
     }
-    record(figures, 'failover.slowestMs', 'stele', [await afresh(run, slowestMs)]);
+    record(figures, 'failover.serverPauseMs', 'stele', [await aside(run, (own) => pauseMs(own, 'stele', 'nats'))]);
+    record(figures, 'failover.slowestMs', 'stele', [await aside(run, slowestMs)]);
   }
   return figures;
 }
 
 /** Returns the time from the kill until a write that began after it has succeeded. */
-async function pauseMs(run: Run, system: System): Promise<number> {
+async function pauseMs(run: Run, system: System, victim: 'leader' | 'nats'): Promise<number> {
   const { signal, undo } = run.site;
   const [contender] = await startAll(run, [system]);
-  const { place, server } = await leaderOf(run, contender);
+  const { place, server: leader } = await leaderOf(run, contender);
+  const server =
+    victim === 'leader' ? leader : contender.servers.filter(({ name }) => name.startsWith(NATS_SERVER))[place];
+  if (server === undefined) throw new Error(`The leader of ${contender.label} has no NATS server.`);
   const { load } = throughLibrary(contender, run, 1);
   const store = await connectWriter({ ...load, servers: load.servers.filter((_, other) => other !== place) });
   undo.add(() => store.close());

@@ -18,14 +18,7 @@ export async function measureMachine(run: Run): Promise<Figures> {
   const turns = await startTurns(run);
   const cold = await measureCold(turns);
   const requests = await writesAndReads(run, turns, IN_FLIGHT);
-  const calls = await takeTurns({
-    ...turns,
-    client: SERVICE,
-    contenders: turns.contenders.map((contender) => throughLibrary(contender, run, 1)),
-    operation: 'create',
-    inFlight: [1_024],
-    warmupSeconds: SERVICE_WARMUP_FACTOR * turns.warmupSeconds,
-  });
+  const calls = await takeTurns({ ...throughService(run, turns), operation: 'create', inFlight: [1_024] });
   return { ...figuresOf('cold', cold), ...figuresOf('machine', requests), ...figuresOf('service', calls) };
 }
 
@@ -37,7 +30,17 @@ export async function measureNetwork(local: Run): Promise<Figures> {
   return figuresOf('network', await writesAndReads(run, await startTurns(run), [1, 64, 1_024]));
 }
 
-async function startTurns(run: Run): Promise<Turns> {
+/** Lets a Node service take the place of the light client. */
+export function throughService(run: Run, turns: Turns): Turns {
+  return {
+    ...turns,
+    client: SERVICE,
+    contenders: turns.contenders.map((contender) => throughLibrary(contender, run, 1)),
+    warmupSeconds: SERVICE_WARMUP_FACTOR * turns.warmupSeconds,
+  };
+}
+
+export async function startTurns(run: Run): Promise<Turns> {
   const contenders = await startAll(run, SYSTEMS);
   return { site: run.site, client: run.client, contenders, everyone: contenders, ...run.extent };
 }

@@ -1,6 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { aside, type Setting } from '../../growth/clusters.ts';
+import type { Setting } from '../../growth/clusters.ts';
 import { gather } from '../../harness/gather.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
 import type { System } from '../results.ts';
@@ -10,17 +8,8 @@ export interface Run extends Setting {
   readonly etcd: string;
   readonly warmSeconds: number;
   readonly arrivalSeconds: number;
-  /** The keys in a store whose size is measured. */
-  readonly keys: number;
-}
-
-/** Runs some work in a new directory, and then ends its processes and deletes its files. */
-export function afresh<T>(run: Run, work: (run: Run) => Promise<T>): Promise<T> {
-  return aside(run, async ({ site }) => {
-    const directory = await mkdtemp(join(site.directory, 'part-'));
-    site.undo.add(() => rm(directory, { recursive: true, force: true }));
-    return work({ ...run, site: { ...site, directory } });
-  });
+  /** The keys in the two stores whose size is measured. */
+  readonly keys: readonly [smaller: number, larger: number];
 }
 
 /** Starts all of these systems, or throws. */

@@ -2,28 +2,28 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startCluster } from '../../growth/clusters.ts';
 import { peakMemoryBytes } from '../../harness/cpu.ts';
-import { prepareReads } from '../../harness/prepare.ts';
-import { takeTurns } from '../../harness/turns.ts';
+import { LARGE_IN_FLIGHT, readAtRandom } from '../../harness/large-loads.ts';
 import { type Figures, record } from '../results.ts';
 import { figuresOf } from './requests.ts';
 import { type Run, startAll } from './run.ts';
 
 const MIB_BYTES = 1_048_576;
 
-/** Fills each system, and measures its reads, disk and memory. Each of the three servers gives one sample of its size. */
-export async function measureSize(run: Run): Promise<Figures> {
-  const { site, client, extent, keys, warmSeconds } = run;
+/**
+ * Fills each system, and measures its reads, disk and memory. Each of the three servers gives one sample of its size.
+ * @param name begins the names of the figures.
+ */
+export async function measureSize(run: Run, name: string, keys: number): Promise<Figures> {
+  const { site, client, extent, warmSeconds } = run;
   const stele = await startCluster(run, 'stele', 3);
-  const all = [stele, ...(await startAll(run, ['jetstream-durable', 'etcd']))];
-  const contenders = all.map((contender) => ({ ...contender, reads: { prefix: 'exists', keys } }));
-  for (const contender of contenders) await prepareReads(site, client, contender);
-  const plan = { site, client, contenders, everyone: contenders, ...extent, warmSeconds };
-  const figures = figuresOf('size', await takeTurns({ ...plan, operation: 'read', inFlight: [64] }));
+  const contenders = [stele, ...(await startAll(run, ['jetstream-durable', 'etcd']))];
+  const turns = { site, client, contenders, everyone: contenders, ...extent, warmSeconds };
+  const figures = figuresOf(name, await readAtRandom({ ...turns, inFlight: [LARGE_IN_FLIGHT] }, keys));
   for (const { id, replicas = [] } of contenders) {
-    record(figures, 'size.keys', id, [keys]);
+    record(figures, `${name}.keys`, id, [keys]);
     for (const { dataDir, server } of replicas) {
-      record(figures, 'size.diskMib', id, [(await bytesBelow(dataDir)) / MIB_BYTES]);
-      record(figures, 'size.memoryMib', id, [peakMemoryBytes(server().pid) / MIB_BYTES]);
+      record(figures, `${name}.diskMib`, id, [(await bytesBelow(dataDir)) / MIB_BYTES]);
+      record(figures, `${name}.memoryMib`, id, [peakMemoryBytes(server().pid) / MIB_BYTES]);
     }
   }
   for (const { id, server, start } of stele.members) {
@@ -31,7 +31,7 @@ export async function measureSize(run: Run): Promise<Figures> {
     const startedMs = performance.now();
     start();
     await stele.serving([id]);
-    record(figures, 'size.restartMs', stele.id, [performance.now() - startedMs]);
+    record(figures, `${name}.restartMs`, stele.id, [performance.now() - startedMs]);
   }
   return figures;
 }
