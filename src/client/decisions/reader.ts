@@ -7,10 +7,12 @@ import type { DecisionsOptions } from '../options.ts';
 import type { Decided, KeptDecision } from '../outcomes.ts';
 import type { Decisions } from '../subscriptions.ts';
 import { decidedIn, type Watched } from './announcements.ts';
-import { DurableConsumer, OrderedConsumer, type Position } from './consumers.ts';
+import type { Position } from './consumers.ts';
+import { DurableConsumer } from './durable-consumer.ts';
 import { Feed } from './feed.ts';
 import { JetStream } from './jetstream.ts';
 import { type AckMode, keptDecisionOf } from './kept-decision.ts';
+import { OrderedConsumer } from './ordered-consumer.ts';
 
 /** A loop sends a sign of life for each of its unacknowledged decisions every few seconds. */
 const UNACKNOWLEDGED_LIMIT = 100_000;
