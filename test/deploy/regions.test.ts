@@ -4,8 +4,10 @@ import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
+import { currentTerm } from '../../src/recipes/index.ts';
 import { initStore } from '../../src/store/init.ts';
 import { run, temporaryDirectory } from '../cli/support.ts';
+import { campaign } from '../lead/candidacy.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { Gateways, REGIONS, type Region, SHIPPED_LAYOUT } from '../support/gateways.ts';
 import { inEachRegion } from '../support/plain-regions.ts';
@@ -198,6 +200,20 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
       await expectRegionalWrites(home);
     },
   );
+
+  test('a leader in the west answers the pings of the north, and hands over to it', async () => {
+    const [west, north] = [createRegisters(writers.west, PATIENT), createRegisters(writers.north, PATIENT)];
+    const first = campaign(west, 'orders.office', 60_000);
+    await expect.poll(first.epochs).toEqual([1]);
+    await expect.poll(() => north.ping('orders.office.epoch-1')).toBe('answered');
+    const second = campaign(north, 'orders.office', 60_000);
+    for (let pings = 0; pings < 20; pings += 1)
+      expect(await north.ping('orders.office.epoch-1', PATIENT)).toBe('answered');
+    expect((await currentTerm(north, 'orders.office'))?.epoch).toBe(1);
+    await first.stop();
+    await expect.poll(second.epochs).toEqual([2]);
+    await expect.poll(() => north.ping('orders.office.epoch-1')).toBe('nobody');
+  });
 
   test("with the link between the home's region and another one cut, every region writes", async () => {
     for (const wire of gateways.between('east', 'west')) wire.cut();

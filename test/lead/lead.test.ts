@@ -82,7 +82,9 @@ test('a signal that has aborted starts nothing, and one that aborts in an outage
 test('candidates take turns without waiting for a lease, and a waiting one leaves no trace', async () => {
   const first = await startLeader();
   await campaign(registers, 'billing', LONG_MS).stop();
-  const turns = Promise.all([1, 2, 3].map(() => lead(registers, 'billing', ({ epoch }) => epoch, { leaseMs: LONG_MS })));
+  const turns = Promise.all(
+    [1, 2, 3].map(() => lead(registers, 'billing', ({ epoch }) => epoch, { leaseMs: LONG_MS })),
+  );
   await first.stop();
   expect((await turns).toSorted()).toEqual([2, 3, 4]);
 });

@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { Election, type Scene } from './election.ts';
+import { Election } from './election.ts';
 import { MISTAKES, seedThatShows } from './mistakes.ts';
+import { playWithProcesses } from './processes.ts';
 import { underRandomFaults } from './random-faults.ts';
 import { SCENES } from './scenes.ts';
 
@@ -16,9 +17,10 @@ const flags = new Command('npm run test:lead --')
   .option('--runs <runs>', 'stop after this many seeds', positive, Infinity)
   .option('--trace', 'print what happens')
   .option('--scenes', 'play each directed scene instead of random faults')
+  .option('--processes', 'use real processes, members and NATS instead; run "npm run build" first')
   .option('--mistakes', 'only check that the judge finds each planted mistake')
   .parse()
-  .opts<{ minutes: number; seed: number; runs: number; trace?: true; scenes?: true; mistakes?: true }>();
+  .opts<{ minutes: number; seed: number; runs: number; [flag: string]: unknown }>();
 
 async function findMistakes(): Promise<void> {
   for (const mistake of MISTAKES) {
@@ -34,21 +36,29 @@ function count(name: string, times: number): void {
   counts.set(name, (counts.get(name) ?? 0) + times);
 }
 
-async function play(seed: number, name: string, scene: Scene): Promise<void> {
-  const { world, stints, violations } = await Election.play(seed, scene, { hasRegions: seed % 3 === 0 });
-  if (flags.trace) console.log([name, ...world.log].join('\n'));
-  for (const { property, detail } of violations.slice(0, 3)) console.log(`seed ${seed}, ${name}: ${property}: ${detail}`);
-  for (const [fault, times] of world.faults) count(`fault: ${fault}`, times);
+const trace = (line: string) => flags.trace && console.log(line);
+
+function report(run: string, { stints, violations }: Pick<Election, 'stints' | 'violations'>): void {
+  for (const { property, detail } of violations.slice(0, 3)) console.log(`${run}: ${property}: ${detail}`);
   count('runs', 1);
   count('runs with a violation', Math.sign(violations.length));
   count('terms', stints.length);
 }
 
+async function simulate(seed: number): Promise<void> {
+  for (const [name, scene] of Object.entries(flags.scenes ? SCENES : { 'random faults': underRandomFaults })) {
+    const election = await Election.play(seed, scene, { hasRegions: seed % 3 === 0 });
+    trace([name, ...election.world.log].join('\n'));
+    for (const [fault, times] of election.world.faults) count(`fault: ${fault}`, times);
+    report(`seed ${seed}, ${name}`, election);
+  }
+}
+
 async function runSeeds(): Promise<void> {
   const endMs = Date.now() + flags.minutes * 60_000;
-  const scenes = Object.entries(flags.scenes ? SCENES : { 'random faults': underRandomFaults });
   for (let seed = flags.seed; seed < flags.seed + flags.runs && Date.now() < endMs; seed += 1) {
-    for (const [name, scene] of scenes) await play(seed, name, scene);
+    if (flags.processes) report(`seed ${seed}`, await playWithProcesses(seed, trace));
+    else await simulate(seed);
   }
   for (const [name, times] of [...counts].sort()) console.log(`${name.padEnd(55)} ${String(times).padStart(8)}`);
   if (counts.get('runs with a violation') === 0) return;
