@@ -57,7 +57,7 @@ async function simulate(seed: number): Promise<void> {
 async function runSeeds(): Promise<void> {
   const endMs = Date.now() + flags.minutes * 60_000;
   for (let seed = flags.seed; seed < flags.seed + flags.runs && Date.now() < endMs; seed += 1) {
-    if (flags.processes) report(`seed ${seed}`, await playWithProcesses(seed, trace));
+    if (flags.processes) report(`seed ${seed}`, await playWithProcesses(seed, /./, trace));
     else await simulate(seed);
   }
   for (const [name, times] of [...counts].sort()) console.log(`${name.padEnd(55)} ${String(times).padStart(8)}`);

@@ -11,6 +11,8 @@ interface Mistake {
   readonly name: string;
   readonly scene: keyof typeof SCENES;
   readonly property: string;
+  /** The first seed to try. 1 unless given. */
+  readonly seed?: number;
   /** A file of `src/recipes/lead/`, a text that it has exactly once, and its replacement. */
   readonly edit: readonly [file: string, from: string, to: string];
 }
@@ -23,6 +25,7 @@ const TOLERATED = 'with the default lease, the leader reconnects, NATS restarts 
 export const MISTAKES: readonly Mistake[] = [
   {
     name: 'a lease that counts from the answer to its read',
+    seed: 3,
     scene: 'the answers to a leader are slow',
     property: NO_OVERLAP,
     edit: ['office.ts', '? beforeMs :', '? performance.now() :'],
@@ -149,6 +152,7 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     name: 'a follower that runs after one ping without a responder',
+    seed: 6,
     scene: TOLERATED,
     property: LEADER_STAYS,
     edit: ['follower.ts', 'nobody >= NOBODIES_FOR_DEATH && silent <= SILENCES_FOR_DEATH_MAX', 'nobody > 0'],
@@ -174,18 +178,24 @@ export const MISTAKES: readonly Mistake[] = [
 /** Plays the scene of a mistake with one seed after the other. Returns the first that shows it, if any does. */
 export async function seedThatShows(mistake: Mistake): Promise<number | undefined> {
   const edited = await leadWith(mistake);
-  for (let seed = 1; seed <= SEEDS_MAX; seed += 1) {
+  for (let seed = mistake.seed ?? 1; seed <= SEEDS_MAX; seed += 1) {
     const { violations } = await Election.play(seed, SCENES[mistake.scene], { lead: edited });
     if (violations.some(({ property }) => property === mistake.property)) return seed;
   }
   return undefined;
 }
 
-/** Compiles the recipe with a mistake. */
-async function leadWith({ name, edit: [file, from, to] }: Mistake): Promise<typeof lead> {
+/** Returns the file that a mistake edits, with its new text. */
+export function sourceWith({ name, edit: [file, from, to] }: Mistake): { path: string; contents: string } {
   const path = join(ROOT, 'src/recipes/lead', file);
   const parts = readFileSync(path, 'utf8').split(from);
   if (parts.length !== 2) throw new Error(`The mistake "${name}" is out of date: ${file} must have once: ${from}`);
+  return { path, contents: parts.join(to) };
+}
+
+/** Compiles the recipe with a mistake. */
+async function leadWith(mistake: Mistake): Promise<typeof lead> {
+  const { path, contents } = sourceWith(mistake);
   const { outputFiles } = await build({
     entryPoints: [join(ROOT, 'src/recipes/lead/lead.ts')],
     bundle: true,
@@ -195,9 +205,7 @@ async function leadWith({ name, edit: [file, from, to] }: Mistake): Promise<type
       {
         name: 'mistake',
         setup: ({ onLoad }) =>
-          onLoad({ filter: /\.ts$/ }, (loaded) =>
-            loaded.path === path ? { contents: parts.join(to), loader: 'ts' } : null,
-          ),
+          onLoad({ filter: /\.ts$/ }, (loaded) => (loaded.path === path ? { contents, loader: 'ts' } : null)),
       },
     ],
   });

@@ -114,8 +114,11 @@ const FAULTS: Readonly<Record<string, (stage: Stage) => Promise<unknown>>> = {
       .catch((error: unknown) => (SteleError.is(error) ? undefined : Promise.reject(error))),
 };
 
-/** Brings each fault once to three candidates, in an order that the seed gives, and judges their work. */
-export async function playWithProcesses(seed: number, tell: (line: string) => void = () => undefined) {
+/**
+ * Brings each fault once to three candidates, in an order that the seed gives, and judges their work.
+ * @param only selects faults by their names.
+ */
+export async function playWithProcesses(seed: number, only = /./, tell?: (line: string) => void) {
   const undo = new Undo();
   const dice = new Dice(seed);
   const candidates: CandidateProcess[] = [];
@@ -137,10 +140,10 @@ export async function playWithProcesses(seed: number, tell: (line: string) => vo
     undo.add(() => cluster.stop());
     await cluster.ready();
     const port = Number(new URL(cluster.url).port);
-    for (const [name, fault] of dice.shuffle(Object.entries(FAULTS))) {
+    for (const [name, fault] of dice.shuffle(Object.entries(FAULTS).filter(([key]) => only.test(key)))) {
       const term = await leaderAfter(0, port);
       if (term === undefined) break;
-      tell(`${name}, in epoch ${term.epoch}`);
+      tell?.(`${name}, in epoch ${term.epoch}`);
       await fault({ cluster, dice, ...term, untilReplaced: () => leaderAfter(term.epoch, port) });
       await sleep(dice.between(100, 400));
     }

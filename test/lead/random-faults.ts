@@ -106,7 +106,7 @@ async function replaceLeader(election: Election): Promise<void> {
   const [name, end, withinMs] = world.dice.pick<[string, () => unknown, number]>([
     ['resigns', () => leader.endWork('returns'), 20],
     ['is killed', () => leader.kill(), leader.leaseMs + 1_000],
-    ['freezes', () => leader.pause(600_000), 2 * leader.leaseMs],
+    ['freezes', () => leader.pause(Infinity), 2 * leader.leaseMs],
   ]);
   world.note(`${leader.name} ${name}`);
   end();

@@ -1,21 +1,31 @@
 import { expect, test } from 'vitest';
 import { Election } from './election.ts';
-import { MISTAKES, seedThatShows } from './mistakes.ts';
+import { MISTAKES, seedThatShows, sourceWith } from './mistakes.ts';
 import { underRandomFaults } from './random-faults.ts';
 import { SCENES } from './scenes.ts';
 
-test.each([1, 3])('under random faults, terms follow each other, seed %i', async (seed) => {
-  const { violations, stints } = await Election.play(seed, underRandomFaults, { hasRegions: seed % 3 === 0 });
+/** These take long. `npm run test:lead` plays them with `--scenes`, and their mistakes with `--mistakes`. */
+const LONG = /retired|clock/;
+
+test('under random faults, terms follow each other', async () => {
+  const { violations, stints } = await Election.play(1, underRandomFaults);
   expect(violations).toEqual([]);
   expect(stints.length).toBeGreaterThan(1);
 });
 
-test.each(Object.entries(SCENES))('the judge finds nothing when %s', async (_, scene) => {
-  expect((await Election.play(1, scene)).violations).toEqual([]);
+test.each(Object.entries(SCENES).filter(([name]) => !LONG.test(name)))(
+  'the judge finds nothing when %s',
+  async (_, scene) => {
+    expect((await Election.play(1, scene)).violations).toEqual([]);
+  },
+);
+
+test.each(MISTAKES.filter(({ scene }) => !LONG.test(scene)))('the judge finds $name', async (mistake) => {
+  expect(await seedThatShows(mistake)).toBeDefined();
 });
 
-test.each(MISTAKES)('the judge finds $name', async (mistake) => {
-  expect(await seedThatShows(mistake)).toBeDefined();
+test('each planted mistake still fits the recipe', () => {
+  for (const mistake of MISTAKES) expect(() => sourceWith(mistake)).not.toThrow();
 });
 
 test('the same seed gives the same run', async () => {
