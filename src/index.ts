@@ -16,6 +16,7 @@ export type {
   Many,
   MirrorOptions,
   NakOptions,
+  PingMethods,
   PingOutcome,
   ReadOutcome,
   RegisterClient,

@@ -16,7 +16,7 @@ import { EXACT_JSON } from './values.ts';
 export type { Connection } from './connection.ts';
 export type * from './options.ts';
 export type * from './outcomes.ts';
-export type { ClientMethods, Many, RegisterClient, Registers } from './registers.ts';
+export type { ClientMethods, Many, PingMethods, RegisterClient, Registers } from './registers.ts';
 export type { StandardSchema } from './schemas.ts';
 export type * from './subscriptions.ts';
 

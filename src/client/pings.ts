@@ -23,7 +23,7 @@ export interface Pinged {
 }
 
 /**
- * Sends a ping. See `ClientMethods.ping`.
+ * Sends a ping. See `PingMethods.ping`.
  * @param id a token that no other ping has.
  */
 export function ping(pinged: Pinged, id: string, { signal, timeoutMs }: CallOptions): Promise<PingOutcome> {
@@ -42,7 +42,7 @@ export function ping(pinged: Pinged, id: string, { signal, timeoutMs }: CallOpti
   });
 }
 
-/** Answers pings. See `ClientMethods.answerPings`. */
+/** Answers pings. See `PingMethods.answerPings`. */
 export async function answerPings(pinged: Pinged, signal: AbortSignal | undefined): Promise<never> {
   const { connection, subject } = pinged;
   let subscription: { unsubscribe(): void } | undefined;

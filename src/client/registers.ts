@@ -204,9 +204,15 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   /** Does either, as `dryRun` says. */
   retire(name: string, options?: RetireOptions): Promise<RetireOutcome | RetirePreview>;
 
+  /** Returns the same registers without the scope and the schema of `typed`. */
+  untyped(): RegisterClient;
+}
+
+/** Pings between clients, which the recipe `lead` uses. A test double may leave them out. */
+export interface PingMethods {
   /**
-   * Asks whether another client answers pings for a name, as the recipe `lead` does. It uses NATS alone, and no
-   * register. Its outcome proves nothing: a client that lives may be out of reach.
+   * Asks whether another client answers pings for a name. It uses NATS alone, and no register. Its outcome proves
+   * nothing: a client that lives may be out of reach.
    * @param options `timeoutMs` is 1,000 by default.
    * @throws BadInputError for an invalid name.
    * @throws RefusedError if NATS does not permit it (403), or the connection is closed.
@@ -221,15 +227,13 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * await registers.answerPings('billing.epoch-9', { signal });
    */
   answerPings(name: string, options?: Pick<CallOptions, 'signal'>): Promise<never>;
-
-  /** Returns the same registers without the scope and the schema of `typed`. */
-  untyped(): RegisterClient;
 }
 
 /** The client that `createRegisters` returns. Most of its methods are those of `Registers` and `ClientMethods`. */
 export interface RegisterClient<Input = unknown, Value = unknown>
   extends Registers<Input, Value>,
-    Provided<ClientMethods<Input, Value>> {
+    Provided<ClientMethods<Input, Value>>,
+    Provided<PingMethods> {
   /** As in `Registers`. */
   mirror(pattern?: string, options?: MirrorOptions): Promise<RegisterClient<Input, Value>>;
 

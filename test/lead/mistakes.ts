@@ -123,6 +123,16 @@ export const MISTAKES: readonly Mistake[] = [
     ],
   },
   {
+    name: 'a candidate that answers pings for as long as its outcome is unknown',
+    scene: 'a candidate can read but not write, and the leader dies',
+    property: SOMEBODY_LEADS,
+    edit: [
+      'lead.ts',
+      'if (!(await office.win(',
+      'lease.alongside(() => lease.keepRenewing()); if (!(await office.win(',
+    ],
+  },
+  {
     name: 'a lease that is released before the work has ended',
     scene: 'the work takes three leases to end after a shutdown',
     property: NO_OVERLAP,

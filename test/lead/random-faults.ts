@@ -35,6 +35,8 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     lose(world, durationMs, (from, to) => from === name && to.startsWith('n')),
   'candidate cut off from the others': ({ world }, { name }, durationMs) =>
     lose(world, durationMs, (from, to) => from === name && to.startsWith('c')),
+  'candidate whose writes are lost': ({ world }, { name }, durationMs) =>
+    lose(world, durationMs, (from, _, subject) => from === name && subject.includes('.write.')),
   'candidate that loses answers': ({ world }, { name }, durationMs) =>
     lose(world, durationMs, (_, to) => to === name && world.dice.chance(0.7)),
   'slow link of a candidate': ({ world }, { process }, durationMs) =>

@@ -106,6 +106,17 @@ export const SCENES = {
     await sleep(2_000);
   },
 
+  'a candidate can read but not write, and the leader dies': async (election) => {
+    const { name } = election.start(SHORT);
+    election.world.nats.losses.add((from, _, subject) => from === name && subject.includes('.write.'));
+    await sleep(300);
+    const leader = await startLeader(election, SHORT);
+    election.start(SHORT);
+    await sleep(1_000);
+    leader.kill();
+    await election.expectLeader(2_000 + 40 * election.world.wayMs, 1);
+  },
+
   'the work takes three leases to end after a shutdown': async (election) => {
     const leader = await startLeader(election, { ...SHORT, stopMs: 3_000 });
     election.start(SHORT);

@@ -5,7 +5,7 @@ import type { Term } from '../leader.ts';
 import { answerQuestions, Follower } from './follower.ts';
 import { Lease, waitOutEarlierTerms } from './lease.ts';
 import { LEASE_MS_MAX, Office } from './office.ts';
-import { link, race, sleep } from './tasks.ts';
+import { link } from './tasks.ts';
 
 /** A term of this process. */
 export interface OwnTerm extends Term {
@@ -28,8 +28,6 @@ type Work<Result> = (term: OwnTerm) => Result | Promise<Result>;
 /** NATS can send requests to a frozen member for 12 seconds, with the pings of `deploy/nats`. */
 const LEASE_MS = 15_000;
 const LEASE_MS_MIN = 100;
-/** The time that a leader who leaves spends on recording that. Without the record, its successor waits for a lease. */
-const RESIGN_MS_MAX = 3_000;
 /** Leaves room for the names below it. */
 const OFFICE_LENGTH_MAX = 200;
 
@@ -107,10 +105,11 @@ async function serve<Result>(
     // The others may hear of a win before the winner does.
     lease.alongside((held) => office.answerPings(epoch, held));
     if (!(await office.win(epoch, signal))) return undefined;
+    lease.alongside(() => lease.keepRenewing());
     lease.alongside((held) => answerQuestions(office, epoch, held));
     await waitOutEarlierTerms(office, epoch, signal);
     hasWaited = true;
-    await office.note(epoch, 'began', signal);
+    await office.noteIfQuick(epoch, 'began', signal);
     await lease.renew(signal);
     signal.throwIfAborted();
     const result = await work({ epoch, leader: office.candidate, signal });
@@ -123,7 +122,9 @@ async function serve<Result>(
   } finally {
     lease.release();
     for (const unlink of unlinks) unlink();
-    if (hasWaited) await (isLeaving ? resign(office, epoch) : office.note(epoch, 'ended', stop));
+    // A leader that leaves waits for no outage, and a failure here must not hide the outcome of its work.
+    if (hasWaited && isLeaving) await office.noteIfQuick(epoch, 'ended', undefined).catch(() => undefined);
+    else if (hasWaited) await office.note(epoch, 'ended', stop);
   }
 }
 
@@ -133,10 +134,4 @@ function throwUnlessLost(error: unknown, lease: Lease, stop: AbortSignal | undef
   if (lease.failure !== undefined) throw lease.failure.error;
   // After a pause, the work may be refused for its epoch before the timer of the lease fires.
   if (lease.leftMs() > 0 && !lease.signal.aborted) throw error;
-}
-
-/** Tries to record the end of a term. A failure must not hide the outcome of the work. */
-async function resign(office: Office, epoch: number): Promise<void> {
-  const giveUp = (signal: AbortSignal) => sleep(Math.min(RESIGN_MS_MAX, office.leaseMs), signal);
-  await race(undefined, (signal) => office.note(epoch, 'ended', signal), giveUp).catch(() => undefined);
 }

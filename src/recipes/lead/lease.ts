@@ -22,12 +22,12 @@ const WORKING_SHARE = 0.95;
 const RENEWAL_MS_MAX = 500;
 const RENEWALS_A_LEASE_MIN = 5;
 
-/** The lease of one epoch. It is renewed in the background until it is lost or released. */
+/** The lease of one epoch, from the run for office until it is lost or released. */
 export class Lease {
   readonly #office: Office;
   readonly #epoch: number;
   readonly #ending = new AbortController();
-  /** Until the first renewal, the lease only limits how long a candidate without a majority answers pings. */
+  /** Until the first renewal, the lease only limits how long a candidate answers pings without having won. */
   #sinceMs = performance.now();
   /** Whether another candidate took the next epoch while this lease was running. */
   isDeposed = false;
@@ -37,7 +37,6 @@ export class Lease {
   constructor(office: Office, epoch: number) {
     this.#office = office;
     this.#epoch = epoch;
-    this.alongside(() => this.#keepRenewing());
     this.alongside(() => this.#watchClock());
   }
 
@@ -64,6 +63,14 @@ export class Lease {
     else this.#sinceMs = Math.max(this.#sinceMs, sinceMs);
   }
 
+  async keepRenewing(): Promise<never> {
+    const everyMs = Math.min(RENEWAL_MS_MAX, this.#office.leaseMs / RENEWALS_A_LEASE_MIN);
+    for (;;) {
+      await sleep(this.#sinceMs + everyMs - performance.now(), this.signal);
+      await this.renew(this.signal);
+    }
+  }
+
   /** Returns the time that is left for work, and ends the lease if there is none. After a pause, timers are late. */
   leftMs(): number {
     const leftMs = this.#sinceMs + this.#office.leaseMs * WORKING_SHARE - performance.now();
@@ -73,14 +80,6 @@ export class Lease {
 
   release(): void {
     this.#end('its leader has resigned');
-  }
-
-  async #keepRenewing(): Promise<never> {
-    const everyMs = Math.min(RENEWAL_MS_MAX, this.#office.leaseMs / RENEWALS_A_LEASE_MIN);
-    for (;;) {
-      await sleep(this.#sinceMs + everyMs - performance.now(), this.signal);
-      await this.renew(this.signal);
-    }
   }
 
   async #watchClock(): Promise<never> {

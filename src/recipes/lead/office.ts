@@ -2,7 +2,7 @@ import { type PingOutcome, type RegisterClient, SteleError } from '../../index.t
 import { endOf } from '../ends.ts';
 import { nameOf } from '../leader.ts';
 import { ignoreRetired } from '../retired.ts';
-import { never, sleep } from './tasks.ts';
+import { never, race, sleep } from './tasks.ts';
 
 /** The longest lease. Every release must assume it of a term that is retired, so it can never be raised. */
 export const LEASE_MS_MAX = 60_000;
@@ -18,10 +18,11 @@ type Note = 'began' | 'ended' | `${'asked' | 'alive'}-${number}`;
 type Signal = AbortSignal | undefined;
 
 const RETRY_MS = 50;
+const QUICK_MS_MAX = 3_000;
 const NOTHING = new Uint8Array();
 const CANDIDATE = /^lead\/[0-9a-f]{32}\/([1-9]\d{2,4})ms$/;
 
-/** The registers and pings of an office, as one candidate uses them. Each call lasts through outages. */
+/** The registers and pings of an office, as one candidate uses them. Calls last through outages. */
 export class Office {
   readonly name: string;
   /** The name of this candidate. It ends with the lease, which is how the others learn that. */
@@ -72,6 +73,12 @@ export class Office {
   async note(epoch: number, note: Note, signal: Signal): Promise<void> {
     const write = () => this.#registers.write(this.#nameOf(epoch, note), NOTHING, { signal });
     await persist(write, signal).catch(ignoreRetired);
+  }
+
+  /** Writes a note, but gives up after a short time. Without `began` or `ended`, a successor only waits longer. */
+  noteIfQuick(epoch: number, note: Note, stop: Signal): Promise<void> {
+    const giveUp = (signal: AbortSignal) => sleep(Math.min(QUICK_MS_MAX, this.leaseMs), signal);
+    return race(stop, giveUp, (signal) => this.note(epoch, note, signal));
   }
 
   /** Returns whether a term has a note. A retired term has none. */
