@@ -23,6 +23,7 @@ export class Candidate {
   readonly events: Event[] = [];
   readonly #site: Site;
   readonly #child: Child;
+  readonly #ended = new AbortController();
 
   /** Starts a process, and lets it campaign. */
   static async start(site: Site, role: Role): Promise<Candidate> {
@@ -40,6 +41,7 @@ export class Candidate {
       detached: true,
     });
     this.#child.process.on('message', (event) => this.events.push(event as Event));
+    void this.#child.exit.then((exit) => this.#ended.abort(new Error(`A candidate has ended (${exit}).`)));
     site.undo.add(() => this.signal('SIGKILL'));
   }
 
@@ -54,6 +56,11 @@ export class Candidate {
   /** Waits for the first event of a type after a time, and returns its time. */
   timeOf(type: Event['type'], afterMs: number): Promise<number> {
     const find = async () => this.events.find((event) => event.type === type && event.atMs > afterMs)?.atMs;
-    return until(`a candidate that reports "${type}"`, this.#site.signal, find, 180_000);
+    return until(
+      `a candidate that reports "${type}"`,
+      AbortSignal.any([this.#site.signal, this.#ended.signal]),
+      find,
+      180_000,
+    );
   }
 }

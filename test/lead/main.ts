@@ -48,7 +48,7 @@ function report(run: string, { stints, violations }: Pick<Election, 'stints' | '
 async function simulate(seed: number): Promise<void> {
   for (const [name, scene] of Object.entries(flags.scenes ? SCENES : { 'random faults': underRandomFaults })) {
     const election = await Election.play(seed, scene, { hasRegions: seed % 3 === 0 });
-    trace([name, ...election.world.log].join('\n'));
+    trace([`seed ${seed}, ${name}: ${election.world.timeline.moments} moments`, ...election.world.log].join('\n'));
     for (const [fault, times] of election.world.faults) count(`fault: ${fault}`, times);
     report(`seed ${seed}, ${name}`, election);
   }

@@ -150,13 +150,13 @@ export const MISTAKES: readonly Mistake[] = [
   },
   {
     name: 'a deposed leader that trusts its pings',
-    scene: 'no ping arrives for twenty leases, and then the leader dies',
+    scene: 'no ping arrives for ten leases, and then the leader dies',
     property: LEADER_STAYS,
     edit: ['lead.ts', 'follower.distrustPings();', ';'],
   },
   {
     name: 'a follower that takes an old answer for a new one',
-    scene: 'no ping arrives for twenty leases, and then the leader dies',
+    scene: 'no ping arrives for ten leases, and then the leader dies',
     property: SOMEBODY_LEADS,
     edit: ['follower.ts', 'await this.#office.nextQuestion(epoch, signal)', '1'],
   },

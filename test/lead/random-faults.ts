@@ -1,5 +1,4 @@
 import { SteleError } from '../../src/index.ts';
-import { currentTerm } from '../../src/recipes/index.ts';
 import { sleep, until } from '../simulation/service/clients/sleep.ts';
 import { bringFaults, lose } from '../simulation/service/faults.ts';
 import type { Candidate } from './candidate.ts';
@@ -36,7 +35,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'candidate cut off from the others': ({ world }, { name }, durationMs) =>
     lose(world, durationMs, (from, to) => from === name && to.startsWith('c')),
   'candidate whose writes are lost': ({ world }, { name }, durationMs) =>
-    lose(world, durationMs, (from, _, subject) => from === name && subject.includes('.write.')),
+    lose(world, durationMs, (from, _, subject = '') => from === name && subject.includes('.write.')),
   'candidate that loses answers': ({ world }, { name }, durationMs) =>
     lose(world, durationMs, (_, to) => to === name && world.dice.chance(0.7)),
   'slow link of a candidate': ({ world }, { process }, durationMs) =>
@@ -72,7 +71,7 @@ export const underRandomFaults: Scene = async (election) => {
     const durationMs = 100 * 80 ** dice.next();
     world.count(name);
     world.note(`FAULT ${name} (${candidate.name}, ${Math.round(durationMs)} ms)`);
-    struck.push(Promise.resolve(fault(election, candidate, durationMs)).catch(ignoreOutage));
+    struck.push(Promise.resolve(fault(election, candidate, durationMs)).catch(ignoreSteleError));
   }
   await Promise.all(struck);
   await world.heal();
@@ -83,7 +82,7 @@ export const underRandomFaults: Scene = async (election) => {
   await replaceLeader(election);
 };
 
-function ignoreOutage(error: unknown): void {
+function ignoreSteleError(error: unknown): undefined {
   if (!SteleError.is(error)) throw error;
 }
 
@@ -103,13 +102,17 @@ async function settleIn(election: Election, fillUp: () => void, withinMs: number
 async function replaceLeader(election: Election): Promise<void> {
   const { leader, world, office } = election;
   const epoch = leader?.stint?.epoch;
-  const isRetired = (await election.operate((registers) => currentTerm(registers, office)))?.leader === '';
-  if (leader === undefined || epoch === undefined || isRetired) return;
+  // The times do not hold for a term that is retired, or whose beginning a fault has left unrecorded.
+  const began = await election.operate((registers) =>
+    registers.find(`${office}.epoch-${epoch}.began`).catch(ignoreSteleError),
+  );
+  if (leader === undefined || began === undefined) return;
   const [name, end, withinMs] = world.dice.pick<[string, () => unknown, number]>([
     ['resigns', () => leader.endWork('returns'), 20],
     ['is killed', () => leader.kill(), leader.leaseMs + 1_000],
     ['freezes', () => leader.pause(Infinity), 2 * leader.leaseMs],
   ]);
+  world.count(`at the end, the leader ${name}`);
   world.note(`${leader.name} ${name}`);
   end();
   // The manual's times are for one machine.

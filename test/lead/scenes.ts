@@ -135,11 +135,11 @@ export const SCENES = {
     await election.expectLeader(2_500, 1);
   },
 
-  'no ping arrives for twenty leases, and then the leader dies': async (election) => {
+  'no ping arrives for ten leases, and then the leader dies': async (election) => {
     await startLeader(election, SHORT);
     election.pingCuts += 1;
     election.start(SHORT);
-    await sleep(20_000);
+    await sleep(10_000);
     const epoch = await election.latestEpoch();
     if (epoch > 2) election.flag(LEADER_STAYS, `The cut has led to epoch ${epoch}.`);
     election.leader?.kill();

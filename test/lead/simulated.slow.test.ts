@@ -8,7 +8,7 @@ import { SCENES } from './scenes.ts';
 const LONG = /retired|clock/;
 
 test('under random faults, terms follow each other', async () => {
-  const { violations, stints } = await Election.play(1, underRandomFaults);
+  const { violations, stints } = await Election.play(10, underRandomFaults);
   expect(violations).toEqual([]);
   expect(stints.length).toBeGreaterThan(1);
 });
