@@ -18,6 +18,8 @@ const SYSTEM = [
 /** The longest files start first, so that none runs alone at the end. Files that compute alternate with files that wait. */
 const FIRST = [
   'torture/torture',
+  'torture/regions',
+  'deploy/regions',
   'simulation/controls',
   'power-cut/',
   'releases/commands',
@@ -34,6 +36,7 @@ const FIRST = [
   'deploy/',
   'store/',
   'cli/',
+  '.slow.',
 ];
 
 class LongestFirst extends BaseSequencer {
