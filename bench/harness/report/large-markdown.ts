@@ -29,7 +29,7 @@ export function largeMarkdown({ startedAt, machine, extent, loads }: LargeReport
   return [
     '# Large stores and large values',
     '',
-    `${startedAt.slice(0, 10)}, on ${machine}. Each load has three new servers of each system. They took ${extent.rounds} turns of ${extent.seconds} s: a figure is the median of its rounds, and a ratio the median of the ratios within each round. The memory is the peak of the largest server, without the NATS servers of stele.`,
+    `${startedAt.slice(0, 10)}, on ${machine}. Each load has three new servers of each system. They took turns of ${extent.seconds} s, ${extent.rounds} of them for each figure: a figure is the median of its rounds, and a ratio the median of the ratios within each round. The memory is the peak of the largest server, without the NATS servers of stele.`,
     '',
     ...new Set(loads.flatMap(({ missing }) => missing.map((sentence) => `- ${sentence}\n`))),
     ...loads.flatMap((load) => [
