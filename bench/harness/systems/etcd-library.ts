@@ -23,6 +23,6 @@ interface EtcdOptions {
 
 /** Makes a client of etcd's library for Node, which is installed at the first call. */
 export async function createEtcdClient(options: EtcdOptions): Promise<EtcdClient> {
-  const { default: library } = await import(await urlOfTool('etcd3', 'etcd3'));
-  return new library.Etcd3(options);
+  const { Etcd3 } = await import(await urlOfTool('etcd3', 'etcd3'));
+  return new Etcd3(options);
 }
