@@ -19,11 +19,6 @@ export function memoryBytes(pid: number): number {
   return statusBytes(pid, 'VmRSS');
 }
 
-/** Reads how many bytes a process has read from files and sockets; NaN where the system does not say. */
-export function readBytes(pid: number): number {
-  return Number(/^rchar: (\d+)$/m.exec(textOf(`/proc/${pid}/io`))?.[1]);
-}
-
 function statusBytes(pid: number, field: string): number {
   const [, kib] = new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(textOf(`/proc/${pid}/status`)) ?? [];
   return Number(kib ?? 0) * KIB_BYTES;
