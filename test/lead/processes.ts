@@ -17,8 +17,9 @@ const OFFICE = 'billing';
 const LEASES_MS = [1_000, 2_000];
 /** It allows for a busy machine. The simulation and the benchmark check the times of the manual. */
 const SUCCESSOR_WITHIN_MS = 60_000;
-/** The time after a pause in which the work may go on: a twentieth of the longest lease. */
-const WAKING_MS = 100;
+/** A machine that needs longer to start a cluster cannot keep short leases, so they grow by that factor. */
+const QUIET_START_MS = 3_000;
+const SLOWNESS_MAX = 5;
 
 const nowMs = () => Number(process.hrtime.bigint()) / 1e6;
 
@@ -58,7 +59,7 @@ class CandidateProcess {
     const stint = this.stints.at(-1);
     const candidate = `process ${this.#child.pid}`;
     if (type === 'began') this.stints.push({ candidate, epoch, fromMs: atMs, toMs: Infinity, pauses: [] });
-    if (type === 'paused') stint?.pauses.push({ fromMs, toMs: atMs + WAKING_MS });
+    if (type === 'paused') stint?.pauses.push({ fromMs, toMs: atMs + this.leaseMs / 20 });
     if (type === 'ended' && stint !== undefined) stint.toMs = atMs;
   }
 }
@@ -124,10 +125,11 @@ export async function playWithProcesses(seed: number, only = /./, tell?: (line: 
   const candidates: CandidateProcess[] = [];
   const violations: Violation[] = [];
   const stints = () => candidates.flatMap((one) => one.stints).sort((a, b) => a.fromMs - b.fromMs);
+  let slowness = 1;
   const leaderAfter = async (epoch: number, port: number) => {
     for (const endMs = nowMs() + SUCCESSOR_WITHIN_MS; nowMs() < endMs; await sleep(20)) {
       if (candidates.filter(({ isAlive }) => isAlive).length < 3)
-        candidates.push(new CandidateProcess(await openWire(port, undo), dice.pick(LEASES_MS)));
+        candidates.push(new CandidateProcess(await openWire(port, undo), slowness * dice.pick(LEASES_MS)));
       const last = stints().at(-1);
       const leader = candidates.find((one) => last?.toMs === Infinity && one.stints.includes(last));
       if (leader !== undefined && last !== undefined && last.epoch > epoch) return { leader, epoch: last.epoch };
@@ -136,9 +138,12 @@ export async function playWithProcesses(seed: number, only = /./, tell?: (line: 
     return undefined;
   };
   try {
+    const startedMs = nowMs();
     const cluster = await startCluster();
     undo.add(() => cluster.stop());
     await cluster.ready();
+    slowness = Math.min(SLOWNESS_MAX, Math.ceil((nowMs() - startedMs) / QUIET_START_MS));
+    tell?.(`leases of ${LEASES_MS.map((leaseMs) => slowness * leaseMs)} ms`);
     const port = Number(new URL(cluster.url).port);
     for (const [name, fault] of dice.shuffle(Object.entries(FAULTS).filter(([key]) => only.test(key)))) {
       const term = await leaderAfter(0, port);
