@@ -16,6 +16,8 @@ export type {
   Many,
   MirrorOptions,
   NakOptions,
+  PingMethods,
+  PingOutcome,
   ReadOutcome,
   RegisterClient,
   Registers,

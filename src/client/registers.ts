@@ -14,6 +14,7 @@ import type {
   FailedOutcome,
   ListedOutcome,
   Listing,
+  PingOutcome,
   ReadOutcome,
   RetireOutcome,
   RetirePreview,
@@ -207,10 +208,32 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   untyped(): RegisterClient;
 }
 
+/** Pings between clients, which the recipe `lead` uses. A test double may leave them out. */
+export interface PingMethods {
+  /**
+   * Asks whether another client answers pings for a name. It uses NATS alone, and no register. Its outcome proves
+   * nothing: a client that lives may be out of reach.
+   * @param options `timeoutMs` is 1,000 by default.
+   * @throws BadInputError for an invalid name.
+   * @throws RefusedError if NATS does not permit it (403), or the connection is closed.
+   * @example
+   * if ((await registers.ping('billing.epoch-9')) === 'nobody') console.log('its leader seems to be gone');
+   */
+  ping(name: string, options?: CallOptions): Promise<PingOutcome>;
+
+  /**
+   * Answers the pings for a name until the signal aborts, and then throws its reason. Throws the errors of `ping`.
+   * @example
+   * await registers.answerPings('billing.epoch-9', { signal });
+   */
+  answerPings(name: string, options?: Pick<CallOptions, 'signal'>): Promise<never>;
+}
+
 /** The client that `createRegisters` returns. Most of its methods are those of `Registers` and `ClientMethods`. */
 export interface RegisterClient<Input = unknown, Value = unknown>
   extends Registers<Input, Value>,
-    Provided<ClientMethods<Input, Value>> {
+    Provided<ClientMethods<Input, Value>>,
+    Provided<PingMethods> {
   /** As in `Registers`. */
   mirror(pattern?: string, options?: MirrorOptions): Promise<RegisterClient<Input, Value>>;
 

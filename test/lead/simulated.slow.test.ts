@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { Election } from './election.ts';
+import { MISTAKES, seedThatShows, sourceWith } from './mistakes.ts';
+import { underRandomFaults } from './random-faults.ts';
+import { SCENES } from './scenes.ts';
+
+/** These take long. `npm run test:lead` plays them with `--scenes`, and their mistakes with `--mistakes`. */
+const LONG = /retired|clock/;
+
+test('under random faults, terms follow each other', async () => {
+  const { violations, stints } = await Election.play(10, underRandomFaults);
+  expect(violations).toEqual([]);
+  expect(stints.length).toBeGreaterThan(1);
+});
+
+test.each(Object.entries(SCENES).filter(([name]) => !LONG.test(name)))(
+  'the judge finds nothing when %s',
+  async (_, scene) => {
+    expect((await Election.play(1, scene)).violations).toEqual([]);
+  },
+);
+
+test.each(MISTAKES.filter(({ scene }) => !LONG.test(scene)))('the judge finds $name', async (mistake) => {
+  expect(await seedThatShows(mistake)).toBeDefined();
+});
+
+test('each planted mistake still fits the recipe', () => {
+  for (const mistake of MISTAKES) expect(() => sourceWith(mistake)).not.toThrow();
+});
+
+test('the same seed gives the same run', async () => {
+  const play = async () => (await Election.play(2, SCENES['a winner dies while it waits'])).stints;
+  expect(await play()).toEqual(await play());
+});
