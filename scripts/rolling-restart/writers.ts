@@ -56,7 +56,8 @@ export class Writers {
     await this.#ended;
     const wrong: string[] = [];
     for await (const { name, ...found } of this.#registers.readMany(this.#written)) {
-      if (!('value' in found) || found.value !== name) wrong.push(`${name} does not read as it was written.`);
+      if ('error' in found) wrong.push(`${name} could not be read: ${found.error}`);
+      else if (!('value' in found) || found.value !== name) wrong.push(`${name} does not read as it was written.`);
     }
     return [...this.#failures, ...wrong];
   }
