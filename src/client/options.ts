@@ -129,7 +129,7 @@ export interface RetireOptions extends CallOptions {
    * nobody checks it. By default they record the connection's inbox prefix, if it has one.
    */
   readonly by?: string | undefined;
-  /** Whether to count the covered registers and look for slips only, and change nothing. */
+  /** Whether to count the covered registers and look for likely mistakes only, and change nothing. */
   readonly dryRun?: boolean | undefined;
 }
 

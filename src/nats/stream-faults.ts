@@ -8,7 +8,7 @@ export function sentenceOfFault(fault: StreamFault, stream: string, subjects: Su
     case 'lost':
       return `The stream ${stream} has lost messages. The registers keep all decisions, and this member publishes the missing ones again, with later sequences. Check the disks of the NATS servers.`;
     case 'blocked':
-      return `The stream ${stream} is damaged: it has lost decisions, such as that of ${fault.names[0]}, but rejects them as duplicates, so its readers miss them. The registers keep them. Delete the stream and run \`stele stream create\`.`;
+      return `The stream ${stream} is damaged: it has lost decisions, such as that of ${fault.names[0]}, but rejects them as duplicates, so its readers miss them. The registers keep them. Check with \`stele stream verify\` that the members have every decision in the stream. Only then delete it, and run \`stele stream create\`.`;
     case 'ignored':
       return `The stream ${stream} does not store the decisions that this member publishes on ${subjects.decidedOf('>')}, so the member keeps repeating them. JetStream gives no reason, so read the logs of the NATS servers: after a failed write, as on a full disk, a server stores nothing until it restarts. Otherwise check that NATS permits the subject. If a mapping redirects it, as for groups, delete the stream: groups cannot have one.`;
   }

@@ -16,7 +16,20 @@ export const EXCEPTIONS = {
 } satisfies Record<string, readonly RegExp[]>;
 
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
-export const CORRECTED: readonly Correction[] = [];
+export const CORRECTED: readonly Correction[] = [
+  {
+    tests: /middleware\/edges.* on the request, its 502 is not replayed as a success/,
+    why: 'A 502 that the handler sends through a function of a hook is replayed. The key stayed leased.',
+  },
+  {
+    tests: /middleware\/edges.* leaves the key leased if its response is lost to a timeout/,
+    why: "A response through a function of a hook is the handler's own. The key stayed leased.",
+  },
+  {
+    tests: /middleware\/generated.* on Fastify/,
+    why: "After a timer's error, returning nothing no longer counts as a success.",
+  },
+];
 
 /** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
