@@ -174,7 +174,8 @@ export interface Follows extends Omit<Followed, 'further'> {
 
 /**
  * The durable memory of a member. Any rejection is final, and the member stops: after a failed save nobody
- * knows what is on disk, so no answer may depend on it.
+ * knows what is on disk, so no answer may depend on it. The one exception is a `DamagedBlockError` from `loadForCopy`,
+ * `savedAfter` or `namesAfter`: only that call has failed.
  */
 export interface Store {
   readonly identity: Identity;
@@ -190,6 +191,14 @@ export interface Store {
   readonly retired: Retired;
   /** How far it has erased them. */
   readonly erasure: Erasure;
+  /**
+   * One sentence that names the file and the first damage found in its journal; undefined while none is known. The store
+   * goes on working, except for what needs the damaged block, and must be replaced.
+   *
+   * A scan in the background or any read may set it, without an event, so poll it. It never changes afterwards. After a
+   * restart it is undefined for a few seconds, until the scan has read that block again.
+   */
+  readonly damage: string | undefined;
   /** The peers that this store remembers. */
   readonly peers: ReadonlyMap<MemberId, PeerRecord>;
   /** Whether this store may vote, because enough other members remember it. See `enrolmentQuorum`. */
@@ -218,6 +227,8 @@ export interface Store {
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined;
   /** Loads the states of registers. A name that is missing from the result is untouched. */
   load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>>;
+  /** Loads states like `load`, for work that another member can do instead. A damaged block fails only this call. */
+  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>>;
   /**
    * Lists the registers that were saved after a commit, in the order of the journal and one page at a time.
    * `load` has their latest states. At the end of the journal, `upTo` is that commit and there are no names.

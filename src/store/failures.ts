@@ -1,6 +1,7 @@
 import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { DamagedBlockError } from '../contract/damaged-block.ts';
 import { SteleError, StoreCorruptError, StoreFailedError } from '../contract/errors.ts';
 import { asError } from '../contract/thrown.ts';
 import { filesOf } from './files.ts';
@@ -123,6 +124,14 @@ export function damaged(damage: string, cause?: unknown): StoreCorruptError {
   return new StoreCorruptError(`${damage} ${DAMAGE_ADVICE}`, cause);
 }
 
+/**
+ * Returns the error for a block of the journal that cannot be read.
+ * @param after a commit before that block.
+ */
+export function damagedBlock(finding: string, after: number, cause?: unknown): DamagedBlockError {
+  return new DamagedBlockError(finding, DAMAGE_ADVICE, after, cause);
+}
+
 /** Returns the error for a journal without the last commit that its index knows of. */
 export function setBack(file: string, commit: number): StoreCorruptError {
   return damaged(
@@ -205,7 +214,8 @@ function damagedFile(file: string, error: unknown): StoreCorruptError {
   return damaged(`${file} is damaged, or not a stele store: ${causeOf(error).cause}.`, error);
 }
 
-function isDamage(error: unknown): boolean {
+/** Returns whether SQLite has found a file damaged. It reports a sector that the disk cannot read (EIO) in this way too. */
+export function isDamage(error: unknown): boolean {
   const code = resultCode(error);
   return code === RESULT.CORRUPT || code === RESULT.NOTADB;
 }

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { DamagedBlockError } from '../contract/damaged-block.ts';
 import { StoreFailedError } from '../contract/errors.ts';
 import type { Erasure } from '../contract/status.ts';
 import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
@@ -25,6 +26,8 @@ import { namesFileOf } from './files.ts';
 import { Snapshots } from './index/snapshots.ts';
 import { undecidedIn } from './index/undecided.ts';
 import { pageAfter } from './journal/page.ts';
+import { ScanPositionFile } from './journal/scan-position.ts';
+import { Scanner } from './journal/scanner.ts';
 import { Indexer } from './names/indexer.ts';
 import { NameFile } from './names/name-file.ts';
 import { NameIndex } from './names/name-index.ts';
@@ -35,9 +38,12 @@ import { WriteQueue } from './write-queue.ts';
 
 const NOTHING: ReadonlyMap<string, RegisterState> = new Map();
 
+/** The effect of a damaged block on a read. */
+type DamageEffect = 'ends the store' | 'fails the call';
+
 /**
  * The store on SQLite. Calls take effect in their order, so a load sees the saves before it. The first failure is
- * final: everything after it fails too.
+ * final: everything after it fails too. Only a copy, a list or background work may fail alone, at a damaged block.
  */
 export class SqliteStore implements Store {
   readonly retired: AppliedRules;
@@ -52,6 +58,8 @@ export class SqliteStore implements Store {
   readonly #indexer: Indexer;
   readonly #ledger: Ledger;
   readonly #eraser: Eraser;
+  readonly #scanPosition: ScanPositionFile;
+  readonly #scanner: Scanner;
   readonly #loads = new Set<Promise<unknown>>();
   #identity: IdentityRow;
   #shown: Identity;
@@ -81,6 +89,15 @@ export class SqliteStore implements Store {
     // Its timers only resolve promises, and cannot fail.
     const clock = backgroundClockOf(() => undefined);
     this.#pace = new Pace(this.#commits, clock);
+    this.#scanPosition = new ScanPositionFile(dataDir, parts.identity.storeId);
+    this.#scanner = new Scanner({
+      journal,
+      commits: this.#commits,
+      positions: this.#scanPosition,
+      clock,
+      fail: (error) => this.#writeQueue.fail(loadFailure(error, file)),
+    });
+    this.#pace.wake(this.#scanner);
     this.#indexer = new Indexer(this.#names, this.#pace);
     this.#indexer.wake();
     this.#eraser = new Eraser({
@@ -91,6 +108,7 @@ export class SqliteStore implements Store {
       snapshots: this.#snapshots,
       names: this.#names,
       indexer: this.#indexer,
+      scanner: this.#scanner,
       streamPosition: this.streamPosition,
       store: this,
     });
@@ -115,6 +133,10 @@ export class SqliteStore implements Store {
   get erasure(): Erasure {
     const { erasedEntries, erasedRegisters, freedBytes } = this.#ledger.progress;
     return { erasedEntries, erasedRegisters, freedBytes };
+  }
+
+  get damage(): string | undefined {
+    return this.#scanner.damage;
   }
 
   /** Whether it has more to erase. */
@@ -156,18 +178,13 @@ export class SqliteStore implements Store {
     await this.#writeQueue.run(async () => {
       const incarnation = nextIncarnation(this.#identity.incarnation);
       const { database } = this.#parts;
-      await database.exec('BEGIN');
-      await setFloorVersion(database, false);
-      const identity = await this.#putIdentity({
-        epoch: number,
-        members,
-        replicas,
-        incarnation,
-        enrolled: true,
-        sealed: number === NO_EPOCH,
+      const changed = { epoch: number, members, replicas, incarnation, enrolled: true, sealed: number === NO_EPOCH };
+      const identity = await database.transaction(async () => {
+        await setFloorVersion(database, false);
+        const written = await this.#putIdentity(changed);
+        await this.#eraser.noteIncarnation(incarnation);
+        return written;
       });
-      await this.#eraser.noteIncarnation(incarnation);
-      await database.exec('COMMIT');
       this.#showIdentity(identity);
     });
     this.#pace.wake(this.#eraser);
@@ -184,11 +201,19 @@ export class SqliteStore implements Store {
     return this.#isUsable && !this.#commits.mayFind(names) ? NOTHING : undefined;
   }
 
-  async load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+  load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    return this.#load(names, 'ends the store');
+  }
+
+  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    return this.#load(names, 'fails the call');
+  }
+
+  async #load(names: readonly string[], damage: DamageEffect): Promise<ReadonlyMap<string, RegisterState>> {
     this.#requireUsable();
     const wanted = this.#commits.search(names);
     if (wanted.length === 0) return NOTHING;
-    return await this.#read(async () => {
+    return await this.#read(damage, async () => {
       // A crash could lose a state that is not on disk yet, after an answer that depends on it.
       const isWritten = wanted.every(({ locations }) => locations.every(({ commit }) => commit <= this.commits));
       if (!isWritten) await this.#writeQueue.idle();
@@ -199,12 +224,13 @@ export class SqliteStore implements Store {
 
   async savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     this.#requireUsable();
-    return await this.#read(() => pageAfter(this.#parts.journal, commit, Math.min(this.commits, last)));
+    const end = Math.min(this.commits, last);
+    return await this.#read('fails the call', () => pageAfter(this.#parts.journal, commit, end));
   }
 
   async namesAfter(range: NameRange): Promise<NamePage> {
     this.#requireUsable();
-    const page = await this.#read(() => this.#names.page(range));
+    const page = await this.#read('fails the call', () => this.#names.page(range));
     this.#indexer.wake();
     return page;
   }
@@ -212,7 +238,7 @@ export class SqliteStore implements Store {
   async listUndecided(): Promise<readonly string[]> {
     this.#requireUsable();
     const commits = this.#parts.keydir.undecidedCommits();
-    return await this.#read(async () => {
+    return await this.#read('ends the store', async () => {
       await this.#writeQueue.idle();
       if (this.#writeQueue.failure !== undefined) throw this.#writeQueue.failure;
       return await undecidedIn(commits, this.#parts, this);
@@ -308,13 +334,15 @@ export class SqliteStore implements Store {
     throw this.#closed === undefined ? this.#writeQueue.failure : new StoreFailedError(closed);
   }
 
-  /** Reads the journal, and makes `close` wait for that. A failure is final. */
-  async #read<Result>(read: () => Promise<Result>): Promise<Result> {
+  /** Reads the journal, and makes `close` wait for that. Any failure other than a damaged block is final. */
+  async #read<Result>(damage: DamageEffect, read: () => Promise<Result>): Promise<Result> {
     const reading = read();
     this.#loads.add(reading);
     try {
       return await reading;
     } catch (error) {
+      if (error instanceof DamagedBlockError) this.#scanner.note(error);
+      if (error instanceof DamagedBlockError && damage === 'fails the call') throw error;
       throw this.#writeQueue.fail(loadFailure(error, this.#parts.file));
     } finally {
       this.#loads.delete(reading);
@@ -326,6 +354,7 @@ export class SqliteStore implements Store {
     if (this.retired.isSnapshotDueAtClose) this.#saveRules();
     await this.#writeQueue.idle();
     await Promise.allSettled(this.#loads);
+    await this.#scanPosition.idle();
     await this.#names.close();
     await this.#snapshots.end();
     const { database, scrubber, lock, indexFile } = this.#parts;

@@ -18,6 +18,8 @@ export interface Disk {
   incarnation: number;
   /** The registers that each commit saved. */
   readonly journal: (readonly string[])[];
+  /** The commits whose blocks cannot be read. */
+  readonly damaged: Set<number>;
   enrolled: boolean;
   readonly registers: Map<string, RegisterState>;
   /** The registers among them that are decided by a mark alone. */
@@ -44,6 +46,7 @@ export function emptyDisk({ cluster, member, members }: Owner, storeId: string, 
     commitDelayMs: 0,
     incarnation: 0,
     journal: [],
+    damaged: new Set(),
     enrolled: false,
     registers,
     marks: new Set(),
@@ -58,6 +61,7 @@ export function copyOf(disk: Disk): Disk {
     ...disk,
     isGenuine: false,
     journal: [...disk.journal],
+    damaged: new Set(disk.damaged),
     registers: new Map(disk.registers),
     marks: new Set(disk.marks),
     erased: new Map(disk.erased),
@@ -79,6 +83,13 @@ export function erase({ registers, erased, journal }: Disk, names: readonly stri
   for (const [name, state] of registers) if (names.includes(name)) erased.set(name, state);
   for (const name of names) registers.delete(name);
   for (const [at, saved] of journal.entries()) journal[at] = saved.filter((name) => !names.includes(name));
+}
+
+/** Returns the damaged commit that has the latest state of one of some registers, if there is one. */
+export function damageUnder({ journal, damaged }: Disk, names: readonly string[]): number | undefined {
+  if (damaged.size === 0) return undefined;
+  const commits = names.map((name) => 1 + journal.findLastIndex((saved) => saved.includes(name)));
+  return commits.find((commit) => damaged.has(commit));
 }
 
 /** Returns the state that a disk has of a register, or had when it was erased. */

@@ -1,3 +1,5 @@
+import { DamagedBlockError } from '../../src/contract/damaged-block.ts';
+import { StoreCorruptError } from '../../src/contract/errors.ts';
 import { matcherOf } from '../../src/contract/patterns.ts';
 import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../../src/ports.ts';
 import type { MemberId } from '../../src/protocol/ballot.ts';
@@ -10,13 +12,15 @@ import { applyAmong } from '../../src/protocol/retirement-log.ts';
 import { succession } from '../../src/protocol/round-zero.ts';
 import { isErasable } from '../../src/testing/erasable.ts';
 import type { Dice } from './dice.ts';
-import { type Disk, loseIndex } from './disk.ts';
+import { type Disk, damageUnder, loseIndex } from './disk.ts';
 import type { Life } from './life.ts';
 import { Eraser } from './retirement/eraser.ts';
 import type { World } from './world.ts';
 
 /** What an injected failure of a save is called, so that it is told from failures that are nobody's intention. */
 export const INJECTED_FAILURE = 'The simulated disk failed.';
+/** Ends the error of a store in which a vote has needed a damaged block. */
+export const VOTE_ON_DAMAGE = 'A vote needed it.';
 const CLOSED = 'The simulated store is closed.';
 
 /** Between a commit and its answer no more than this passes. */
@@ -31,6 +35,7 @@ const LOST_INDEX_SHARE = 0.1;
  */
 export class SimulatedStore implements Store {
   identity: Identity;
+  damage: string | undefined;
   readonly followed: Map<MemberId, Followed>;
   readonly retired = new Retirements();
   readonly #eraser: Eraser;
@@ -46,6 +51,8 @@ export class SimulatedStore implements Store {
   readonly #marked = new Set<string>();
   #lastCommitMs = 0;
   #isClosed = false;
+  /** The damage that a vote has met. It ends the store. */
+  #failure: Error | undefined;
 
   constructor(world: World, life: Life, disk: Disk, dice: Dice) {
     this.#world = world;
@@ -118,14 +125,27 @@ export class SimulatedStore implements Store {
 
   /** Now and then it knows at once that it holds nothing of them. */
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined {
-    if (this.#isClosed || this.#dice.chance(0.5)) return undefined;
+    if (this.#isClosed || this.#failure !== undefined || this.#dice.chance(0.5)) return undefined;
     if (names.some((name) => this.#disk.registers.has(name))) return undefined;
     this.#world.conduct.onLoad(this.#life, this.#disk, names)();
     return new Map();
   }
 
   load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    const commit = damageUnder(this.#disk, names);
+    if (commit !== undefined)
+      this.#failure ??= new StoreCorruptError(`${this.#damageAt(commit).finding} ${VOTE_ON_DAMAGE}`);
+    return this.#load(names);
+  }
+
+  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    const commit = damageUnder(this.#disk, names);
+    return commit === undefined ? this.#load(names) : this.#failLater(this.#damageAt(commit));
+  }
+
+  #load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const found = () => {
       const states = new Map<string, RegisterState>();
       for (const name of names) {
@@ -162,6 +182,8 @@ export class SimulatedStore implements Store {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
     const most = 5 * (1 + Math.max(...this.#world.options.wayMs));
     const upTo = Math.max(commit, Math.min(this.commits, last, commit + Math.ceil(this.#dice.between(0, most))));
+    const damaged = [...this.#disk.damaged].find((one) => commit < one && one <= upTo);
+    if (damaged !== undefined) return this.#failLater(this.#damageAt(damaged));
     const page = { upTo, names: this.#disk.journal.slice(commit, upTo).flat() };
     return new Promise((resolve) => this.#life.plan(this.#loadMs(), () => resolve(page)));
   }
@@ -268,6 +290,17 @@ export class SimulatedStore implements Store {
     await new Promise<void>((resolve) => this.#life.plan(endMs - this.#world.timeline.nowMs, resolve));
   }
 
+  #damageAt(commit: number): DamagedBlockError {
+    const finding = `Commit ${commit} of ${this.#disk.storeId} is damaged.`;
+    this.damage ??= finding;
+    this.#world.count('damaged block met');
+    return new DamagedBlockError(finding, 'Replace the store.', commit - 1);
+  }
+
+  #failLater(error: Error): Promise<never> {
+    return new Promise((_, reject) => this.#life.plan(this.#loadMs(), () => reject(this.#failure ?? error)));
+  }
+
   /** Returns the state of a register with its mark. A retired one is there until the eraser has taken it. */
   #stateOf(name: string): RegisterState | undefined {
     if (isOfSystem(name) && isErasable(name, this.retired, this.#disk.epoch)) return undefined;
@@ -318,6 +351,7 @@ export class SimulatedStore implements Store {
     const { timeline, trace, count, faults, tampering } = this.#world;
     if (!this.#life.isTurnOn()) return new Promise(() => undefined);
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const fails = this.#dice.chance(faults.failedCommitShare);
     const isKept = !fails || this.#dice.chance(0.5);
     const what = fails ? `failed commit, ${isKept ? 'kept' : 'gone'}` : 'commit';

@@ -18,6 +18,8 @@ export interface Claim {
   readonly percentUnderLoad: number;
   /** Whether it must keep up with the writes, whatever its share. */
   readonly isBehind: boolean;
+  /** The longest pause after a step, whatever its share. */
+  readonly pauseMsMax?: number;
 }
 
 /** A kind of background work of a store. It comes in passes, which `Pace` runs. */
@@ -26,6 +28,8 @@ export interface Job extends Claim {
   readonly hasWork: boolean;
   /** The pause before a pass, so that it serves everything that arrives together. */
   readonly gatherMs: number;
+  /** Whether it takes so little that the other jobs need not share the idle time with it. */
+  readonly leavesIdleTime?: boolean;
   pass(): Work;
   /** Receives the error of a pass. No other pass follows. */
   onFailure(error: unknown): void;

@@ -46,7 +46,8 @@ export class Pace {
     const meter = new WriteMeter(this.#commits, this.#clock);
     await this.#lifetime.sleep(job.gatherMs);
     const work = job.pass();
-    this.#jobsAtWork += 1;
+    const counted = job.leavesIdleTime ? 0 : 1;
+    this.#jobsAtWork += counted;
     try {
       // The first step gives way to load too.
       for (let effort: Effort | undefined = { workMs: 0, cost: 0 }; effort !== undefined; ) {
@@ -55,7 +56,7 @@ export class Pace {
         effort = await this.#step(work);
       }
     } finally {
-      this.#jobsAtWork -= 1;
+      this.#jobsAtWork -= counted;
     }
   }
 

@@ -1,9 +1,11 @@
 import { dirname } from 'node:path';
+import { DamagedBlockError } from '../../contract/damaged-block.ts';
 import { costing, type Job, type Work, type Writes } from '../background/job.ts';
 import type { Commits, StoreParts } from '../commits.ts';
 import { eraseFailure } from '../failures.ts';
 import { syncToDisk } from '../files.ts';
 import type { Snapshots } from '../index/snapshots.ts';
+import type { Scanner } from '../journal/scanner.ts';
 import type { Indexer } from '../names/indexer.ts';
 import type { NameIndex } from '../names/name-index.ts';
 import type { StreamPositionFile } from '../stream-position.ts';
@@ -26,6 +28,7 @@ interface EraserParts
   readonly snapshots: Snapshots;
   readonly names: NameIndex;
   readonly indexer: Indexer;
+  readonly scanner: Pick<Scanner, 'note'>;
   readonly streamPosition: StreamPositionFile;
   readonly store: { readonly identity: { readonly incarnation: number } };
 }
@@ -33,7 +36,7 @@ interface EraserParts
 /**
  * Erases retired registers in the background, one pass at a time. A pass removes them from the journal, then from the
  * indexes, then from the unused parts of the files, and only then reports its rules as erased. After a restart it
- * continues where it was.
+ * continues where it was. It ends at a damaged block, which may hold retired values.
  */
 export class Eraser implements Job {
   readonly gatherMs = 500;
@@ -46,6 +49,7 @@ export class Eraser implements Job {
   #isClean: boolean;
   /** The number of entries of the log of retirement when the last pass began. */
   #entriesAtPass = 0;
+  #hasFailed = false;
 
   constructor(parts: EraserParts) {
     this.#parts = parts;
@@ -59,7 +63,7 @@ export class Eraser implements Job {
     const { rules, ledger, writeQueue } = this.#parts;
     const { erasedEntries, erasedEpoch = 0 } = ledger.progress;
     const isDue = rules.entries > erasedEntries || rules.epoch > erasedEpoch || !this.#isClean || this.#stale !== null;
-    return isDue && rules.entries > 0 && writeQueue.failure === undefined;
+    return isDue && rules.entries > 0 && !this.#hasFailed && writeQueue.failure === undefined;
   }
 
   /** Whether further rules wait for the next pass. */
@@ -72,7 +76,10 @@ export class Eraser implements Job {
   }
 
   onFailure(error: unknown): void {
-    this.#parts.writeQueue.fail(eraseFailure(error, this.#parts.file));
+    const { scanner, writeQueue, file } = this.#parts;
+    this.#hasFailed = true;
+    if (error instanceof DamagedBlockError) scanner.note(error);
+    else writeQueue.fail(eraseFailure(error, file));
   }
 
   /** Records that the files are still clean. Call it in the transaction that begins an incarnation. */

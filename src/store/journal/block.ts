@@ -6,7 +6,7 @@ import { SEPARATOR, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
 import { type Change, isOfSystem, type Proposal } from '../../protocol/register.ts';
-import { damaged } from '../failures.ts';
+import { damagedBlock } from '../failures.ts';
 
 /*
  * A block is the bytes of one commit: a CRC-32 of the rest, then one record with a head and the registers.
@@ -349,7 +349,8 @@ export function readBlock(
     const block = parse(bytes);
     if (block.first <= commit && commit <= block.commit) return block;
   }
-  throw damaged(`Commit ${commit} in ${file} is damaged: the disk no longer has the bytes that were written.`);
+  const finding = `Commit ${commit} in ${file} is damaged: the disk no longer has the bytes that were written.`;
+  throw damagedBlock(finding, commit - 1);
 }
 
 /** Parses the bytes of a block whose checksum is right. */

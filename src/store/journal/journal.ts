@@ -1,13 +1,18 @@
 import { LRUCache } from 'lru-cache';
-import { damaged } from '../failures.ts';
+import { causeOf, damaged, damagedBlock, isDamage } from '../failures.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
-import type { Database, Parameter } from '../sqlite/database.ts';
+import type { Database, Parameter, Row } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';
 import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
 const STEP = 'SELECT id, block FROM journal WHERE id > ? ORDER BY id LIMIT ?';
+/** SQLite finds the length of a block without reading it. */
+const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
+  SELECT sum(bytes) OVER (ORDER BY id) AS total
+  FROM (SELECT id, length(block) AS bytes FROM journal WHERE id > ? ORDER BY id LIMIT ?)
+) WHERE total <= ?`;
 
 /** The number of blocks that one statement reads, so that a commit never waits long behind a look-up. */
 const READ_BLOCKS = 16;
@@ -86,11 +91,11 @@ export class Journal {
     for (let from = 0; from < missing.length; from += READ_BLOCKS) {
       const wanted = missing.slice(from, from + READ_BLOCKS);
       const version = this.#version;
-      const rows = await this.#database.read(READ, JSON.stringify(wanted));
+      const rows = await this.#rows(Math.min(...wanted) - 1, READ, JSON.stringify(wanted));
       const found = new Map(rows.map((row) => [row.id, row.block]));
       for (const commit of wanted) {
         // Without a row of its own, the commit must be in a hole.
-        const bytes = found.get(commit) ?? (await this.#database.read(STEP, commit - 1, 1))[0]?.block;
+        const bytes = found.get(commit) ?? (await this.#rows(commit - 1, STEP, commit - 1, 1))[0]?.block;
         const block = readBlock(this.#file, commit, bytes, this.#parse);
         blocks.set(commit, block);
         if (version === this.#version) this.keepInMemory(block);
@@ -131,7 +136,7 @@ export class Journal {
    * @throws StoreCorruptError if one is missing or damaged.
    */
   async next(commit: number, to: number, limit: number): Promise<Block[]> {
-    const rows = await this.#database.read(STEP, commit, Math.min(limit, to - commit));
+    const rows = await this.#rows(commit, STEP, commit, Math.min(limit, to - commit));
     // The last commit exists. Without this check, a file that changes meanwhile would be read endlessly.
     if (rows.length === 0) throw this.#missing(commit + 1);
     const blocks: Block[] = [];
@@ -140,6 +145,12 @@ export class Journal {
       if (last < to) blocks.push(readBlock(this.#file, last + 1, row.block, this.#parse));
     }
     return blocks;
+  }
+
+  /** Returns how many of the next blocks after a commit fit into a number of bytes: from 1 to `limit`. */
+  async countWithin(commit: number, limit: number, bytes: number): Promise<number> {
+    const [row] = await this.#rows(commit, COUNT_WITHIN, commit, limit, bytes);
+    return Math.max(1, Number(row?.blocks));
   }
 
   /** Returns the next blocks like `next`, but from memory if possible, and keeps them there. */
@@ -152,8 +163,19 @@ export class Journal {
     return blocks;
   }
 
+  /** Reads rows that come after a commit. */
+  async #rows(after: number, sql: string, ...parameters: Parameter[]): Promise<Row[]> {
+    try {
+      return await this.#database.read(sql, ...parameters);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      throw damagedBlock(`${this.#file} is damaged after commit ${after}: ${causeOf(error).cause}.`, after, error);
+    }
+  }
+
   #missing(commit: number): Error {
-    return damaged(`Commit ${commit} is missing in ${this.#file}, or the one before it was replaced by another.`);
+    const finding = `Commit ${commit} is missing in ${this.#file}, or the one before it was replaced by another.`;
+    return damagedBlock(finding, commit - 1);
   }
 }
 

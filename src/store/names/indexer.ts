@@ -45,6 +45,6 @@ export class Indexer implements Job {
   }
 
   onFailure(): void {
-    // The journal could not be read. Whoever needs that part of it reports the error.
+    // The journal could not be read. The scan reports damage, and a list any other error.
   }
 }

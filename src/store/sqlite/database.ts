@@ -10,6 +10,9 @@ export type { Parameter, Row };
 export class Database {
   readonly #connection: Connection;
   readonly #statements = new Map<string, Promise<Statement>>();
+  readonly #reads = new Set<Promise<unknown>>();
+  /** Resolves at the end of the present `transaction`, if there is one. */
+  #transaction: Promise<unknown> | undefined;
 
   private constructor(connection: Connection) {
     this.#connection = connection;
@@ -68,7 +71,28 @@ export class Database {
   }
 
   async read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
-    return await (await this.#prepare(sql)).all(parameters);
+    while (this.#transaction !== undefined) await this.#transaction;
+    const reading = this.#prepare(sql).then((statement) => statement.all(parameters));
+    this.#reads.add(reading);
+    return await reading.finally(() => this.#reads.delete(reading));
+  }
+
+  /**
+   * Runs several calls in one transaction, one transaction at a time. Calls of `read` stay outside of it, so `work` must
+   * make none: after a read has met a damaged page, SQLite refuses every write until the transaction ends.
+   */
+  async transaction<Result>(work: () => Promise<Result>): Promise<Result> {
+    const running = Promise.allSettled(this.#reads).then(async () => {
+      await this.exec('BEGIN');
+      const result = await work();
+      await this.exec('COMMIT');
+      return result;
+    });
+    const end = () => {
+      this.#transaction = undefined;
+    };
+    this.#transaction = running.then(end, end);
+    return await running;
   }
 
   /**

@@ -1,0 +1,44 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PRIVATE_FILE } from '../files.ts';
+
+/**
+ * A small file beside the store, with the commit after which the next process continues the scan. It is not part of
+ * the store, and is not synced: without it, the scan starts at the first commit.
+ */
+export class ScanPositionFile {
+  readonly #file: string;
+  readonly #storeId: string;
+  #lastWrite: Promise<void> = Promise.resolve();
+
+  constructor(dataDir: string, storeId: string) {
+    this.#file = join(dataDir, 'stele-scan.json');
+    this.#storeId = storeId;
+  }
+
+  /** Returns the position. 0 if the file is missing, damaged, or from another store. */
+  async read(): Promise<number> {
+    try {
+      const { storeId, after } = JSON.parse(await readFile(this.#file, 'utf8'));
+      return storeId === this.#storeId && Number.isSafeInteger(after) && after > 0 ? after : 0;
+    } catch {
+      return 0;
+    }
+  }
+
+  /** Replaces the position, after all earlier calls. After a failure the old one remains. */
+  write(after: number): Promise<void> {
+    const draft = `${this.#file}.draft`;
+    const replace = async () => {
+      await writeFile(draft, JSON.stringify({ storeId: this.#storeId, after }), { mode: PRIVATE_FILE });
+      await rename(draft, this.#file);
+    };
+    this.#lastWrite = this.#lastWrite.then(replace).catch(() => undefined);
+    return this.#lastWrite;
+  }
+
+  /** Resolves when all writes have ended. */
+  idle(): Promise<void> {
+    return this.#lastWrite;
+  }
+}
