@@ -34,6 +34,9 @@ export class DiskWatch {
       get erasure() {
         return store.erasure;
       },
+      get damage() {
+        return store.damage;
+      },
       get peers() {
         return store.peers;
       },
@@ -55,6 +58,7 @@ export class DiskWatch {
       listUndecided: () => store.listUndecided(),
       close: () => store.close(),
       load: (names) => this.#time(store.load(names)),
+      loadForCopy: (names) => this.#time(store.loadForCopy(names)),
       savedAfter: (commit, last) => this.#time(store.savedAfter(commit, last)),
       namesAfter: (range) => this.#time(store.namesAfter(range), true),
       save: (changes) => this.#time(store.save(changes)),

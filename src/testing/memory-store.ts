@@ -19,6 +19,7 @@ export class MemoryStore implements Store {
   readonly followed = new Map<string, Followed>();
   readonly retired = new Retirements();
   erasure: Store['erasure'] = { erasedEntries: 0, erasedRegisters: 0, freedBytes: 0 };
+  damage: string | undefined = undefined;
   enrolled = false;
   isSealed = false;
   commits = 0;
@@ -69,6 +70,10 @@ export class MemoryStore implements Store {
       if (state !== undefined) states.set(name, state);
     }
     return states;
+  }
+
+  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    return this.load(names);
   }
 
   async savedAfter(commit: number, last = this.commits): Promise<JournalPage> {

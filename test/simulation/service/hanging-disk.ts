@@ -4,6 +4,7 @@ import type { VirtualProcess } from './virtual-process.ts';
 /** The calls of a store that wait for its disk. */
 const DISK_CALLS = [
   'load',
+  'loadForCopy',
   'save',
   'savedAfter',
   'namesAfter',
