@@ -7,7 +7,7 @@ import type { Cancel, Lifetime } from '../timing/lifetime.ts';
 import { pauseAfter } from '../timing/share.ts';
 import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
-import { followedBy, followsOf, GoneError, type Source } from './source.ts';
+import { followedBy, followsOf, isSetback, type Source } from './source.ts';
 
 /** The share of its time that a member spends on journals while it is unlikely to be behind. */
 const UNLIKELY_PERCENT = 2;
@@ -19,6 +19,8 @@ const HURRY_MS = 3_000;
 const HURRY_PAUSE_MS = 200;
 /** A hurrying member waits this long for a step in one journal, and then goes on with the others meanwhile. */
 const HURRY_PATIENCE_MS = 100;
+/** After this many consecutive failures in a journal, no member waits for its steps until one succeeds. */
+const FAILURES_MAX = 2;
 
 interface CatchUpContext extends FollowerContext {
   readonly settings: {
@@ -55,7 +57,8 @@ export interface Behind {
  * otherwise to 2 %. A wrong guess makes it catch up later, or takes time from the writes.
  *
  * It reads one journal at a time, so that no value is copied twice. While a change of members waits for it, a slow or
- * silent peer must not hold up the others, so a late step continues in the background.
+ * silent peer must not hold up the others, so a late step continues in the background. So do the steps in a
+ * journal that keeps failing, as a damaged one does.
  */
 export class CatchUp {
   readonly #context: CatchUpContext;
@@ -64,6 +67,8 @@ export class CatchUp {
   readonly #journals = new Map<MemberId, PeerJournal>();
   /** The peers in whose journals a step is running. */
   readonly #busy = new Set<MemberId>();
+  /** The number of consecutive failed steps in the journal of each peer. */
+  readonly #failures = new Map<MemberId, number>();
   /** Starts the deadline of the step that this member waits for. */
   #limitWait: (() => void) | undefined;
   #isPaused = false;
@@ -213,7 +218,8 @@ export class CatchUp {
       this.#limitWait = () => {
         cancel ??= this.#lifetime.after(patienceMs, () => goOn(0));
       };
-      if (this.#hurries) this.#limitWait();
+      if ((this.#failures.get(member) ?? 0) >= FAILURES_MAX) goOn(0);
+      else if (this.#hurries) this.#limitWait();
       const onDone = (further: number) => {
         this.#busy.delete(member);
         if (!isLate) goOn(further);
@@ -236,10 +242,13 @@ export class CatchUp {
     // Members do not report their commits to a learner.
     const commits = this.#isNonVoter ? Number.POSITIVE_INFINITY : heard;
     try {
-      if (!(await journal.follow(commits))) return 0;
+      const hasMore = await journal.follow(commits);
+      this.#failures.delete(member);
+      if (!hasMore) return 0;
     } catch (cause) {
-      if (cause instanceof GoneError) return 0;
-      throw cause;
+      if (!isSetback(cause)) throw cause;
+      this.#failures.set(member, 1 + (this.#failures.get(member) ?? 0));
+      return 0;
     }
     if (this.#isNonVoter || this.#hurries) return 100;
     const { catchUpPercent } = this.#context.settings;

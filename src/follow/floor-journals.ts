@@ -7,7 +7,7 @@ import type { Rules } from '../protocol/rules.ts';
 import { pauseAfter } from '../timing/share.ts';
 import { copyMarked, type Target } from './copy.ts';
 import { unretired } from './retired-source.ts';
-import { followedBy, GoneError, offerAt, type Source } from './source.ts';
+import { followedBy, isSetback, offerAt, type Source } from './source.ts';
 
 /** The share of its time that a member spends on a journal that is mostly new to it. The rest is left to the writes. */
 const BEHIND_PERCENT = 50;
@@ -50,7 +50,7 @@ export class FloorJournals {
    * Reads a journal up to a commit.
    * @param floor the ballot that registers without a decision are promised to.
    * @param isNeeded checked before each page.
-   * @returns whether it got there. If not, the peer did not answer, or an earlier call is still at work.
+   * @returns whether it got there. If not, the peer did not answer, a block is damaged, or an earlier call is still at work.
    */
   async readUpTo(replica: Replica, commit: number, floor: Ballot, isNeeded: () => boolean): Promise<boolean> {
     const { storeId } = replica;
@@ -60,7 +60,7 @@ export class FloorJournals {
     try {
       return await this.#read(replica, commit, floor, isNeeded);
     } catch (cause) {
-      if (cause instanceof GoneError) return false;
+      if (isSetback(cause)) return false;
       throw cause;
     } finally {
       this.#reading.delete(storeId);
@@ -98,7 +98,7 @@ export class FloorJournals {
     const { take, reserve } = this.#parts;
     const target: Target = {
       lacking: async (some) => {
-        const own = await store.load(some);
+        const own = await store.loadForCopy(some);
         return unretired(store, some).filter((name) => !own.has(name));
       },
       take,

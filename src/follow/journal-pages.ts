@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../contract/damaged-block.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import type { Emit } from '../events.ts';
 import {
@@ -55,7 +56,10 @@ export class JournalPages {
     this.#acceptor = acceptor;
   }
 
-  /** Answers a peer or a tool, unless the member has ended: its store is about to close. */
+  /**
+   * Answers a peer or a tool, unless the member has ended: its store is about to close. A page that needs a damaged
+   * block gets no answer, because every release takes that for a failed copy, and asks another member.
+   */
   pull(pull: Pull, respond: Respond): void {
     const { lifetime, fail } = this.#context;
     if (this.#waiting >= WAITING_MAX) return;
@@ -64,14 +68,17 @@ export class JournalPages {
       try {
         if (!lifetime?.hasEnded) this.#answer(pull, await this.read(pull), respond);
       } catch (cause) {
-        if (!lifetime?.hasEnded) fail(cause);
+        if (!lifetime?.hasEnded && !(cause instanceof DamagedBlockError)) fail(cause);
       } finally {
         this.#waiting -= 1;
       }
     });
   }
 
-  /** Reads a page. See `Source`. */
+  /**
+   * Reads a page. See `Source`.
+   * @throws DamagedBlockError rather than leave a register out.
+   */
   async read(pull: Pull, filter: PageFilter = {}): Promise<Pulled> {
     const page = await this.#read(pull, filter);
     // Counted last: a rule that was applied meanwhile may have taken registers from the page.
@@ -157,7 +164,7 @@ export class JournalPages {
   async #load(names: readonly string[]): Promise<ReadonlyMap<string, PulledRegister>> {
     const held = new Map<string, PulledRegister>();
     const { store } = this.#context;
-    for (const [name, { accepted, decided }] of await store.load(names)) {
+    for (const [name, { accepted, decided }] of await store.loadForCopy(names)) {
       if (accepted !== null && !store.retired.covers(name)) held.set(name, { name, accepted, decided });
     }
     return held;

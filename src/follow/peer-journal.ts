@@ -65,7 +65,7 @@ export class PeerJournal {
     const { store, rules } = context;
     this.#saved = new SavedPosition(store, replica);
     const lacking = async (names: readonly string[]) => {
-      const own = await store.load(names);
+      const own = await store.loadForCopy(names);
       return unretired(store, names).filter((name) => rules.mustTake(own.get(name)));
     };
     const { take, read, window } = target;
@@ -132,6 +132,7 @@ export class PeerJournal {
    * @param commits the last reported number of commits of the store.
    * @returns whether there is more to read.
    * @throws GoneError if the peer does not answer.
+   * @throws DamagedBlockError if this member cannot tell whether it has a register.
    */
   async follow(commits: number): Promise<boolean> {
     if (this.#next === undefined) {

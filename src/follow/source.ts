@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../contract/damaged-block.ts';
 import { JOURNAL_START, type Pull, type Pulled, type PulledRegister, pulledBytes } from '../formats/journal.ts';
 import type { Clock, Follows, PeerMessage, Store, Transport } from '../ports.ts';
 import { countsForList } from '../protocol/catch-up.ts';
@@ -32,6 +33,14 @@ export class GoneError extends Error {
     );
     this.member = member;
   }
+}
+
+/**
+ * Returns whether an error only keeps a copy from getting further in one journal: a peer does not answer, or a block of
+ * this member's store is damaged. The copy is then unfinished, and the member goes on.
+ */
+export function isSetback(cause: unknown): boolean {
+  return cause instanceof GoneError || cause instanceof DamagedBlockError;
 }
 
 const ATTEMPTS = 3;

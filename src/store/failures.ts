@@ -159,6 +159,8 @@ export async function openFailure(error: unknown, file: string): Promise<SteleEr
 
 /** Returns the error for registers that could not be read. */
 export function loadFailure(error: unknown, file: string): SteleError {
+  // This failure is final, so no copy may take it for one that the store survives.
+  if (error instanceof DamagedBlockError) return new StoreCorruptError(error.message, error.cause);
   if (error instanceof SteleError) return error;
   if (isDamage(error)) return damagedFile(file, error);
   const meaning = 'The member stops, because it cannot answer without them. Nothing that it answered before is lost.';

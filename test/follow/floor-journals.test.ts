@@ -95,3 +95,10 @@ test('a failure of the store is passed on', async () => {
   store.save = () => Promise.reject(new Error('The disk failed.'));
   await expect(read()).rejects.toThrow('The disk failed.');
 });
+
+test('a journal does not count if it names a register in a damaged block of this member', async () => {
+  const { store, read } = await world('old');
+  await store.put(VOTED, 'old');
+  store.damageRegister('old');
+  expect(await read()).toBe(false);
+});

@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../../contract/damaged-block.ts';
 import { cursorOf, isJournalPosition, nameInCursor, wrappedCursor } from '../../contract/list-cursor.ts';
 import { problemWithName } from '../../contract/names.ts';
 import {
@@ -30,7 +31,7 @@ const VALUES_READ_MAX = 64;
 const NAMES_READ_MAX = 512;
 
 interface ListerParts {
-  readonly store: Pick<Store, 'identity' | 'namesAfter' | 'retired'>;
+  readonly store: Pick<Store, 'damage' | 'identity' | 'loadForCopy' | 'namesAfter' | 'retired'>;
   readonly clock: Clock;
   readonly barrier: Pick<ListBarrier, 'wait'>;
   readonly read: QuorumRead;
@@ -71,6 +72,9 @@ export class Lister {
       if ('outcome' in page) return page;
       const { registers, next } = page;
       return { outcome: 'listed', registers, after: next === undefined ? undefined : cursorFor(request, next) };
+    } catch (cause) {
+      if (cause instanceof DamagedBlockError) return DAMAGED;
+      throw cause;
     } finally {
       this.#pages -= 1;
     }
@@ -124,9 +128,11 @@ export class Lister {
 
   /** Reads the registers whose value or state is not known, and leaves out empty and retired ones. Undefined if a read failed. */
   async #readUnknown(candidates: readonly Candidate[], withValues: boolean): Promise<Listed[] | undefined> {
-    const { retired } = this.#parts.store;
-    const names = candidates.filter(({ name }) => !retired.covers(name));
+    const { store } = this.#parts;
+    const names = candidates.filter(({ name }) => !store.retired.covers(name));
     const unknown = names.filter(({ isDecided }) => withValues || !isDecided);
+    // A read that needs a damaged block stops the member, and a list comes to every block.
+    if (store.damage !== undefined) await store.loadForCopy(unknown.map(({ name }) => name));
     const read = ({ name }: Candidate) =>
       new Promise<[string, ReadResult | undefined]>((resolve) => {
         this.#parts.read(name, (result) => resolve([name, result]));
@@ -208,6 +214,10 @@ const BUSY = refused(
 const NO_MAJORITY = refused(
   503,
   'This member could not find out in time whether it has every register. Send the same request again.',
+);
+const DAMAGED = refused(
+  503,
+  'The store of this member is damaged, so it cannot list these registers. Send the same request again: another member can.',
 );
 const UNREAD = refused(
   503,

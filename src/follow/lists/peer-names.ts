@@ -6,7 +6,7 @@ import { Follower } from '../follower.ts';
 import type { FollowerContext } from '../peer-journal.ts';
 import type { ReadWindow } from '../read-window.ts';
 import { unretired } from '../retired-source.ts';
-import { countsIn, GoneError, type Source } from '../source.ts';
+import { countsIn, isSetback, type Source } from '../source.ts';
 
 export interface PeerNamesParts extends Pick<Target, 'take'> {
   readonly source: Source;
@@ -53,7 +53,7 @@ export class PeerNames {
   readToEnd(epoch: number): Promise<boolean> {
     const begin = () => {
       this.#next = undefined;
-      return this.#pass(epoch).catch((cause: unknown) => (cause instanceof GoneError ? false : Promise.reject(cause)));
+      return this.#pass(epoch).catch((cause: unknown) => (isSetback(cause) ? false : Promise.reject(cause)));
     };
     this.#next ??= this.#last.then(begin, begin);
     this.#last = this.#next;
@@ -101,7 +101,7 @@ export class PeerNames {
 
   /** A vote is enough to put a name into the index for good. The list reads the register, if it matches. */
   async #lacking(names: readonly string[]): Promise<readonly string[]> {
-    const own = await this.#context.store.load(names);
+    const own = await this.#context.store.loadForCopy(names);
     return unretired(this.#context.store, names).filter((name) => (own.get(name)?.accepted ?? null) === null);
   }
 }

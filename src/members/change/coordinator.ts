@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../../contract/damaged-block.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
@@ -190,11 +191,16 @@ export class Coordinator {
     return isSlow && session !== credentials().session && part >= this.#parts.registers.written;
   }
 
-  /** Returns the journal of a sealed store. A failed read of the disk stops the member, even after the search. */
+  /**
+   * Returns the journal of a sealed store. At a damaged block this member's own counts as silent, as it does for its
+   * peers. Any other failed read of the disk stops the member, even after the search.
+   */
   #journalOf(replica: Replica): Source {
     const source = this.#delays.timed(replica.member, this.#parts.sourceOf(replica));
     return (pull, filter) => {
-      const page = source(pull, filter);
+      const page = source(pull, filter).catch((cause: unknown) => {
+        throw cause instanceof DamagedBlockError ? new GoneError(replica.member) : cause;
+      });
       this.#context.lifetime.run(page.catch((cause: unknown) => cause instanceof GoneError || Promise.reject(cause)));
       return page;
     };

@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../../contract/damaged-block.ts';
 import { DISK_SILENT_MS } from '../../contract/status.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { Child } from '../../core/child.ts';
@@ -7,7 +8,7 @@ import type { Tasks } from '../../core/proposer/tasks.ts';
 import type { QuorumReader } from '../../core/reader/reader.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import type { Link } from '../../follow/link.ts';
-import { GoneError, type Source } from '../../follow/source.ts';
+import { isSetback, type Source } from '../../follow/source.ts';
 import { decodeChoice } from '../../formats/epoch.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
@@ -214,7 +215,7 @@ export class Reconfiguration implements ReconfigurationWork {
     inCharge.setLeftBehind(isCopying);
   }
 
-  /** Copies one page from a donor, or drops a donor that does not answer. Returns undefined until the copy is complete. */
+  /** Copies one page from a donor, or drops a donor at which the copy fails. Returns undefined until the copy is complete. */
   async #copyPage(donor: Donor, step: Step): Promise<Destination | undefined> {
     const { member, epoch } = donor;
     if (!this.#transfer?.isFrom(donor)) {
@@ -229,9 +230,13 @@ export class Reconfiguration implements ReconfigurationWork {
       return { epoch, choice: await transfer.choice() };
     } catch (cause) {
       if (cause instanceof OvertakenError) return undefined;
-      if (!(cause instanceof GoneError)) throw cause;
+      if (!isSetback(cause)) throw cause;
       this.#context.reach?.('copying: donor lost');
-      const what = `This member was copying from ${member} to enter epoch ${epoch.number}, and ${member} does not answer. It continues with any member of that epoch that does.`;
+      const why =
+        cause instanceof DamagedBlockError
+          ? 'a damaged block of its own store is in the way. It tries the other members of that epoch.'
+          : `${member} does not answer. It continues with any member of that epoch that does.`;
+      const what = `This member was copying from ${member} to enter epoch ${epoch.number}, and ${why}`;
       if (this.#donors.drop(donor) && !step.signal.aborted) this.#waitLog.report(what);
       return undefined;
     }

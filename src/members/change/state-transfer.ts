@@ -60,7 +60,7 @@ export class StateTransfer {
   /**
    * Handles one more page. After a failure, the next call continues at the same position.
    * @returns whether the transfer is complete.
-   * @throws what the source throws.
+   * @throws what the source throws, and a DamagedBlockError for a block of this store.
    */
   async step(): Promise<boolean> {
     const { store, reach } = this.#context;
@@ -93,7 +93,7 @@ export class StateTransfer {
   }
 
   async #undecided(names: readonly string[]): Promise<readonly string[]> {
-    const own = await this.#context.store.load(names);
+    const own = await this.#context.store.loadForCopy(names);
     return unretired(this.#context.store, names).filter((name) => !own.get(name)?.decided && !isOfEpochs(name));
   }
 

@@ -115,3 +115,10 @@ test('a journal that ends before the position in it does not count', async () =>
   around.follows = { storeId: peer.replica.storeId, commit: 2, undecided: [] };
   expect(await names.readToEnd(0)).toBe(false);
 });
+
+test('a journal does not count if it names a register in a damaged block of this member', async () => {
+  const { store, names } = await world('old');
+  await store.put(VOTED, 'old');
+  store.damageRegister('old');
+  expect(await names.readToEnd(0)).toBe(false);
+});

@@ -163,3 +163,14 @@ test.each([
     expect(failures).toEqual(Array(count).fill(cause));
   },
 );
+
+test.each([
+  ['LEFT_OUT', 2],
+  ['FAILED', 1],
+])('a coordinator that needs a damaged block of its own goes on: %s with %i other seals', async (outcome, others) => {
+  const { stores, failures, coordinator, step, seal } = world('n1', 'n2', 'n3');
+  await stores[0].put(VOTED, 'old');
+  stores[0].damageRegister('old');
+  await seal(...stores.slice(1, 1 + others));
+  expect([await coordinator.collect(step), failures]).toEqual([outcome, []]);
+});

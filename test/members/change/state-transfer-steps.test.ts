@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
 import { GoneError } from '../../../src/follow/source.ts';
 import { encodeChoice } from '../../../src/formats/epoch.ts';
 import { StateTransfer } from '../../../src/members/change/state-transfer.ts';
@@ -83,4 +84,14 @@ test('the choice of the epoch counts only if the donor knows it to be decided', 
   expect(await begin().choice()).toBeUndefined();
   await peer.put(decided, '_epoch.2');
   expect(await begin().choice()).toEqual(choice);
+});
+
+test('a copy never gets past a register in a damaged block of this store', async () => {
+  const { store, peer, begin, copy } = world();
+  await peer.put(DECIDED, 'first', 'old', 'last');
+  const transfer = begin();
+  await transfer.step();
+  store.damageRegister('old');
+  for (const _ of [1, 2]) await expect(copy(transfer)).rejects.toThrow(DamagedBlockError);
+  expect([transfer.commitsLeft, store.states]).toEqual([2, { first: DECIDED }]);
 });

@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
 import { JournalPages } from '../../../src/follow/journal-pages.ts';
 import type { Source } from '../../../src/follow/source.ts';
 import type { Pull } from '../../../src/formats/journal.ts';
@@ -78,6 +79,16 @@ export class TestStore extends MemoryStore {
   retire(...rules: (Retirement | string)[]): Promise<void> {
     const entry = encodeEntry(rules.map((rule) => (typeof rule === 'string' ? { kind: 'name', name: rule } : rule)));
     return this.put(decidedWith(entry), retirementEntryOf(this.retired.entries + 1));
+  }
+
+  /** Makes a register unreadable, as a damaged block does. A copy fails alone, and any other load for good. */
+  damageRegister(name: string): void {
+    const load = this.load.bind(this);
+    const failing = (error: Error) => (names: readonly string[]) =>
+      names.includes(name) ? Promise.reject(error) : load(names);
+    this.damage = `The block of ${name} is damaged.`;
+    this.load = failing(new Error('The store has ended.'));
+    this.loadForCopy = failing(new DamagedBlockError(this.damage, 'Replace the store.', 0));
   }
 
   moveToEpoch(epoch: number): void {
