@@ -6,7 +6,7 @@ import type { Dice } from './dice.ts';
 import { copyOf, type Disk, emptyDisk, type Owner } from './disk.ts';
 import { Life } from './life.ts';
 import { WallClock } from './retirement/wall-clock.ts';
-import { INJECTED_FAILURE } from './store.ts';
+import { INJECTED_FAILURE, VOTE_ON_DAMAGE } from './store.ts';
 import { seenOf, type Votes } from './votes.ts';
 import { WatchedStore } from './watched-store.ts';
 import type { World } from './world.ts';
@@ -204,6 +204,17 @@ export class Host {
     this.#clockJumps += 1;
   }
 
+  /** Makes the block of a commit unreadable: by default the latest one. */
+  damageBlock(commit = this.disk.journal.length): void {
+    this.#world.trace.note(`commit ${commit} of ${this.disk.storeId} is damaged`);
+    this.disk.damaged.add(commit);
+  }
+
+  /** Makes all blocks readable again, so that the checks after the faults can ask for every register. */
+  clearDamage(): void {
+    for (const { damaged } of [this.disk, ...this.disks]) damaged.clear();
+  }
+
   /** Sets a copy of its disk aside, to be put in its place later. */
   copyDisk(): void {
     if (this.disk.isGenuine) this.#oldCopy = copyOf(this.disk);
@@ -339,7 +350,8 @@ export class Host {
   /** Whether its disk was made to fail, or an operator has removed it in order to add it again. */
   #isExpected(error: unknown, message: string): boolean {
     const isRemoved = (error as { refusal?: unknown }).refusal === 'removed';
-    return message.includes(INJECTED_FAILURE) || (isRemoved && this.#world.roster.retried.has(this.genuine));
+    const hasFailed = message.includes(INJECTED_FAILURE) || message.includes(VOTE_ON_DAMAGE);
+    return hasFailed || (isRemoved && this.#world.roster.retried.has(this.genuine));
   }
 
   /**

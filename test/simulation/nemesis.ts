@@ -37,6 +37,7 @@ export class Nemesis {
     this.#repeat(faults.resizeMeanMs, () => this.#world.roster.change());
     this.#repeat(faults.retryMeanMs, () => this.operator.tryAgain(this.#dice.pick(this.#world.hosts)));
     this.#repeat(faults.abandonMeanMs, () => abandonWrites(this.#world, this.#dice));
+    this.#repeat(faults.damageMeanMs, () => this.#damageBlock());
   }
 
   /** No more faults, and what they left broken is mended. */
@@ -48,6 +49,7 @@ export class Nemesis {
     network.silenceCharges(false);
     for (const host of hosts) {
       host.resume();
+      host.clearDamage();
       host.findDisk();
       host.comeBack();
     }
@@ -113,6 +115,16 @@ export class Nemesis {
     count(isMidTurn ? 'crash in the middle of a turn' : 'crash');
     if (isMidTurn) host.crashMidTurn();
     else host.crash();
+  }
+
+  /** The damage passes, because a member that stops at each vote on a busy register would leave little to judge. */
+  #damageBlock(): void {
+    const { hosts, timeline, count } = this.#world;
+    const host = this.#dice.pick(hosts);
+    if (host.disk.journal.length === 0) return;
+    count('damaged block');
+    host.damageBlock(1 + this.#dice.below(host.disk.journal.length));
+    timeline.plan(this.#dice.wait(5_000), () => host.clearDamage());
   }
 
   #leave(): void {

@@ -62,6 +62,8 @@ export interface Faults {
   readonly abandonMeanMs: number;
   /** An operator loses patience with a learner that the members name, and that has not entered their epoch. */
   readonly retryMeanMs: number;
+  /** A block of a member's journal cannot be read for a while. */
+  readonly damageMeanMs: number;
 }
 
 /** The second cluster. */
@@ -143,6 +145,7 @@ export const NO_FAULTS: Faults = Object.freeze({
   aimedShare: 0,
   abandonMeanMs: 0,
   retryMeanMs: 0,
+  damageMeanMs: 0,
 });
 
 /** Returns the options of a run in which nobody retires names. All else that its seed draws stays the same. */
@@ -162,8 +165,15 @@ export function regionOf({ regions }: Pick<Options, 'regions'>, name: string): s
   return regions === undefined ? undefined : `region-${Number(name.replaceAll(/\D/g, '')) % regions}`;
 }
 
-/** The options of a seed. Two thirds of the seeds aim faults at points, and half of those change members all the time. */
+/** The options of a seed. A quarter of the seeds damage blocks. */
 export function drawOptions(seed: number): Options {
+  const drawn = drawAimed(seed);
+  const dice = new Dice(seed ^ 0xda3a6e);
+  return { ...drawn, faults: { ...drawn.faults, damageMeanMs: dice.chance(0.25) ? logBetween(dice, 300, 5_000) : 0 } };
+}
+
+/** Two thirds of the seeds aim faults at points, and half of those change members all the time. */
+function drawAimed(seed: number): Options {
   const drawn = drawUnaimed(seed);
   const dice = new Dice(seed ^ 0xa13ed);
   const kind = dice.below(3);

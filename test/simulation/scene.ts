@@ -263,6 +263,7 @@ export class Scene {
       network.links.limit(host.address, Number.POSITIVE_INFINITY);
       host.disk.commitDelayMs = 0;
       host.resume();
+      host.clearDamage();
       host.findDisk();
       host.comeBack();
     }

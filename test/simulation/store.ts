@@ -132,9 +132,7 @@ export class SimulatedStore implements Store {
   }
 
   load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
-    const commit = damageUnder(this.#disk, names);
-    if (commit !== undefined)
-      this.#failure ??= new StoreCorruptError(`${this.#damageAt(commit).finding} ${VOTE_ON_DAMAGE}`);
+    this.#failAtDamage(names);
     return this.#load(names);
   }
 
@@ -174,12 +172,14 @@ export class SimulatedStore implements Store {
   recall(name: string): Decision | undefined {
     const state = this.#stateOf(name);
     if (!this.#life.isAlive || this.#isClosed || state === undefined || this.#dice.chance(0.3)) return undefined;
+    if (damageUnder(this.#disk, [name]) !== undefined) return undefined;
     return state.decided ? (state.accepted ?? undefined) : undefined;
   }
 
   /** Gives far fewer commits than the real store, so that short journals have many pages: more where each takes longer. */
   savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const most = 5 * (1 + Math.max(...this.#world.options.wayMs));
     const upTo = Math.max(commit, Math.min(this.commits, last, commit + Math.ceil(this.#dice.between(0, most))));
     const damaged = [...this.#disk.damaged].find((one) => commit < one && one <= upTo);
@@ -208,6 +208,8 @@ export class SimulatedStore implements Store {
         const state = this.#stateOf(name);
         return state !== undefined && state.accepted !== null && !state.decided && !this.retired.covers(name);
       });
+    if (this.#disk.damaged.size > 0) this.#failAtDamage(list());
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const afterSavesMs = Math.max(0, this.#lastCommitMs - this.#world.timeline.nowMs);
     return new Promise((resolve) => this.#life.plan(afterSavesMs + this.#loadMs(), () => resolve(list())));
   }
@@ -290,6 +292,14 @@ export class SimulatedStore implements Store {
     await new Promise<void>((resolve) => this.#life.plan(endMs - this.#world.timeline.nowMs, resolve));
   }
 
+  /** Ends the store if a vote on one of these registers needs a damaged block. */
+  #failAtDamage(names: readonly string[]): void {
+    const commit = damageUnder(this.#disk, names);
+    if (commit === undefined) return;
+    this.#failure ??= new StoreCorruptError(`${this.#damageAt(commit).finding} ${VOTE_ON_DAMAGE}`);
+    this.#life.hasFailedCommit = true;
+  }
+
   #damageAt(commit: number): DamagedBlockError {
     const finding = `Commit ${commit} of ${this.#disk.storeId} is damaged.`;
     this.damage ??= finding;
@@ -351,7 +361,6 @@ export class SimulatedStore implements Store {
     const { timeline, trace, count, faults, tampering } = this.#world;
     if (!this.#life.isTurnOn()) return new Promise(() => undefined);
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const fails = this.#dice.chance(faults.failedCommitShare);
     const isKept = !fails || this.#dice.chance(0.5);
     const what = fails ? `failed commit, ${isKept ? 'kept' : 'gone'}` : 'commit';
@@ -363,7 +372,7 @@ export class SimulatedStore implements Store {
         // As in the real store, the first failure is final: what was asked for after it is not written.
         const isOver = this.#life.hasFailedCommit;
         this.#life.hasFailedCommit ||= fails;
-        const answer = () => (fails || isOver ? reject(new Error(INJECTED_FAILURE)) : resolve());
+        const answer = () => (fails || isOver ? reject(this.#failure ?? new Error(INJECTED_FAILURE)) : resolve());
         if (isKept && !isOver) write();
         if (fails) count('failed commit');
         trace.note(`${this.#life} ${what}`, changes);

@@ -1,8 +1,9 @@
-import type { Followed } from '../../src/ports.ts';
+import type { Followed, JournalPage } from '../../src/ports.ts';
 import type { MemberId } from '../../src/protocol/ballot.ts';
 import { type Epoch, NO_EPOCH } from '../../src/protocol/epochs.ts';
+import type { RegisterState } from '../../src/protocol/register.ts';
 import type { Dice } from './dice.ts';
-import type { Disk } from './disk.ts';
+import { type Disk, damageUnder } from './disk.ts';
 import { isSame } from './history/history.ts';
 import type { Life } from './life.ts';
 import { SimulatedStore } from './store.ts';
@@ -31,6 +32,18 @@ export class WatchedStore extends SimulatedStore {
   override listUndecided(): Promise<readonly string[]> {
     const isHidden = this.#world.tampering.hidesVotesOfLearners && this.identity.epoch === NO_EPOCH;
     return isHidden ? Promise.resolve([]) : super.listUndecided();
+  }
+
+  override loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
+    const isKept = (name: string) => damageUnder(this.#disk, [name]) === undefined;
+    return super.loadForCopy(this.#world.tampering.skipsDamage ? names.filter(isKept) : names);
+  }
+
+  override savedAfter(commit: number, last?: number): Promise<JournalPage> {
+    const page = super.savedAfter(commit, last);
+    if (!this.#world.tampering.skipsDamage) return page;
+    const isNext = this.#disk.damaged.has(commit + 1);
+    return page.catch(() => (isNext ? { upTo: commit + 1, names: [] } : super.savedAfter(commit, commit + 1)));
   }
 
   override noteFollowed(member: MemberId, followed: Followed): void {

@@ -42,6 +42,8 @@ export interface Tampering {
   readonly boastsWhenSealed?: boolean;
   /** Has the store of a learner list no undecided votes. */
   readonly hidesVotesOfLearners?: boolean;
+  /** Has a store leave damaged blocks out of a copy, instead of failing it. */
+  readonly skipsDamage?: boolean;
   /** Loses the request to drain if it arrives while the members change. */
   readonly losesDrain?: boolean;
   /** Drops the live commit count of what members tell of themselves: of hellos, or of all of it. */

@@ -7,7 +7,7 @@ import { initStore } from '../../../src/store/init.ts';
 import { openStore } from '../../../src/store/open.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
 import { Dice } from '../../simulation/dice.ts';
-import { emptyDisk } from '../../simulation/disk.ts';
+import { type Disk, emptyDisk } from '../../simulation/disk.ts';
 import { openUnjudged } from '../../simulation/service/unjudged-store.ts';
 import { Timeline } from '../../simulation/timeline.ts';
 import { freshDirectory } from '../../store/world.ts';
@@ -78,11 +78,12 @@ export async function memoryBench(): Promise<Bench> {
   };
 }
 
-export async function simulatedBench(seed: number): Promise<Bench> {
+export async function simulatedBench(seed: number): Promise<Bench & { readonly disk: Disk }> {
   const [timeline, dice] = [new Timeline(), new Dice(-seed)];
   const disk = emptyDisk({ cluster: 'stele', member: 'n1', members: MEMBERS }, 'of-n1');
   let last = { isAlive: false };
   return {
+    disk,
     open: async () => {
       last.isAlive = false;
       const process = { timeline, dice, isAlive: true, enter: (run: () => void) => process.isAlive && run() };

@@ -20,6 +20,9 @@ export async function readStates(trial: Trial): Promise<void> {
   const kept = [...saved].filter(([name]) => states.has(name) || !trial.mayLack(name));
   const shown = (all: Iterable<[string, RegisterState]>) => new Map([...all].map(([name, one]) => [name, voteOf(one)]));
   expect(shown(states), 'load').toEqual(shown(kept));
+  const lasting = [...saved].filter(([name]) => !trial.mayLack(name));
+  const copied = await trial.bench.settle(trial.store.loadForCopy([...lasting.map(([name]) => name), 'never']));
+  expect(shown(copied), 'loadForCopy').toEqual(shown(lasting));
   for (const [name, state] of saved) {
     const loaded = states.get(name);
     if (loaded === undefined) trial.note('a carryover is gone once the store has rules', isOfSystem(name));

@@ -13,6 +13,7 @@ import {
 import { CHARGE_CONTROLS } from './charge-controls.ts';
 import { CLUSTER_CONTROLS } from './cluster-controls.ts';
 import { type Control, CROWDED, SCATTERED } from './control.ts';
+import { DAMAGE_CONTROLS } from './damage-controls.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
 import { FLOOR_CONTROLS } from './floor-controls.ts';
 import {
@@ -155,4 +156,5 @@ export const CONTROLS: readonly Control[] = [
   ...CLUSTER_CONTROLS,
   ...EPOCH_CONTROLS,
   ...RETIREMENT_CONTROLS,
+  ...DAMAGE_CONTROLS,
 ];
