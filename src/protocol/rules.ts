@@ -64,6 +64,9 @@ import {
 /**
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches
  * these functions, the simulation runs them, and a planted mistake replaces one of them.
+ *
+ * `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
+ * They are here so that the simulation can replace them.
  */
 export const RULES = Object.freeze({
   /** Acceptor. */

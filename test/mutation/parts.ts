@@ -109,7 +109,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Follower.#readSome',
         'Follower.#settle',
       ],
-      'journal-pages.ts': ['JournalPages.read', 'JournalPages.#answer', 'JournalPages.#fill', 'JournalPages.#load'],
+      'journal-pages.ts': [
+        'JournalPages.pull',
+        'JournalPages.read',
+        'JournalPages.#answer',
+        'JournalPages.#fill',
+        'JournalPages.#load',
+      ],
       'lists/list-barrier.ts': ['ListBarrier.#readMajority', 'ListBarrier.#namesOf'],
       'lists/lister.ts': ['Lister.#readUnknown', 'isAnswered', 'withUndecided'],
       'peer-journal.ts': ['PeerJournal.constructor', 'PeerJournal.follow'],
@@ -123,7 +129,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'lists/serving-peers.ts': ['ServingPeers.hear'],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
-      'source.ts': ['heldAt', 'answersAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
+      'source.ts': ['isSetback', 'heldAt', 'answersAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
     },
   },
   members: {
@@ -214,6 +220,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'RuleLog.append',
         'RuleLog.#ask',
       ],
+    },
+  },
+  store: {
+    tests: ['store/{restored-registers,scanner}', 'doubles/store/damage'],
+    files: {
+      'journal/scanner.ts': ['Scanner.hasWork', 'Scanner.note', 'Scanner.onFailure', 'Scanner.pass'],
+      'restored-registers.ts': ['fillStore', 'logOf', 'numberOf', 'add', 'replaces'],
+      'sqlite-store.ts': ['SqliteStore.load', 'SqliteStore.loadForCopy'],
     },
   },
 };
