@@ -4,6 +4,7 @@ import type { Store } from '../../src/ports.ts';
 import { NextToExpire } from '../../src/store/erase/next-to-expire.ts';
 import { IndexFile } from '../../src/store/index/saved-index.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
+import { Scanner } from '../../src/store/journal/scanner.ts';
 import { verifyStore } from '../../src/store/verify.ts';
 import { filesWith } from '../support/files-with.ts';
 import { AGED, ageStore } from './aging.ts';
@@ -14,6 +15,8 @@ import { accepted, change, edit, freshStore, killedCopyOf, withStore } from './w
 
 beforeEach(() => {
   eraseWithoutPauses();
+  // The scan for damage would add to the reads that are counted.
+  vi.spyOn(Scanner.prototype, 'hasWork', 'get').mockReturnValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
 });
 

@@ -8,6 +8,7 @@ import { matcherOf } from '../../src/contract/patterns.ts';
 import type { Store } from '../../src/ports.ts';
 import { Pace } from '../../src/store/background/pace.ts';
 import { initStore } from '../../src/store/init.ts';
+import { Indexer } from '../../src/store/names/indexer.ts';
 import { merge } from '../../src/store/names/merge.ts';
 import { NameFile } from '../../src/store/names/name-file.ts';
 import { END, entryOf, MemoryRun, nameOf, type Run } from '../../src/store/names/run.ts';
@@ -89,7 +90,9 @@ test('a store that nobody lists indexes its names, so that its first page has so
   await withStore(await freshStore(), async (store) => {
     // More than one page builds by itself.
     await save(store, namesFrom(0, 40_000));
-    await expect.poll(() => passes.mock.settledResults.every(({ type }) => type === 'fulfilled')).toBe(true);
+    const { calls, settledResults } = passes.mock;
+    const isIndexing = () => calls.some(([job], at) => job instanceof Indexer && settledResults[at]?.type !== 'fulfilled');
+    await expect.poll(isIndexing).toBe(false);
     expect((await store.namesAfter({ pattern: '>', after: '', count: 10 })).names).toHaveLength(10);
   });
 });
