@@ -91,7 +91,8 @@ test('a store that nobody lists indexes its names, so that its first page has so
     // More than one page builds by itself.
     await save(store, namesFrom(0, 40_000));
     const { calls, settledResults } = passes.mock;
-    const isIndexing = () => calls.some(([job], at) => job instanceof Indexer && settledResults[at]?.type !== 'fulfilled');
+    const isIndexing = () =>
+      calls.some(([job], at) => job instanceof Indexer && settledResults[at]?.type !== 'fulfilled');
     await expect.poll(isIndexing).toBe(false);
     expect((await store.namesAfter({ pattern: '>', after: '', count: 10 })).names).toHaveLength(10);
   });
