@@ -34,7 +34,6 @@ test('a member with an old damaged block keeps the majority up while a lost disk
   await cluster.ready();
   await fill(cluster);
 
-  // A learner tries n2 first.
   cluster.process('n2').signal('SIGTERM');
   await exitOf(cluster.process('n2'));
   await damageOldBlock(cluster.dataDir('n2'));
