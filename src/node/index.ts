@@ -14,10 +14,11 @@ import type { KnownCluster } from '../protocol/membership.ts';
 import type { RuleReport } from '../retire/rule-reporter.ts';
 import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
-import { assemble, type Endings, endAll, realMachine } from './assemble.ts';
+import { assemble, realMachine } from './assemble.ts';
 import type { Nats2Connection } from './earlier-connection.ts';
 import { requireNoUnknownMember, requireSafeMigration } from './earlier-releases.ts';
 import type { SteleNode } from './stele-node.ts';
+import { type Endings, endAll } from './wiring/wiring.ts';
 
 export * from '../contract/errors.ts';
 export type { LearnerStatus, MemberStatus, OpenProgress, PeerStatus, RetirementStatus } from '../contract/status.ts';

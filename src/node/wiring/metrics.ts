@@ -1,0 +1,64 @@
+import { runbookOf } from '../../contract/runbook.ts';
+import { deadConnection, silentServer } from '../../nats/connection.ts';
+import { followClosed, followStatus } from '../../nats-libraries/connection-status.ts';
+import { Pulse } from '../../nats-libraries/pulse.ts';
+import { MemberMetrics } from '../../observe/metrics.ts';
+import { diskUsageOf } from '../../store/files.ts';
+import { SCHEMA_VERSION } from '../../store/sqlite/schema.ts';
+import { VERSION } from '../../version.ts';
+import { type Wiring, within } from './wiring.ts';
+
+/** The longest that a scrape waits for the store. */
+const MEASURE_MS = 250;
+
+interface MetricsParts {
+  readonly dataDir: string;
+  readonly erasedInStream: () => number | undefined;
+  readonly reusableBytes: (() => Promise<number>) | undefined;
+}
+
+/** Counts the events of a member and of its connection, until the member ends. */
+export function wireMetrics(
+  { member, nats: { connection }, settings, endings }: Wiring,
+  { dataDir, erasedInStream, reusableBytes }: MetricsParts,
+): MemberMetrics {
+  const metrics = new MemberMetrics({
+    status: () => member.status(),
+    load: () => member.load(),
+    settings,
+    build: { version: VERSION, node: process.version, schema: SCHEMA_VERSION },
+    disk: () => diskUsageOf(dataDir).catch(() => undefined),
+    erasedInStream,
+    reusableBytes: promptly(async () => await reusableBytes?.()),
+  });
+  member.subscribe(metrics.events.hear);
+  const pulse = {
+    onSilent: (isDropped: boolean) => {
+      metrics.onConnection('disconnect');
+      if (isDropped) member.report(silentServer(connection), runbookOf('nats-lost'));
+      else member.reportLasting(deadConnection(connection), 'nats-lost');
+    },
+    onHeard: () => metrics.onConnection('reconnect'),
+  };
+  endings.push(
+    followStatus(connection, ({ type }) => metrics.onConnection(type)),
+    Pulse.of(connection).watch(pulse),
+    followClosed(connection, () => metrics.onConnection('disconnect')),
+  );
+  return metrics;
+}
+
+/** Makes a measurement that waits for commits answer with its last result if it is slow. A disk may hang. */
+function promptly<Result>(measure: () => Promise<Result>): () => Promise<Result | undefined> {
+  let last: Result | undefined;
+  let measuring: Promise<void> | undefined;
+  const renew = async () => {
+    last = await measure().catch(() => undefined);
+    measuring = undefined;
+  };
+  return async () => {
+    measuring ??= renew();
+    await within(measuring, MEASURE_MS);
+    return last;
+  };
+}

@@ -1,0 +1,67 @@
+import { createOpIds } from '../../contract/op-ids.ts';
+import type { RetireResult } from '../../contract/retirement.ts';
+import { subjectsOf } from '../../contract/subjects.ts';
+import { sharedNow } from '../../formats/trace.ts';
+import type { QueueCheck } from '../../nats/queue-check.ts';
+import { KeptService } from '../../nats/service/kept-service.ts';
+import { doubtingRefusals } from '../../nats/service/refusal-in-doubt.ts';
+import { serveChanges, serveRetiring, serveTrace } from '../../nats/tools.ts';
+import type { MemberMetrics } from '../../observe/metrics.ts';
+import type { Tracer } from '../../observe/tracer.ts';
+import { VERSION } from '../../version.ts';
+import { Subscriptions } from '../subscriptions.ts';
+import type { Wiring } from './wiring.ts';
+
+interface ServiceParts {
+  readonly tracer: Tracer;
+  readonly metrics: MemberMetrics;
+  readonly queueCheck: QueueCheck;
+}
+
+/** The parts that answer the clients and the tools of a member. */
+export interface WiredService {
+  readonly subscriptions: Subscriptions;
+  /** Starts to take requests, when the member first serves. */
+  readonly open: () => void;
+  /** See `KeptService.stop`. */
+  readonly stop: () => Promise<void>;
+}
+
+export async function wireService(
+  { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
+  { tracer, metrics, queueCheck }: ServiceParts,
+): Promise<WiredService> {
+  const { connection, prefix } = nats;
+  const tools = { connection, subjects: subjectsOf(prefix), onFailure };
+  endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
+  const service = await KeptService.start({
+    ...nats,
+    member,
+    clock,
+    tracer,
+    isObserver,
+    settings,
+    hasDuplicates: () => queueCheck.hasDuplicates,
+    newOpId: createOpIds(),
+    version: VERSION,
+    counterOf: metrics.requests.counterOf,
+    onFailure,
+    onRefused: (error) => member.current.abort(error),
+  });
+  const subscriptions = new Subscriptions(service, () =>
+    // A connection that is closing ends the member anyway.
+    connection.isClosed() || connection.isDraining()
+      ? undefined
+      : serveRetiring(tools, (rule, done) =>
+          member.retire(rule, queueCheck.hasDuplicates && !rule.isDryRun ? doubtingRefusals<RetireResult>(done) : done),
+        ),
+  );
+  const stop = () => service.stop();
+  endings.push(stop, () => subscriptions.set('takesRules', false));
+  const open = () => {
+    service.open();
+    endings.push(serveChanges(tools, store.identity.member, (epoch, change) => member.change(epoch, change)));
+    if (!isObserver) subscriptions.set('takesRules', true);
+  };
+  return { subscriptions, open, stop };
+}

@@ -1,0 +1,39 @@
+import type { NatsConnection } from 'nats';
+import type { Clock, Store } from '../../ports.ts';
+import type { Settings } from '../../settings.ts';
+import type { Epochs } from '../epochs.ts';
+
+/** How long to wait for the service to stop before the member drains, and for the other parts afterwards. */
+export const END_MS = 450;
+
+/** The functions that stop the parts started so far. They all run when the member ends or fails to start. */
+export type Endings = (() => unknown)[];
+
+/** The objects that all parts around a member share. */
+export interface Wiring {
+  readonly member: Epochs;
+  readonly nats: { readonly connection: NatsConnection; readonly prefix: string };
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly settings: Settings;
+  readonly isObserver: boolean;
+  readonly endings: Endings;
+  /** Reports an error that the member survives. */
+  readonly onFailure: (error: unknown) => void;
+  /** Stops the member, because it threw halfway through a step. */
+  readonly onBroken: (error: unknown) => void;
+}
+
+export async function endAll(endings: Endings): Promise<void> {
+  await within(Promise.allSettled(endings.map(async (end) => await end())), END_MS);
+}
+
+/** Waits until a promise settles, or `waitMs` have passed. Never rejects. */
+export async function within(promise: Promise<unknown>, waitMs: number): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeUp = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, waitMs);
+  });
+  await Promise.race([promise.catch(() => undefined), timeUp]);
+  clearTimeout(timer);
+}
