@@ -44,6 +44,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
   notReady: z.array(z.string()).optional(),
+  streamMissing: z.boolean().optional(),
   learners: z.array(z.object({ member: z.string(), storeId: z.string() })).default([]),
   retirement: z
     .object({
@@ -61,6 +62,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
       up: z.boolean(),
       incarnation: WHOLE.nullable(),
       silentMs: z.number().nonnegative().nullable(),
+      oneWay: z.boolean().optional(),
       roundTripMs: z.number().nonnegative().optional(),
     }),
   ),
