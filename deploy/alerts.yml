@@ -4,13 +4,14 @@
 groups:
   - name: stele
     rules:
+      # An observer may reach members that do not reach each other, so observers count only if no member is scraped.
       - alert: SteleNoQuorum
-        expr: max by (cluster) (stele_quorum) == 0
+        expr: (max by (cluster) (stele_quorum unless stele_epoch < 0) or max by (cluster) (stele_quorum)) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: The cluster {{ $labels.cluster }} has no quorum
-          description: No member hears a majority. Writes end unknown, and reads are unavailable.
+          description: No majority of the members hear each other. Writes end unknown, and reads are unavailable.
           runbook_url: docs/RUNBOOK.md#no-quorum
 
       - alert: SteleNoMember
@@ -22,6 +23,16 @@ groups:
           description: All members are down, or Prometheus cannot reach them.
           runbook_url: docs/RUNBOOK.md#no-quorum
 
+      # Nobody else misses an observer, or the members of a group that is down as a whole.
+      - alert: SteleScrapeFails
+        expr: up{job="stele"} == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The process at {{ $labels.instance }} cannot be scraped
+          description: It is down or frozen, or Prometheus cannot reach it. No alert on its own metrics can fire.
+          runbook_url: docs/RUNBOOK.md#one-member-is-down
+
       - alert: SteleMemberDown
         expr: max by (cluster, peer) (stele_peer_up) == 0
         for: 10m
@@ -30,6 +41,18 @@ groups:
           summary: The member {{ $labels.peer }} of {{ $labels.cluster }} is down
           description: No other member has heard it for ten minutes. The cluster serves, and can bear fewer failures.
           runbook_url: docs/RUNBOOK.md#one-member-is-down
+
+      # The others may still hear such a member, so it need not count as down.
+      - alert: SteleMemberCutOff
+        expr: >-
+          stele_quorum == 0 and stele_nats_connected == 1
+          and on (cluster) (stele_quorum == 1 unless stele_epoch < 0)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The member {{ $labels.member }} of {{ $labels.cluster }} is cut off from the majority
+          description: It is connected to NATS, but its messages or theirs are lost. The cluster serves without it.
+          runbook_url: docs/RUNBOOK.md#nats-is-cut-in-two
 
       - alert: SteleSecondMemberDown
         expr: count by (cluster) (max by (cluster, peer) (stele_peer_up) == 0) >= 2
@@ -178,6 +201,16 @@ groups:
           description: Clients send more than it can carry out in time. Nothing of these requests was started.
           runbook_url: docs/RUNBOOK.md#clients-are-refused-with-429
 
+      # Critical, because the member is still heard: no other alert counts it as lost.
+      - alert: SteleDiskHangs
+        expr: stele_saving_seconds >= 3
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.member }} of {{ $labels.cluster }} does not answer
+          description: The member has waited for {{ $value | humanizeDuration }}, and cannot vote meanwhile.
+          runbook_url: docs/RUNBOOK.md#a-disk-does-not-answer
+
       - alert: SteleDiskLow
         expr: stele_disk_free_bytes / stele_disk_size_bytes < 0.15
         for: 5m
@@ -212,6 +245,15 @@ groups:
         annotations:
           summary: The stream of decisions of {{ $labels.cluster }} does not take what {{ $labels.member }} hears of
           description: Its readers miss decisions. The registers keep them, and members publish them again until it takes them.
+          runbook_url: docs/RUNBOOK.md#the-stream-is-behind-lost-or-short
+
+      - alert: SteleStreamMissing
+        expr: max by (cluster) (stele_stream_missing) == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The stream of decisions of {{ $labels.cluster }} is gone or out of reach
+          description: Its readers get no decisions. The registers keep them, and the members fill a new stream.
           runbook_url: docs/RUNBOOK.md#the-stream-is-behind-lost-or-short
 
       # The median, because the lag of each member is by its own clock.

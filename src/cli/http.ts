@@ -12,6 +12,7 @@ import { systemReason } from '../admin/files/system-reason.ts';
 import type { Check, SteleNode } from '../node/index.ts';
 import { type Histogram, millisecondsHistogram } from '../observe/histogram.ts';
 import { formatMetrics, type MetricSample, metric } from '../observe/prometheus.ts';
+import { type Starting, startingMetrics } from '../observe/starting.ts';
 import { NotReadyError } from './patience.ts';
 
 /** An address to listen on. */
@@ -92,8 +93,8 @@ export function measureProcess(): () => string {
   };
 }
 
-/** The member of this process. There is none until NATS was reached once. */
-export interface Running {
+/** The member of this process. There is none until NATS was reached once, and the store is open. */
+export interface Running extends Starting {
   readonly prefix: string;
   member?: SteleNode;
 }
@@ -105,6 +106,7 @@ interface HttpPage {
 }
 
 const WAITING: readonly Check[] = [{ name: 'nats', isOk: false, found: 'not reached yet; the member keeps trying' }];
+const OPENING: readonly Check[] = [{ name: 'state', isOk: false, found: 'opening its store' }];
 
 /**
  * Serves the metrics, the probes and the status of a member until the process ends.
@@ -134,14 +136,15 @@ function pagesOf(running: Running): Pages {
     '/metrics': async () => ({
       status: 200,
       type: 'text/plain; version=0.0.4; charset=utf-8',
-      body: processMetrics() + ((await running.member?.metrics()) ?? ''),
+      body: processMetrics() + ((await running.member?.metrics()) ?? startingMetrics(running)),
     }),
     '/livez': () => probe(running.member?.health().live ?? []),
-    '/readyz': () => probe(running.member?.health().ready ?? WAITING),
+    '/readyz': () => probe(running.member?.health().ready ?? (running.hasReachedNats ? OPENING : WAITING)),
     '/status': () => {
-      const { member, prefix } = running;
-      if (member === undefined) return json(503, { error: 'The member has not reached NATS yet, and keeps trying.' });
-      return json(200, { ...member.status(), prefix });
+      const { member, prefix, hasReachedNats } = running;
+      if (member !== undefined) return json(200, { ...member.status(), prefix });
+      const error = hasReachedNats ? 'is opening its store' : 'has not reached NATS yet, and keeps trying';
+      return json(503, { error: `The member ${error}.` });
     },
   };
 }

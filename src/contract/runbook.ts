@@ -28,6 +28,9 @@ export const RUNBOOK = {
 
   'no-quorum': 'RUNBOOK.md#no-quorum',
   'peer-down': 'RUNBOOK.md#one-member-is-down',
+  'cut-off': 'RUNBOOK.md#nats-is-cut-in-two',
+  'disk-hangs': 'RUNBOOK.md#a-disk-does-not-answer',
+  'old-observer': 'RUNBOOK.md#most-members-are-lost',
   'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',
   'members-differ': 'RUNBOOK.md#members-hold-different-decisions',
   'mark-stuck': 'RUNBOOK.md#a-mark-is-stuck',

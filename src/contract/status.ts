@@ -15,6 +15,8 @@ export interface PeerStatus {
   readonly incarnation: number | null;
   /** The time since its last message. Null before the first. */
   readonly silentMs: number | null;
+  /** Set if it is up, but does not answer this member. Members before 0.6.0 do not say. */
+  readonly oneWay?: boolean | undefined;
   /** Its round-trip time without load. Absent if it is down, or if no member has a region. */
   readonly roundTripMs?: number | undefined;
 }
@@ -90,6 +92,8 @@ export interface MemberStatus {
   readonly savingMs?: number;
   /** The checks of `/readyz` that fail, such as `disk` or `quorum`. Absent if it can serve. */
   readonly notReady?: readonly string[] | undefined;
+  /** Set if it has seen a stream of decisions, and no longer finds one. */
+  readonly streamMissing?: boolean | undefined;
   readonly peers: readonly PeerStatus[];
   /** The learners and observers that it is in contact with. They have no vote. */
   readonly learners?: readonly LearnerStatus[];

@@ -87,7 +87,9 @@ export class Admission {
       return 'no-answer';
     }
     this.#peers.heard(member, peer);
-    if (isNew) this.#onMet();
+    if (!isNew) return undefined;
+    this.#peers.clearDoubt(peer);
+    this.#onMet();
     return undefined;
   }
 

@@ -1,3 +1,4 @@
+import { runbookOf } from '../contract/runbook.ts';
 import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
@@ -14,7 +15,13 @@ export interface Peer {
   up: boolean;
   /** The process that said goodbye. */
   left: string | undefined;
+  /** The time of the first hello since its last answer. A peer that has just appeared owes no answer yet. */
+  askedMs: number | undefined;
+  /** Whether it is heard, but has left the hellos of this member unanswered for too long. */
+  isOneWay: boolean;
 }
+
+const UNHEARD = { heardMs: undefined, up: false, left: undefined, askedMs: undefined, isOneWay: false } as const;
 
 type AdmittedPeer = Peer & { record: PeerRecord };
 
@@ -29,13 +36,7 @@ export class KnownPeers {
     this.#peers = new Map(
       identity.members
         .filter((member) => member !== identity.member)
-        .map((member) => {
-          const record = peers.get(member);
-          return [
-            member,
-            { record, welcomed: false, refusal: undefined, heardMs: undefined, up: false, left: undefined },
-          ];
-        }),
+        .map((member) => [member, { record: peers.get(member), welcomed: false, refusal: undefined, ...UNHEARD }]),
     );
   }
 
@@ -85,7 +86,33 @@ export class KnownPeers {
     peer.heardMs = this.#context.clock.now();
     if (peer.up) return;
     peer.up = true;
+    this.clearDoubt(peer);
     this.#context.emit({ type: 'peer-up', member, incarnation: peer.record?.incarnation ?? 0 });
+  }
+
+  /** Records that a peer hears this member, because its admitted process has answered a hello. */
+  noteAnswer(sender: Credentials): void {
+    const peer = this.#peerAdmittedAs(sender);
+    if (peer !== undefined) this.clearDoubt(peer);
+  }
+
+  /** Assumes that a peer hears this member, until it leaves further hellos unanswered. */
+  clearDoubt(peer: Peer): void {
+    peer.askedMs = undefined;
+    peer.isOneWay = false;
+  }
+
+  /** Records that a hello leaves, and reports the peers that are heard but have not answered for too long. */
+  noteHello(): void {
+    const { clock, settings, emit } = this.#context;
+    const nowMs = clock.now();
+    for (const [member, peer] of this.#peers) {
+      peer.askedMs ??= nowMs;
+      if (peer.isOneWay || !isHeard(peer) || nowMs - peer.askedMs < settings.peerSilentMs) continue;
+      peer.isOneWay = true;
+      const what = `This member hears ${member}, but gets no answers from it, so the two cannot decide anything together. Messages are lost in one direction: check the NATS permissions of both, and the routes between their servers.`;
+      emit({ type: 'trouble', what, runbook: runbookOf('cut-off') });
+    }
   }
 
   /** Notes that a process ends. */
@@ -99,6 +126,11 @@ export class KnownPeers {
   /** Returns how many members are heard at present, this one included. */
   countHeard(): number {
     return 1 + this.count(isHeard);
+  }
+
+  /** Returns how many other members and this one hear each other at present. */
+  countMutual(): number {
+    return this.count((peer) => isHeard(peer) && !peer.isOneWay);
   }
 
   /** Returns whether another member is heard at present. */
@@ -139,12 +171,13 @@ export class KnownPeers {
 
   statuses(): PeerStatus[] {
     const nowMs = this.#context.clock.now();
-    return Array.from(this.#peers, ([member, { up, record, heardMs }]) => ({
+    return Array.from(this.#peers, ([member, { up, record, heardMs, isOneWay }]) => ({
       member,
       up,
       // A member that a peer has only introduced has no known incarnation.
       incarnation: record?.incarnation || null,
       silentMs: heardMs === undefined ? null : Math.round(nowMs - heardMs),
+      ...(up && isOneWay && { oneWay: true }),
     }));
   }
 }

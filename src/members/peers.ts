@@ -146,15 +146,24 @@ export class Peers extends KnownPeers {
     const sender = credentials();
     const message: PeerMessage = { type: 'hello', sender, hello: this.#hello(sender) };
     const askedMs = clock.now();
-    const onAnswer = (answer: PeerMessage) => this.#onAnswer(answer, clock.now() - askedMs);
+    let isLate = false;
+    const onAnswer = (answer: PeerMessage) => {
+      if (answer.type === 'welcome') this.noteAnswer(answer.sender);
+      if (!isLate) this.#onAnswer(answer, clock.now() - askedMs);
+    };
     const isMinority = 1 + this.up().size < majority(members);
     const hasWaited = clock.now() - this.#startedMs >= settings.peerSilentMs;
     const mayBeNoMember = store.isSealed || (store.enrolled && isMinority && hasWaited);
     // Listen for a whole heartbeat: a sealed store sends its next hello before the answers arrive.
     const listening = this.#lifetime.child();
     listening.onEnd(mayBeNoMember ? this.#askEach(message, onAnswer) : transport.ask(message, onAnswer));
-    listening.after(settings.heartbeatMs, () => listening.end());
+    listening.after(settings.heartbeatMs, () => {
+      // A later answer, as on a slow link, only shows that its sender hears this member.
+      isLate = true;
+      listening.after(settings.peerSilentMs - settings.heartbeatMs, () => listening.end());
+    });
     this.noticeSilence();
+    this.noteHello();
     this.#explainWaiting();
     this.#flush();
     this.#cancelNextBeat = this.#lifetime.after(settings.heartbeatMs, () => this.beat());
@@ -215,6 +224,7 @@ export class Peers extends KnownPeers {
     const isNonVoter = this.#context.store.identity.epoch === NO_EPOCH;
     if (answer.type === 'moved' && isNonVoter && peer.record?.storeId === answer.sender.storeId) {
       this.heard(answer.sender.member, peer);
+      this.clearDoubt(peer);
       this.#noteFollowed(answer.epoch);
     }
     if (answer.type === 'welcome') {

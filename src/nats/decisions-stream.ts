@@ -22,6 +22,7 @@ import {
   type DecisionPublisher,
   type DecisionPublisherOptions,
 } from './decision-publisher.ts';
+import type { Finding } from './missing-stream.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
 import { type Refusable, StreamApi } from './stream-api.ts';
 import {
@@ -48,6 +49,8 @@ export interface NatsDecisionsStreamOptions
   readonly sightings: Sightings;
   /** Returns whether NATS is known to deny requests to JetStream. */
   readonly isDenied: () => boolean;
+  /** Receives the result of each regular request for the stream. */
+  readonly onLooked?: (finding: Finding) => void;
   /** Also counts the decisions, of any member, that the stream rejects. */
   readonly counts: { published: number; unpublished: number; refusedByStream: number };
 }
@@ -145,7 +148,12 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
       this.#isProbeDue = true;
       return undefined;
     }
-    const info = await this.#askForInfo();
+    const { onLooked } = this.#options;
+    const info = await this.#askForInfo().catch((error: unknown) => {
+      // A denied request times out too, and says nothing about the stream.
+      if (!this.#options.isDenied()) onLooked?.('no-answer');
+      throw error;
+    });
     const extent = info && extentOf(info);
     // A stream acknowledged a decision between two requests that found none, so requests do not reach it.
     if (extent !== undefined) this.#elsewhere = undefined;
@@ -155,6 +163,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     }
     this.#isThere = extent !== undefined;
     this.#isProbeDue = !this.#isThere;
+    onLooked?.(this.#isThere || this.#elsewhere !== undefined ? 'found' : 'none');
     return extent;
   }
 

@@ -27,6 +27,7 @@ import { clockOf } from '../timing/timers.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
 import type { SteleNode } from './stele-node.ts';
+import { reportHungDisk } from './wiring/hung-disk.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
@@ -129,7 +130,8 @@ export async function assemble(
   const takeRegionWrites = (takes: boolean): void => subscriptions.set('takesRegionWrites', takes);
   const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
-  const member = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, ...ports });
+  const isStreamMissing = (): boolean => stream.isMissing();
+  const member = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ports });
   const onFailure = (error: unknown) => {
     const runbook = error instanceof SteleError ? error.runbook : undefined;
     member.report(asError(error).message, runbook);
@@ -142,11 +144,13 @@ export async function assemble(
     positions: machine.positions,
     domain: jetstreamDomain,
     counts: metrics.nats,
+    isConnected: () => metrics.nats.isConnected,
     onGarbage,
     isDenied: () => denials.isOfStream,
   });
   if (onRule !== undefined) endings.push(reportRules(member, store, clock, onRule));
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
+  reportHungDisk(wiring);
   const service = await wireService(wiring, { tracer, metrics, queueCheck });
   const { subscriptions } = service;
   let isOpen = false;

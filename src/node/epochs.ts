@@ -18,6 +18,8 @@ import { type ProcessEvent, type ProcessWork, processMachine } from './process-m
 export interface LastingPorts extends Omit<Ports, 'transport'> {
   /** Makes the transport for an epoch: the members have changed. The previous transport is no longer used. */
   readonly newTransport: () => Transport;
+  /** Returns whether the stream of decisions is missing, for the status. */
+  readonly isStreamMissing?: () => boolean;
 }
 
 const BETWEEN_EPOCHS: Refused = {
@@ -119,7 +121,8 @@ export class Epochs {
   }
 
   status(): MemberStatus {
-    return this.#member.status();
+    const status = this.#member.status();
+    return this.#ports.isStreamMissing?.() ? { ...status, streamMissing: true } : status;
   }
 
   load(): Load {
@@ -192,7 +195,7 @@ export class Epochs {
   }
 
   #newMember(before?: Member): Member {
-    const { newTransport, ...lasting } = this.#ports;
+    const { newTransport, isStreamMissing: _, ...lasting } = this.#ports;
     const ports = { ...lasting, transport: newTransport() };
     return new Member(this.#settings, ports, this.#rules, this.listeners, before);
   }

@@ -1,14 +1,21 @@
+import { runbookOf } from '../contract/runbook.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberState } from '../events.ts';
 import type { Peers } from '../members/peers.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
+import { majority } from '../protocol/quorum.ts';
+
+const OUTLIVED =
+  'This observer hears none of its members, and another cluster serves on its prefix, so it takes no requests until it hears one of them. If the members were restored, its store may have decisions that they lack: back it up, and only then give it a new store.';
 
 /** Gathers what `healthOf` needs to say whether this member can serve. */
 export class Readiness {
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #prefix: { readonly clash: string | null };
+  /** Whether another cluster has taken the place of this observer's members, as after a restore. */
+  #isOutlived = false;
 
   constructor(context: MemberContext, peers: Peers, prefix: { readonly clash: string | null }) {
     this.#context = context;
@@ -22,12 +29,20 @@ export class Readiness {
     return life.state === 'serving' && store.identity.epoch !== credentials().epoch ? 'joining' : life.state;
   }
 
+  /** Whether this member and the ones that answer it are a majority. A process without a vote does not count itself. */
+  get hasQuorum(): boolean {
+    return this.#ownVotes + this.#peers.countMutual() >= majority(this.#context.members);
+  }
+
+  get #ownVotes(): number {
+    return this.#context.store.identity.epoch === NO_EPOCH ? 0 : 1;
+  }
+
   /** @param isConnected matters only to probes: without NATS, nothing else reaches the member. */
   health(isConnected = true): Health {
-    const { store, disk } = this.#context;
-    const { epoch } = store.identity;
-    const itself = epoch === NO_EPOCH ? 0 : 1;
-    const heard = itself + this.#peers.countHeard() - 1;
+    const { disk } = this.#context;
+    const itself = this.#ownVotes;
+    const heard = itself + this.#peers.countMutual();
     return healthOf({
       isConnected,
       state: this.state,
@@ -35,7 +50,7 @@ export class Readiness {
       savingMs: disk.waitingMs,
       heard,
       // An observer asks one member for registers that it does not know.
-      hearsEnough: epoch === NO_EPOCH ? heard > 0 : this.#peers.hearsMajority,
+      hearsEnough: itself === 0 ? heard > 0 : this.hasQuorum,
       members: itself + this.#peers.count(() => true),
     });
   }
@@ -45,8 +60,13 @@ export class Readiness {
     return this.health().ready.flatMap(({ name, isOk }) => (isOk ? [] : name));
   }
 
+  /**
+   * Whether it should keep the requests of clients. Answers can be missing merely because a link is slow, which must not
+   * move the writes. So a voter that hears a majority keeps them, unless NATS has said that it denies its messages.
+   */
   get canServe(): boolean {
-    return this.failing.length === 0;
+    const mayBeSlow = () => this.#ownVotes > 0 && this.#peers.hearsMajority && this.#context.transport.isDenied !== true;
+    return this.failing.every((check) => check === 'quorum' && mayBeSlow());
   }
 
   /** Whether its hung disk keeps it from talking to a member that has moved on, and so from asking who serves. */
@@ -65,10 +85,18 @@ export class Readiness {
     });
   }
 
-  /** Lets an observer leave its reads to the members that it hears, while it cannot serve. For voters see `InCharge`. */
+  /**
+   * Lets an observer leave its reads to the members that it hears, while it cannot serve. If another cluster has taken
+   * their place, it leaves the reads for good, because that cluster may decide its registers differently. For voters see
+   * `InCharge`.
+   */
   watchAsObserver(): void {
-    const { lifetime, settings, withdraw } = this.#context;
-    withdraw?.(!this.canServe && this.#peers.countHeard() > 1);
+    const { lifetime, settings, withdraw, emit } = this.#context;
+    const hearsMember = this.#peers.countHeard() > 1;
+    const wasOutlived = this.#isOutlived;
+    this.#isOutlived = !hearsMember && (wasOutlived || this.#prefix.clash !== null);
+    if (this.#isOutlived && !wasOutlived) emit({ type: 'trouble', what: OUTLIVED, runbook: runbookOf('old-observer') });
+    withdraw?.(this.#isOutlived || (hearsMember && !this.canServe));
     lifetime.after(settings.probeDelayMs, () => this.watchAsObserver());
   }
 }

@@ -50,13 +50,13 @@ const SAVING_MS_MAX = 30_000;
 /** The facts that decide whether a member can serve. */
 export interface Vitals extends Pick<MemberStatus, 'state' | 'clash'>, Pick<Load, 'savingMs'> {
   readonly isConnected: boolean;
-  /** The number of members that it hears, itself included if it votes, and the number of all. */
+  /** The number of members that it hears and that hear it, itself included if it votes, and the number of all. */
   readonly heard: number;
   readonly members: number;
   readonly hearsEnough: boolean;
 }
 
-/** Says whether a member can serve. `/readyz`, its status and its subscriptions all follow `ready`. */
+/** Says whether a member can serve. `/readyz` and its status follow `ready`; for its subscriptions see `Readiness`. */
 export function healthOf({ state, clash, savingMs, isConnected, heard, members, hearsEnough }: Vitals): Health {
   const disk = savingMs === 0 ? 'idle' : `saving for ${Math.round(savingMs)} ms`;
   return {
@@ -68,7 +68,7 @@ export function healthOf({ state, clash, savingMs, isConnected, heard, members, 
       { name: 'state', isOk: state === 'serving', found: state },
       { name: 'disk', isOk: savingMs < DISK_SILENT_MS, found: disk },
       { name: 'nats', isOk: isConnected, found: isConnected ? 'connected' : 'not connected' },
-      { name: 'quorum', isOk: hearsEnough, found: `${heard} of ${members} members heard` },
+      { name: 'quorum', isOk: hearsEnough, found: `${heard} of ${members} members hear each other` },
       { name: 'prefix', isOk: clash === null, found: clash ?? 'used by this cluster only' },
     ],
   };

@@ -1,19 +1,18 @@
 import type { MemberStatus } from '../contract/status.ts';
-import type { MemberState } from '../events.ts';
 import type { Report, Sample } from '../formats/trace.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import { majority } from '../protocol/quorum.ts';
 import type { Settings } from '../settings.ts';
 import { EventCounts, RequestCounts } from './counts.ts';
 import type { Load } from './health.ts';
 import { formatMetrics, type Metric, type MetricSample, metric } from './prometheus.ts';
-
-const STATES: readonly MemberState[] = ['joining', 'serving', 'draining', 'stopped', 'failed'];
+import { connectedMetric, quorumMetric, stateMetric } from './starting.ts';
 
 /** The values that are read at each scrape. */
 export interface Sources {
   readonly status: () => MemberStatus;
   readonly load: () => Load;
+  /** See `Readiness.hasQuorum`. */
+  readonly hasQuorum: () => boolean;
   readonly settings: Settings;
   /** The versions of the program, of Node and of the store's schema. */
   readonly build: { readonly version: string; readonly node: string; readonly schema: number };
@@ -63,13 +62,15 @@ export class MemberMetrics {
     const now = status();
     const metrics = [
       metric('gauge', 'stele_build_info', 'Versions of the program, of Node and of the store.', [[build, 1]]),
+      stateMetric(now.state),
+      quorumMetric(this.#sources.hasQuorum()),
       ...ofCluster(now),
       ...this.requests.metrics(),
       ...ofLoad(now, load(), settings),
       ...this.events.metrics(),
       ...ofStore(now, usage, reusable),
       ...ofRetirement(now),
-      ofStream(this.#sources.erasedInStream?.()),
+      ...ofStream(now, this.#sources.erasedInStream?.()),
       ...this.#ofNats(),
     ];
     return formatMetrics(metrics, { cluster: now.cluster, member: now.member });
@@ -92,7 +93,7 @@ export class MemberMetrics {
   #ofNats(): Metric[] {
     const { isConnected, reconnects, dropped, published, unpublished, refusedByStream } = this.nats;
     return [
-      metric('gauge', 'stele_nats_connected', 'Whether the member is connected to NATS.', isConnected),
+      connectedMetric(isConnected),
       metric('counter', 'stele_nats_reconnects_total', 'Times that the connection to NATS came back.', reconnects),
       metric('counter', 'stele_nats_dropped_total', 'Messages that could not be read.', dropped),
       metric('counter', 'stele_published_total', 'Decisions that were published for subscribers.', [
@@ -105,17 +106,13 @@ export class MemberMetrics {
 }
 
 function ofCluster(status: MemberStatus): Metric[] {
-  const { members, epoch, member, state, incarnation, takesWrites, oneRoundTrip = false, clash, peers } = status;
+  const { members, epoch, member, incarnation, takesWrites, oneRoundTrip = false, clash, peers } = status;
   const up = [...(epoch === NO_EPOCH ? [] : [member]), ...peers.flatMap((peer) => (peer.up ? peer.member : []))];
   const [home = member] = members;
   const silent = peers.flatMap(({ member: peer, silentMs }): MetricSample[] =>
     silentMs === null ? [] : [[{ peer }, silentMs / 1_000]],
   );
   return [
-    metric('gauge', 'stele_member_state', 'The state of the member: 1 for the current one.', [
-      ...STATES.map((each): MetricSample => [{ state: each }, each === state]),
-    ]),
-    metric('gauge', 'stele_quorum', 'Whether the member hears a majority.', up.length >= majority(members.length)),
     metric('gauge', 'stele_home_reachable', 'Whether the member hears the home, or is it.', up.includes(home)),
     metric('gauge', 'stele_takes_writes', 'Whether the member is in charge of the writes.', takesWrites),
     metric('gauge', 'stele_one_round_trip', 'Whether it is in charge, and writes in one round trip.', oneRoundTrip),
@@ -182,9 +179,12 @@ function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined, r
   ];
 }
 
-function ofStream(erasedEntries: number | undefined): Metric {
+function ofStream({ streamMissing = false }: MemberStatus, erasedEntries: number | undefined): Metric[] {
   const help = 'Changes of the rules whose decisions the stream no longer has.';
-  return metric('gauge', 'stele_stream_erased_entries', help, erasedEntries === undefined ? [] : [[{}, erasedEntries]]);
+  return [
+    metric('gauge', 'stele_stream_missing', 'Whether the member had a stream, and finds none.', streamMissing),
+    metric('gauge', 'stele_stream_erased_entries', help, erasedEntries === undefined ? [] : [[{}, erasedEntries]]),
+  ];
 }
 
 function ofRetirement({ retirement }: MemberStatus): Metric[] {

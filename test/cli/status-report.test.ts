@@ -192,3 +192,33 @@ test('a member that takes the writes behind a leaf node is shown, though the ser
     "n2      -       -\nn3      edge    takes its region's",
   );
 });
+
+const changed = (peers: readonly PeerStatus[], change: Partial<PeerStatus>) => peers.map((peer) => ({ ...peer, ...change }));
+/** The answer of a member that hears nobody, or that hears the others and gets no answers. */
+const deaf = (member: string) => answer(member, { peers: changed(answer(member).peers, { up: false }) });
+const unanswered = (member: string) => answer(member, { peers: changed(answer(member).peers, { oneWay: true }) });
+
+test('members that hear in one direction only make no quorum, even if they are too old to know that', () => {
+  const hearsN1 = (member: string, other: string) => answer(member, { peers: [heard('n1', 100), heard(other, 9_000)] });
+  const report = reportOf([deaf('n1'), hearsN1('n2', 'n3'), hearsN1('n3', 'n2')]);
+  expect(report).toMatchObject({ quorum: false, serving: 3 });
+  expect(tableOf(report)).toContain('quorum: no, 3 of 3 members up, but 2 must hear each other');
+  expect(reportOf(MEMBERS.map(unanswered)).quorum).toBe(false);
+});
+
+test('a member that is cut off gets a warning, and the others keep their quorum', () => {
+  for (const n3 of [deaf('n3'), unanswered('n3')]) {
+    const report = reportOf([answer('n1'), answer('n2'), n3]);
+    expect(report).toMatchObject({ quorum: true, warnings: [expect.stringMatching(/^n3 is up, but cut off/)] });
+  }
+});
+
+test('one member that exchanges messages with a majority is a quorum, though those do not hear each other', () => {
+  const members = ['n1', 'n2', 'n3', 'n4', 'n5'];
+  const hearing = (member: string, ...others: string[]) => {
+    const peers = members.filter((id) => id !== member).map((id) => heard(id, others.includes(id) ? 100 : 9_000));
+    return answer(member, { members, peers });
+  };
+  expect(reportOf([hearing('n1', 'n2', 'n3'), hearing('n2', 'n1'), hearing('n3', 'n1')]).quorum).toBe(true);
+  expect(reportOf([hearing('n1', 'n2', 'n3'), hearing('n2', 'n1'), hearing('n3')]).quorum).toBe(false);
+});

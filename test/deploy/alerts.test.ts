@@ -25,6 +25,17 @@ type Series = Readonly<Record<string, string>>;
 const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>> = {
   SteleNoQuorum: [2, { [`stele_quorum{${OF_N1}}`]: '0x60', 'stele_quorum{cluster="stele",member="n2"}': '0x60' }],
   SteleNoMember: [2, { 'up{job="stele",instance="n1:8223"}': '0x60' }],
+  SteleScrapeFails: [11, { 'up{job="stele",instance="n1:8223"}': '0x60' }],
+  SteleMemberCutOff: [
+    11,
+    {
+      [`stele_quorum{${OF_N1}}`]: '0x60',
+      [`stele_nats_connected{${OF_N1}}`]: '1x60',
+      'stele_quorum{cluster="stele",member="n2"}': '1x60',
+    },
+  ],
+  SteleDiskHangs: [2, { [`stele_saving_seconds{${OF_N1}}`]: '3+60x60' }],
+  SteleStreamMissing: [6, { [`stele_stream_missing{${OF_N1}}`]: '1x60' }],
   SteleMemberDown: [11, { [`stele_peer_up{${OF_N1},peer="n3"}`]: '0x60' }],
   SteleSecondMemberDown: [
     1,
@@ -67,7 +78,8 @@ const HEALTHY: Series = {
   [`stele_quorum{${OF_N1}}`]: '1x60',
   'stele_quorum{cluster="stele",member="n2"}': '0x60',
   'up{job="stele",instance="n1:8223"}': '1x60',
-  'up{job="stele",instance="n2:8223"}': '0x60',
+  'up{job="stele",instance="n2:8223"}': '0x5 1x55',
+  [`stele_saving_seconds{${OF_N1}}`]: '0x9 4 0.01x50',
   [`stele_peer_up{${OF_N1},peer="n3"}`]: '1x60',
   'stele_peer_up{cluster="stele",member="n2",peer="n3"}': '0x60',
   [`stele_member_state{${OF_N1},state="failed"}`]: '0x60',
@@ -148,6 +160,16 @@ describe('on written series', () => {
       [`stele_stream_erased_entries{${OF_N1}}`]: erased,
     };
     check(series, 'count(ALERTS{alertstate="firing"})', [30, 45], alerts);
+  });
+
+  test('SteleNoQuorum believes an observer only if no member is scraped', () => {
+    const observer = (quorum: string) => ({
+      'stele_quorum{cluster="stele",member="o1"}': quorum,
+      'stele_epoch{cluster="stele",member="o1"}': '-1+0x60',
+    });
+    const query = 'count(ALERTS{alertname="SteleNoQuorum",alertstate="firing"})';
+    check({ ...observer('1x60'), [`stele_quorum{${OF_N1}}`]: '0x60' }, query, [5], 1);
+    check(observer('0x60'), query, [5], 1);
   });
 
   test('none fires in a cluster that is well', () => {

@@ -126,6 +126,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
   const { createNode } = await import('../../node/index.ts');
   const { parseSettings } = await import('../../settings.ts');
   const { requireStore } = await import('../../store/open.ts');
+  const { peekNames } = await import('../../store/peek-names.ts');
   const { parseAccess } = await import('../connect/access.ts');
   const { connectMember } = await import('../connect/connection.ts');
   const { createLog, logConnection, logEvents, logOpening, logOutage } = await import('../log.ts');
@@ -141,6 +142,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
     const running: Running = { prefix: flags.prefix };
     const address = flags.http === undefined ? undefined : parseAddress(flags.http);
     if (address !== undefined) {
+      running.names = await peekNames(flags.data);
       const url = await patiently(log, signal, () => serveHttp(address, running));
       log.info(`serves metrics and probes on ${url}`);
     }
@@ -148,6 +150,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
     const nats = await Promise.race([connectMember(access, 'stele member', signal), requested]);
     endOutage();
     if (typeof nats === 'string') return EXIT.ok;
+    running.hasReachedNats = true;
     const { data: dataDir, prefix, jetstreamDomain, observer = false } = flags;
     const member = await patiently(log, signal, () =>
       createNode({

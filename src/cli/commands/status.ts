@@ -13,6 +13,7 @@ import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type NatsFlags, timeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
+import { straysAmong } from '../status/faults.ts';
 import { regionLines } from '../status/regions.ts';
 import { type ClusterReport, reportOf } from '../status/report.ts';
 import { columnsOf } from '../status/table.ts';
@@ -42,7 +43,9 @@ function quorumLine({ quorum, serving, clash, size }: ClusterReport): string {
   const up = `${serving} of ${size} members up`;
   if (quorum) return `quorum: yes, ${up}`;
   if (clash !== null) return `quorum: no, ${up}, but not of one cluster`;
-  return `quorum: no, ${up}, and ${majority(size)} are needed: until then writes are unknown and reads unavailable`;
+  const needed = majority(size);
+  const lack = serving < needed ? `and ${needed} are needed` : `but ${needed} must hear each other`;
+  return `quorum: no, ${up}, ${lack}: until then writes are unknown and reads unavailable`;
 }
 
 const WATCH_PAUSE_MS = 2_000;
@@ -76,9 +79,9 @@ Examples:
   until stele status > /dev/null 2>&1; do sleep 1; done   # wait for a quorum
 
 Exit codes:
-  0  there is a quorum: a majority of the members serves, on each prefix; with --watch: stopped on
-     request
-  2  bad usage or input; or several clusters answered: choose one with --cluster
+  0  there is a quorum: a majority of the members serve and hear each other, on each prefix; with
+     --watch: stopped on request
+  2  bad usage or input; or members of several clusters answered: choose one with --cluster
   3  there is no quorum, or two clusters with one name hide whether there is; or no member answered;
      or NATS cannot be reached or trusted, rejected this user, or does not permit the request`;
 
@@ -122,7 +125,11 @@ async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise
   const silent = silentOf(prefixes, answers);
   const reports = prefixes
     .filter((prefix) => !silent.includes(prefix))
-    .map((prefix) => reportOf(answersOf(answers, prefix, cluster)));
+    .map((prefix) => {
+      const strays = cluster === undefined ? straysAmong(answers, prefix) : [];
+      const others = answers.filter((answer) => !strays.includes(answer));
+      return reportOf(answersOf(others, prefix, cluster), strays);
+    });
   const shown = reports.map((report) => (json ? JSON.stringify(report) : tableOf(report)));
   if (flags.watch && process.stdout.isTTY) await writeOut(CLEAR_SCREEN);
   if (shown.length > 0) await printLine(shown.join(json ? '\n' : '\n\n'));

@@ -4,6 +4,7 @@ import type { MemberState } from '../../events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { faultWarnings, withQuorum } from './faults.ts';
 import { areSpread, type RegionFields, regionFieldsOf, regionWarnings } from './regions.ts';
 import { showDuration } from './table.ts';
 
@@ -48,8 +49,8 @@ export interface ClusterReport {
   /** The number of members. Learners and removed members have their own line, but do not count. */
   readonly size: number;
   /**
-   * Whether a majority of the members serves. Never with a clash, because then the answers are not those of one
-   * cluster.
+   * Whether a majority of the members serve and hear each other. Never with a clash, because then the answers are not
+   * those of one cluster.
    */
   readonly quorum: boolean;
   /** The number of serving members. */
@@ -61,19 +62,23 @@ export interface ClusterReport {
   readonly retirementRules?: number;
   /** The named regions of the members that answered. Absent if all are in one region. */
   readonly regions?: readonly string[];
-  /** Sentences about the regions or the NATS servers that endanger the cluster. Absent if there are none. */
+  /** Sentences about faults, regions or NATS servers that endanger the cluster. Absent if there are none. */
   readonly warnings?: readonly string[];
 }
 
-/** Summarizes the answers of the members of one cluster, at least one. */
-export function reportOf(all: readonly Answer[]): ClusterReport {
+/**
+ * Summarizes the answers of the members of one cluster, at least one.
+ * @param strays the observers and learners of other clusters on its prefix.
+ */
+export function reportOf(all: readonly Answer[], strays: readonly Answer[] = []): ClusterReport {
   const epoch = Math.max(...all.map((answer) => answer.epoch));
   const answers = all.filter((answer) => answer.epoch === epoch);
   const members = distinct(answers.flatMap((answer) => answer.members));
   const fullest = Math.max(...answers.map(({ registers }) => registers));
   // A member that hears no majority may still vote, but one whose disk hangs cannot.
-  const voting = answers.filter(({ notReady }) => !notReady?.includes('disk'));
-  const serving = distinct(voting.filter(isServingMember).map(({ member }) => member)).length;
+  const voting = answers.filter(({ notReady }) => !notReady?.includes('disk')).filter(isServingMember);
+  const serving = distinct(voting.map(({ member }) => member)).length;
+  const quorate = withQuorum(voting, majority(members.length));
   const clash = clashAmong(answers);
   const rows = distinct([...members, ...all.map(({ member }) => member)]).flatMap((member) => {
     const own = all.filter((answer) => answer.member === member);
@@ -83,7 +88,8 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
   });
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const regions = distinct(answers.flatMap(({ region }) => region ?? []));
-  const warnings = regionWarnings(answers, members.length);
+  const cutOff = quorate.length === 0 ? [] : voting.filter((answer) => !quorate.includes(answer));
+  const warnings = [...faultWarnings({ answers, cutOff, strays }), ...regionWarnings(answers, members.length)];
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -91,7 +97,7 @@ export function reportOf(all: readonly Answer[]): ClusterReport {
     epoch,
     floor: floorAmong(answers),
     size: members.length,
-    quorum: clash === null && serving >= majority(members.length),
+    quorum: clash === null && quorate.length > 0,
     serving,
     clash,
     members: rows,
@@ -110,6 +116,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
   const { member, members, storeId, state, takesWrites, incarnation, registers, pending, peers, savingMs = 0 } = status;
   const isNonVoter = status.epoch === NO_EPOCH;
   const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
+  const unanswering = peers.filter(({ oneWay }) => oneWay).map((peer) => peer.member);
   const notes = [
     ...(isNonVoter
       ? [isObserver(status) ? 'observes: answers reads, and never votes' : 'learns, and has no vote']
@@ -118,6 +125,7 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     ...(takesWrites ? [chargeNote(status)] : []),
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
+    ...(unanswering.length === 0 ? [] : [`gets no answers from ${unanswering.join(', ')}`]),
     ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
   ];

@@ -10,6 +10,8 @@ import { type Wiring, within } from './wiring.ts';
 
 /** The longest that a scrape waits for the store. */
 const MEASURE_MS = 250;
+/** The longest that a scrape waits for the sizes of files. Prometheus gives up after ten seconds by default. */
+const DISK_USAGE_MS = 2_000;
 
 interface MetricsParts {
   readonly dataDir: string;
@@ -25,11 +27,12 @@ export function wireMetrics(
   const metrics = new MemberMetrics({
     status: () => member.status(),
     load: () => member.load(),
+    hasQuorum: () => member.current.readiness.hasQuorum,
     settings,
     build: { version: VERSION, node: process.version, schema: SCHEMA_VERSION },
-    disk: () => diskUsageOf(dataDir).catch(() => undefined),
+    disk: promptly(() => diskUsageOf(dataDir), DISK_USAGE_MS),
     erasedInStream,
-    reusableBytes: promptly(async () => await reusableBytes?.()),
+    reusableBytes: promptly(async () => await reusableBytes?.(), MEASURE_MS),
   });
   member.subscribe(metrics.events.hear);
   const pulse = {
@@ -48,8 +51,8 @@ export function wireMetrics(
   return metrics;
 }
 
-/** Makes a measurement that waits for commits answer with its last result if it is slow. A disk may hang. */
-function promptly<Result>(measure: () => Promise<Result>): () => Promise<Result | undefined> {
+/** Makes a measurement answer with its last result if it is slow. A disk may hang, and the scrape has to say so. */
+function promptly<Result>(measure: () => Promise<Result>, waitMs: number): () => Promise<Result | undefined> {
   let last: Result | undefined;
   let measuring: Promise<void> | undefined;
   const renew = async () => {
@@ -58,7 +61,7 @@ function promptly<Result>(measure: () => Promise<Result>): () => Promise<Result 
   };
   return async () => {
     measuring ??= renew();
-    await within(measuring, MEASURE_MS);
+    await within(measuring, waitMs);
     return last;
   };
 }

@@ -2,6 +2,7 @@ import { runbookOf } from '../../contract/runbook.ts';
 import type { Announcer } from '../../core/announcer/announcer.ts';
 import type { DecisionPublisher } from '../../nats/decision-publisher.ts';
 import { NatsDecisionsStream, type NatsDecisionsStreamOptions } from '../../nats/decisions-stream.ts';
+import { type Finding, MissingStream } from '../../nats/missing-stream.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
 import { isHome } from '../../protocol/round-zero.ts';
 import { StreamEraser } from '../../stream/eraser.ts';
@@ -14,6 +15,7 @@ import type { Wiring } from './wiring.ts';
 interface StreamParts extends Pick<NatsDecisionsStreamOptions, 'domain' | 'counts' | 'onGarbage' | 'isDenied'> {
   readonly announcer: Announcer;
   readonly positions: PositionFile;
+  readonly isConnected: () => boolean;
 }
 
 /** The parts that publish the decisions of a member, and keep the stream of decisions complete. */
@@ -21,16 +23,20 @@ export interface WiredStream {
   readonly publisher: DecisionPublisher;
   /** See `StreamEraser.erasedEntries`. */
   readonly erasedEntries: () => number | undefined;
+  /** See `MissingStream`. */
+  readonly isMissing: () => boolean;
   /** Starts the work, when a voter first serves. It ends when the member begins to leave. */
   readonly start: () => void;
 }
 
-export function wireStream(wiring: Wiring, { announcer, positions, ...options }: StreamParts): WiredStream {
+export function wireStream(wiring: Wiring, { announcer, positions, isConnected, ...options }: StreamParts): WiredStream {
   const { member, nats, store, clock, endings, onFailure, onBroken } = wiring;
   const { member: id } = store.identity;
   const memory = new StreamMemory(positions);
   const onTrouble = (what: string) => member.report(what, runbookOf('stream-refuses'));
-  const stream = new NatsDecisionsStream({ ...nats, ...options, member: id, sightings: memory, onFailure, onTrouble });
+  const missing = new MissingStream({ prefix: nats.prefix, memory, clock, isConnected, onTrouble });
+  const listeners = { onFailure, onTrouble, onLooked: (finding: Finding) => void missing.note(finding) };
+  const stream = new NatsDecisionsStream({ ...nats, ...options, ...listeners, member: id, sightings: memory });
   const lifetime = new Lifetime(clock, onBroken);
   const shared = { store, stream, clock, lifetime };
   const keeper = new StreamKeeper({
@@ -71,5 +77,6 @@ export function wireStream(wiring: Wiring, { announcer, positions, ...options }:
     lifetime.run(keeper.run());
     lifetime.run(eraser.run());
   };
-  return { publisher: stream.publisher, erasedEntries: () => eraser.erasedEntries, start };
+  const isMissing = () => missing.isMissing;
+  return { publisher: stream.publisher, erasedEntries: () => eraser.erasedEntries, isMissing, start };
 }

@@ -1,0 +1,25 @@
+import { runbookOf } from '../../contract/runbook.ts';
+import { DISK_SILENT_MS } from '../../contract/status.ts';
+import { every } from '../../timing/timers.ts';
+import type { Wiring } from './wiring.ts';
+
+const LOOK_MS = 1_000;
+/** The interval at which a disk that still hangs is reported again. */
+const TELL_AGAIN_MS = 60_000;
+
+/** Reports when the disk of a member stops answering, for as long as it hangs, and when it answers again. */
+export function reportHungDisk({ member, clock, endings, onFailure }: Wiring): void {
+  let toldMs: number | undefined;
+  const look = () => {
+    const { savingMs } = member.load();
+    if (savingMs < DISK_SILENT_MS) {
+      if (toldMs !== undefined) member.report('The disk of this member answers again.');
+      toldMs = undefined;
+    } else if (toldMs === undefined || clock.now() - toldMs >= TELL_AGAIN_MS) {
+      toldMs = clock.now();
+      const what = `The disk of this member has not answered for ${Math.round(savingMs / 1_000)} s. Until it does, the member cannot vote, so the cluster tolerates one failure less. Nothing is lost.`;
+      member.report(what, runbookOf('disk-hangs'));
+    }
+  };
+  endings.push(every(LOOK_MS, look, onFailure));
+}

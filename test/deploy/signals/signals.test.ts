@@ -1,0 +1,134 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from 'vitest';
+import { temporaryDirectory } from '../../cli/support.ts';
+import { anchorsOf, ROOT, readPage } from '../../docs/page.ts';
+import { MAIN } from '../../support/command.ts';
+import { need } from '../../support/programs.ts';
+import type { Version } from '../../upgrade/commits.ts';
+import { extract } from '../../upgrade/release.ts';
+import { builtRelease, needRelease } from '../../upgrade/releases.ts';
+import { FAULTS, type Fault } from './faults.ts';
+import { Monitor } from './monitor.ts';
+import { type Kit, MEMBERS, makeKit, OBSERVER, Site } from './site.ts';
+
+/*
+ * Real faults judge the alerts, the logs and `stele status`. With SIGNALS=all, every fault runs. SIGNALS_RELEASE=0.5.0
+ * judges an earlier release with its own rules, which shows that these tests can fail.
+ */
+const RUNS_ALL = process.env.SIGNALS === 'all';
+const RELEASE = process.env.SIGNALS_RELEASE as Version | undefined;
+const RULES = 'deploy/alerts.yml';
+const POLLING = { interval: 1_000 };
+
+let kit: Kit;
+let rulesFile = join(ROOT, RULES);
+
+beforeAll(async () => {
+  need('promtool');
+  kit = await makeKit(RELEASE === undefined ? MAIN : join(await builtRelease(RELEASE), 'dist/cli/main.js'));
+  if (RELEASE === undefined) return;
+  const folder = await temporaryDirectory();
+  await extract(await needRelease(RELEASE), folder, [RULES]);
+  rulesFile = join(folder, RULES);
+});
+
+async function monitoredSite(): Promise<{ site: Site; monitor: Monitor }> {
+  const site = await Site.start(kit);
+  const monitor = new Monitor(site, rulesFile);
+  await monitor.scrape();
+  monitor.hold(2);
+  return { site, monitor };
+}
+
+/** Waits until every signal tells of a fault. A failure shows all that do not. */
+async function expectSignals(fault: Fault, site: Site, monitor: Monitor): Promise<void> {
+  const [id, words] = fault.log;
+  const signals = async () => {
+    const { code, stdout, stderr } = await site.stele('status');
+    await monitor.scrape();
+    const alerts = monitor.problemWithLasting(fault.alerts);
+    return { alerts, log: site.logOf(id), status: stdout + stderr, code, ...(await quorumsOf(site)) };
+  };
+  // The log is the cheapest to ask, so the wait for the fault is spent on it.
+  await expect
+    .poll(() => site.logOf(id), { timeout: 15_000 })
+    .toMatch(words)
+    .catch(() => undefined);
+  await expect.poll(signals, POLLING).toEqual({
+    alerts: undefined,
+    log: expect.stringMatching(words),
+    status: expect.stringMatching(fault.status),
+    code: fault.hasQuorum ? 0 : 3,
+    hasQuorum: fault.hasQuorum,
+    disagreeing: [],
+  });
+}
+
+/** Returns whether the metric of some member shows a quorum, and the members whose `/readyz` contradicts their metric. */
+async function quorumsOf(site: Site): Promise<{ hasQuorum: boolean; disagreeing: string[] }> {
+  const ask = async (id: string) => {
+    const [metrics = '', readiness = ''] = await Promise.all([site.page(id, '/metrics'), site.page(id, '/readyz')]);
+    return { id, byMetric: /^stele_quorum\S* 1$/m.test(metrics), byProbe: readiness.includes('[+] quorum') };
+  };
+  const answers = await Promise.all(MEMBERS.map(ask));
+  return {
+    hasQuorum: answers.some(({ byMetric }) => byMetric),
+    disagreeing: answers.flatMap(({ id, byMetric, byProbe }) => (byMetric === byProbe ? [] : id)),
+  };
+}
+
+const named = (faults: readonly Fault[]) => faults.map((fault) => [fault.name, fault] as const);
+const RUN = FAULTS.filter(({ isInCi }) => isInCi || RUNS_ALL);
+
+test.each(named(RUN))('every signal tells that %s', { timeout: 360_000 }, async (_, fault) => {
+  const { site, monitor } = await monitoredSite();
+  await fault.cause(site);
+  await expectSignals(fault, site, monitor);
+  if (fault.hasQuorum) await site.write(10);
+  if (fault.meanwhile !== undefined) {
+    await fault.meanwhile(site);
+    await expectSignals(fault, site, monitor);
+  }
+  for (const [, page = '', anchor] of site.logOf(fault.log[0]).matchAll(/"runbook":"([^"#]+)#([^"]+)"/g)) {
+    expect(anchorsOf(page)).toContain(anchor);
+  }
+  await fault.mend(site);
+  await site.untilReady(...MEMBERS);
+  await site.write(10);
+  await expect.poll(() => monitor.scrape().then(() => monitor.problemWithRecovery()), POLLING).toBeUndefined();
+});
+
+test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alerts: [alert], step }) => {
+  const rules = readFileSync(rulesFile, 'utf8');
+  const [, anchor] = new RegExp(`alert: ${alert}\\n.*?runbook_url: docs/RUNBOOK\\.md#(\\S+)`, 's').exec(rules) ?? [];
+  const entries = readPage('docs/RUNBOOK.md').split(/^### /m);
+  const entry = entries.find((text) => text.toLowerCase().replaceAll(',', '').replaceAll(' ', '-').startsWith(`${anchor}\n`));
+  expect(entry?.replaceAll(/\s+/g, ' ')).toMatch(step);
+});
+
+test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 360_000 }, async () => {
+  const { site, monitor } = await monitoredSite();
+  expect(await site.stele('stream', 'create')).toMatchObject({ code: 0 });
+  await site.stele('init', '--learner', '--id', OBSERVER, '--data', site.path(OBSERVER));
+  await site.start(OBSERVER);
+  await site.untilReady(OBSERVER);
+  /** Takes a step under load, which then lasts for half a minute. */
+  const step = async (action?: Promise<unknown>) => {
+    await Promise.all([action, site.write(500)]);
+    await monitor.scrape();
+    monitor.hold(0.5);
+  };
+  for (let steps = 0; steps < 12; steps += 1) await step();
+  for (const id of [OBSERVER, ...MEMBERS.toReversed()]) {
+    await step(site.stop('SIGTERM', id));
+    await step(site.start(id));
+    await step(site.untilReady(id));
+  }
+  // The last scrape stands for the rest of the time, so it waits until the member has caught up.
+  await expect.poll(async () => (await site.stele('status')).stdout, POLLING).not.toMatch(/warning|does not hear/);
+  await expect.poll(() => site.page('n1', '/metrics')).toMatch(/^stele_behind_registers\S* 0$/m);
+  await step();
+  expect(monitor.problemWithQuiet()).toBeUndefined();
+  for (const id of site.targets.keys()) expect(site.logOf(id)).not.toMatch(/no answers|has not answered|is gone/);
+});
