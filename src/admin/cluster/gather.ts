@@ -44,6 +44,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
   notReady: z.array(z.string()).optional(),
+  storeDamaged: z.boolean().optional(),
   streamMissing: z.boolean().optional(),
   learners: z.array(z.object({ member: z.string(), storeId: z.string() })).default([]),
   retirement: z
