@@ -94,6 +94,14 @@ groups:
           description: A member came back with another store, an old copy of its own, or twice. Its votes do not count.
           runbook_url: docs/RUNBOOK.md#a-store-is-refused
 
+      - alert: SteleStoreDamaged
+        expr: stele_store_damaged == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The store of {{ $labels.member }} of {{ $labels.cluster }} is damaged
+          description: The member serves, but is no longer a full copy. Replace its store while the others are intact.
+          runbook_url: docs/RUNBOOK.md#a-store-is-damaged
+
       - alert: SteleClash
         expr: max by (cluster) (stele_clash) == 1
         labels: { severity: critical }

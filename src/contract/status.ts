@@ -92,6 +92,8 @@ export interface MemberStatus {
   readonly savingMs?: number;
   /** The checks of `/readyz` that fail, such as `disk` or `quorum`. Absent if it can serve. */
   readonly notReady?: readonly string[] | undefined;
+  /** Set if it has found damage in its store, which must then be replaced. Its log has the details. */
+  readonly storeDamaged?: boolean | undefined;
   /** Set if it has seen a stream of decisions, and no longer finds one. */
   readonly streamMissing?: boolean | undefined;
   readonly peers: readonly PeerStatus[];

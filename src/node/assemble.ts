@@ -27,7 +27,7 @@ import { clockOf } from '../timing/timers.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
 import type { SteleNode } from './stele-node.ts';
-import { reportHungDisk } from './wiring/hung-disk.ts';
+import { reportDamage, reportHungDisk } from './wiring/disk.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
@@ -151,6 +151,7 @@ export async function assemble(
   if (onRule !== undefined) endings.push(reportRules(member, store, clock, onRule));
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   reportHungDisk(wiring);
+  reportDamage(wiring);
   const service = await wireService(wiring, { tracer, metrics, queueCheck });
   const { subscriptions } = service;
   let isOpen = false;

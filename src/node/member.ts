@@ -217,6 +217,7 @@ export class Member {
       behindMs: this.#journals.catchUp.behindMs,
       savingMs: Math.round(this.#context.disk.waitingMs),
       ...(notReady.length > 0 && { notReady }),
+      ...(this.#context.store.damage !== undefined && { storeDamaged: true }),
       peers: this.#peers.statuses(),
       learners: this.#presence.nonVoters,
       ...this.#retirement(),

@@ -65,7 +65,8 @@ export class Readiness {
    * move the writes. So a voter that hears a majority keeps them, unless NATS has said that it denies its messages.
    */
   get canServe(): boolean {
-    const mayBeSlow = () => this.#ownVotes > 0 && this.#peers.hearsMajority && this.#context.transport.isDenied !== true;
+    const mayBeSlow = () =>
+      this.#ownVotes > 0 && this.#peers.hearsMajority && this.#context.transport.isDenied !== true;
     return this.failing.every((check) => check === 'quorum' && mayBeSlow());
   }
 

@@ -164,11 +164,13 @@ function ofLoad({ pending }: MemberStatus, load: Load, settings: Settings): Metr
   ];
 }
 
-function ofStore({ registers, commits }: MemberStatus, disk: Disk | undefined, reusable: number | undefined): Metric[] {
+function ofStore(status: MemberStatus, disk: Disk | undefined, reusable: number | undefined): Metric[] {
+  const { registers, commits, storeDamaged = false } = status;
   const bytes = (field: keyof Disk): MetricSample[] => (disk === undefined ? [] : [[{}, disk[field]]]);
   return [
     metric('gauge', 'stele_registers', 'Registers that the store has a state of.', registers),
     metric('counter', 'stele_commits_total', 'Commits since the store was made.', commits),
+    metric('gauge', 'stele_store_damaged', 'Whether the member has found damage in its store.', storeDamaged),
     metric('gauge', 'stele_journal_bytes', 'Size of the journal.', bytes('journalBytes')),
     metric('gauge', 'stele_index_bytes', 'Size of the saved index.', bytes('indexBytes')),
     metric('gauge', 'stele_store_reusable_bytes', 'Bytes of the files of the store that are free for reuse.', [

@@ -193,7 +193,8 @@ test('a member that takes the writes behind a leaf node is shown, though the ser
   );
 });
 
-const changed = (peers: readonly PeerStatus[], change: Partial<PeerStatus>) => peers.map((peer) => ({ ...peer, ...change }));
+const changed = (peers: readonly PeerStatus[], change: Partial<PeerStatus>) =>
+  peers.map((peer) => ({ ...peer, ...change }));
 /** The answer of a member that hears nobody, or that hears the others and gets no answers. */
 const deaf = (member: string) => answer(member, { peers: changed(answer(member).peers, { up: false }) });
 const unanswered = (member: string) => answer(member, { peers: changed(answer(member).peers, { oneWay: true }) });

@@ -44,6 +44,7 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
   SteleMemberFailed: [1, { [`stele_member_state{${OF_N1},state="failed"}`]: '1x60' }],
   SteleMemberBehind: [16, { [`stele_behind_registers{${OF_N1},peer="n2"}`]: '5000x60' }],
   SteleStoreRefused: [6, { [refused]: '_x5 1x60' }],
+  SteleStoreDamaged: [1, { [`stele_store_damaged{${OF_N1}}`]: '1x60' }],
   SteleClash: [1, { [`stele_clash{${OF_N1}}`]: '1x60' }],
   SteleUnanswered: [15, { [requests('won')]: '0+980x60', [requests('unknown')]: '0+20x60' }],
   SteleManyUnanswered: [15, { [requests('won')]: '0+90x60', [requests('unknown')]: '0+10x60' }],

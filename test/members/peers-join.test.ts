@@ -184,14 +184,14 @@ test('what was noted of peers and does not reach the disk stops a member', async
 });
 
 describe('hellos go out', () => {
-  test('to all at the start and at every heartbeat; answers to the last one are not waited for', async () => {
+  test('to all at the start and at every heartbeat; answers are waited for as long as a peer may be silent', async () => {
     const { peers, clock, hellos } = world();
     peers.start();
     expect(hellos.map(({ to, message, isStopped }) => [to, message.type, isStopped])).toEqual([
       [undefined, 'hello', false],
     ]);
-    await clock.pass(2 * HEARTBEAT_MS);
-    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true, true, false]);
+    await clock.pass(5 * HEARTBEAT_MS);
+    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true, true, false, false, false, false]);
   });
 
   test('at once where somebody has just started, as long as it is not let in', async () => {

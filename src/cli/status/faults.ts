@@ -27,7 +27,7 @@ export function straysAmong<Answer extends ServiceStatus>(all: readonly Answer[]
 }
 
 interface Faults {
-  /** The answers of the latest epoch. */
+  /** The answers of the cluster, with those of its observers and learners. */
   readonly answers: readonly ServiceStatus[];
   /** The members that serve without a quorum, while others have one. */
   readonly cutOff: readonly ServiceStatus[];
@@ -37,11 +37,16 @@ interface Faults {
 
 /** Describes the faults that leave the cluster its quorum, but need an operator. */
 export function faultWarnings({ answers, cutOff, strays }: Faults): string[] {
+  const damaged = answers.filter(({ storeDamaged }) => storeDamaged);
   const missing = answers.filter(({ streamMissing }) => streamMissing).map(({ member }) => member);
   const lostStream = `The stream of decisions is gone, or out of reach of ${missing.join(', ')}. See ${runbookOf('stream-refuses')}`;
   return [
     ...cutOff.map(
       ({ member }) => `${member} is up, but cut off from the majority, so it cannot vote. See ${runbookOf('cut-off')}`,
+    ),
+    ...damaged.map(
+      ({ member }) =>
+        `The store of ${member} is damaged. Replace it while the others have good copies. See ${runbookOf('STELE_STORE_CORRUPT')}`,
     ),
     ...(missing.length === 0 ? [] : [lostStream]),
     ...strays.map(

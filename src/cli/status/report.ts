@@ -34,6 +34,8 @@ export interface MemberRow extends RegionFields {
   readonly note: string;
   /** The checks of `/readyz` that fail. Absent if none does, or if the member does not say. */
   readonly notReady?: readonly string[] | undefined;
+  /** Set if it has found damage in its store. */
+  readonly storeDamaged?: true;
   readonly takesWrites: boolean | null;
   /** Whether its writes take one round trip. Null unless it takes the writes, and for releases before 0.2.0. */
   readonly oneRoundTrip: boolean | null;
@@ -89,7 +91,7 @@ export function reportOf(all: readonly Answer[], strays: readonly Answer[] = [])
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const regions = distinct(answers.flatMap(({ region }) => region ?? []));
   const cutOff = quorate.length === 0 ? [] : voting.filter((answer) => !quorate.includes(answer));
-  const warnings = [...faultWarnings({ answers, cutOff, strays }), ...regionWarnings(answers, members.length)];
+  const warnings = [...faultWarnings({ answers: all, cutOff, strays }), ...regionWarnings(answers, members.length)];
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -113,19 +115,15 @@ function floorAmong(answers: readonly ServiceStatus[]): string | null {
 }
 
 function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number): MemberRow {
-  const { member, members, storeId, state, takesWrites, incarnation, registers, pending, peers, savingMs = 0 } = status;
+  const { member, members, storeId, state, takesWrites, incarnation, registers, pending } = status;
   const isNonVoter = status.epoch === NO_EPOCH;
-  const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
-  const unanswering = peers.filter(({ oneWay }) => oneWay).map((peer) => peer.member);
   const notes = [
     ...(isNonVoter
       ? [isObserver(status) ? 'observes: answers reads, and never votes' : 'learns, and has no vote']
       : []),
     ...(!isNonVoter && status.epoch < epoch ? [`still in epoch ${status.epoch} of ${epoch}`] : []),
     ...(takesWrites ? [chargeNote(status)] : []),
-    ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
-    ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
-    ...(unanswering.length === 0 ? [] : [`gets no answers from ${unanswering.join(', ')}`]),
+    ...faultNotes(status),
     ...retirementNotes(status),
     ...(isClash ? [`store ${storeId}, of ${members.join(', ')}`] : []),
   ];
@@ -142,10 +140,22 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
     pending,
     note: notes.join('; '),
     notReady: status.notReady,
+    ...(status.storeDamaged && { storeDamaged: true }),
     takesWrites,
     oneRoundTrip: takesWrites ? (status.oneRoundTrip ?? null) : null,
     ...regionFieldsOf(status),
   };
+}
+
+function faultNotes({ savingMs = 0, storeDamaged, peers }: ServiceStatus): string[] {
+  const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
+  const unanswering = peers.filter(({ oneWay }) => oneWay).map((peer) => peer.member);
+  return [
+    ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
+    ...(storeDamaged ? ['its store is damaged'] : []),
+    ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
+    ...(unanswering.length === 0 ? [] : [`gets no answers from ${unanswering.join(', ')}`]),
+  ];
 }
 
 function retirementNotes({ retirement }: ServiceStatus): string[] {

@@ -7,6 +7,18 @@ const LOOK_MS = 1_000;
 /** The interval at which a disk that still hangs is reported again. */
 const TELL_AGAIN_MS = 60_000;
 
+/** Reports damage that the store has found in its journal. Listeners that subscribe later are told too. */
+export function reportDamage({ member, store, endings, onFailure }: Wiring): void {
+  const look = () => {
+    if (store.damage === undefined) return;
+    stop();
+    const what = `${store.damage} The member keeps serving, and stops if a vote needs the damaged part. Replace its store now, while the other members have good copies.`;
+    member.reportLasting(what, 'STELE_STORE_CORRUPT');
+  };
+  const stop = every(LOOK_MS, look, onFailure);
+  endings.push(stop);
+}
+
 /** Reports when the disk of a member stops answering, for as long as it hangs, and when it answers again. */
 export function reportHungDisk({ member, clock, endings, onFailure }: Wiring): void {
   let toldMs: number | undefined;

@@ -29,7 +29,10 @@ export interface WiredStream {
   readonly start: () => void;
 }
 
-export function wireStream(wiring: Wiring, { announcer, positions, isConnected, ...options }: StreamParts): WiredStream {
+export function wireStream(
+  wiring: Wiring,
+  { announcer, positions, isConnected, ...options }: StreamParts,
+): WiredStream {
   const { member, nats, store, clock, endings, onFailure, onBroken } = wiring;
   const { member: id } = store.identity;
   const memory = new StreamMemory(positions);

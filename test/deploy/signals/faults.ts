@@ -1,6 +1,7 @@
-import { open, rename, rm } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { expect } from 'vitest';
 import { exists } from '../../../src/store/files.ts';
+import { BALLAST, damageOldBlock, OLD_VALUE } from '../../store/old-damage.ts';
 import { MEMBERS, OBSERVER, type Site } from './site.ts';
 
 /** A fault, and everything that an operator must be told about it. */
@@ -26,6 +27,8 @@ export interface Fault {
 const NOBODY_HEARD = ['SteleMemberDown', 'SteleSecondMemberDown'] as const;
 const ONE_GONE = ['SteleMemberDown', 'SteleScrapeFails'] as const;
 
+/** Gives n2 and n3 the permission that n1 needs to send, as a careless copy does. */
+export const withSenderN1 = (roles: string) => roles.replaceAll(/(?<="_register\.\*\.\*\.\*\.)n[23]/g, 'n1');
 const withoutMembers = (roles: string) => roles.replaceAll(/"CN=(n\d)"/g, '"CN=former-$1"');
 const shippedRoles = (site: Site) => site.setRoles();
 
@@ -147,7 +150,7 @@ const OF_MEMBERS: readonly Fault[] = [
       await site.untilReady(OBSERVER);
       await site.write(10);
       const backup = site.path('cluster.backup');
-      expect(await site.stele('backup', backup)).toMatchObject({ code: 0 });
+      expect(await site.stele('backup', backup, '--member', 'n1')).toMatchObject({ code: 0 });
       await restartAll(site, async () => {
         for (const id of MEMBERS) {
           await rename(site.path(id), site.path(`${id}.old`));
@@ -196,7 +199,7 @@ const OF_MAJORITIES: readonly Fault[] = [
   {
     name: 'two members have the permission of the third',
     isInCi: true,
-    cause: (site) => site.setRoles((roles) => roles.replaceAll(/(?<="_register\.\*\.\*\.\*\.)n[23]/g, 'n1')),
+    cause: (site) => site.setRoles(withSenderN1),
     alerts: ['SteleNoQuorum', ...NOBODY_HEARD],
     step: /check NATS.*`\/readyz`/,
     log: ['n2', /does not permit this member to publish to _register/],
@@ -250,12 +253,7 @@ const OF_DISKS: readonly Fault[] = [
   },
   {
     name: 'a store is damaged when its member starts',
-    cause: async (site) => {
-      await site.write(10, MARKED);
-      await site.stop('SIGTERM', 'n3');
-      await damage(site, 'n3');
-      await site.start('n3');
-    },
+    cause: (site) => damageN3(site, 20),
     alerts: ONE_GONE,
     step: /With exit code 4.*do what the log says/,
     log: ['n3', /STELE_STORE_CORRUPT.*a-store-is-damaged/],
@@ -263,20 +261,30 @@ const OF_DISKS: readonly Fault[] = [
     hasQuorum: true,
     mend: (site) => replaceStore(site, 'n3'),
   },
+  {
+    name: 'an old block is damaged',
+    cause: (site) => damageN3(site, BALLAST.registers),
+    alerts: ['SteleStoreDamaged'],
+    step: /Replace the store/,
+    log: ['n3', /a-store-is-damaged.*stele\.sqlite is damaged.*Replace its store now/],
+    status: /^n3 +serving .*its store is damaged/m,
+    hasQuorum: true,
+    meanwhile: (site) => site.stop('SIGTERM', 'n3').then(() => site.start('n3')),
+    mend: (site) => replaceStore(site, 'n3'),
+  },
 ];
 
 export const FAULTS: readonly Fault[] = [...OF_NATS, ...OF_MEMBERS, ...OF_MAJORITIES, ...OF_DISKS];
 
-/** A value that `damage` finds in the journal. */
-const MARKED = 'the value that a bad sector hits';
-
-/** Zeroes the first marked value in the store of a stopped member. */
-async function damage(site: Site, id: string): Promise<void> {
-  const file = await open(site.path(`${id}/stele.sqlite`), 'r+');
-  const at = (await file.readFile()).indexOf(MARKED);
-  expect(at).toBeGreaterThan(0);
-  await file.write(Buffer.alloc(MARKED.length), 0, MARKED.length, at);
-  await file.close();
+/** Zeroes a sector of n3's first commit, with some large registers after it, and starts n3 again. */
+async function damageN3(site: Site, registersAfter: number): Promise<void> {
+  await site.write(1, OLD_VALUE);
+  for (let left = registersAfter; left > 0; left -= 20) await site.write(20, BALLAST.value);
+  const registers = new RegExp(`^stele_registers\\S* ${registersAfter + 1}$`, 'm');
+  await expect.poll(() => site.page('n3', '/metrics')).toMatch(registers);
+  await site.stop('SIGTERM', 'n3');
+  await damageOldBlock(site.path('n3'));
+  await site.start('n3');
 }
 
 /** Takes the steps of "A disk is lost". */

@@ -31,7 +31,11 @@ export class Monitor {
   constructor(site: Site, rulesFile: string) {
     this.#site = site;
     this.#rulesFile = rulesFile;
-    this.#used = new Set(readFileSync(rulesFile, 'utf8').match(/\w+/g)?.filter((name) => !name.endsWith('_bucket')));
+    this.#used = new Set(
+      readFileSync(rulesFile, 'utf8')
+        .match(/\w+/g)
+        ?.filter((name) => !name.endsWith('_bucket')),
+    );
   }
 
   async scrape(): Promise<void> {

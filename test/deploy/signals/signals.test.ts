@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { temporaryDirectory } from '../../cli/support.ts';
 import { anchorsOf, ROOT, readPage } from '../../docs/page.ts';
 import { MAIN } from '../../support/command.ts';
@@ -8,7 +10,7 @@ import { need } from '../../support/programs.ts';
 import type { Version } from '../../upgrade/commits.ts';
 import { extract } from '../../upgrade/release.ts';
 import { builtRelease, needRelease } from '../../upgrade/releases.ts';
-import { FAULTS, type Fault } from './faults.ts';
+import { FAULTS, type Fault, withSenderN1 } from './faults.ts';
 import { Monitor } from './monitor.ts';
 import { type Kit, MEMBERS, makeKit, OBSERVER, Site } from './site.ts';
 
@@ -103,8 +105,28 @@ test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alert
   const rules = readFileSync(rulesFile, 'utf8');
   const [, anchor] = new RegExp(`alert: ${alert}\\n.*?runbook_url: docs/RUNBOOK\\.md#(\\S+)`, 's').exec(rules) ?? [];
   const entries = readPage('docs/RUNBOOK.md').split(/^### /m);
-  const entry = entries.find((text) => text.toLowerCase().replaceAll(',', '').replaceAll(' ', '-').startsWith(`${anchor}\n`));
+  const entry = entries.find((text) =>
+    text.toLowerCase().replaceAll(',', '').replaceAll(' ', '-').startsWith(`${anchor}\n`),
+  );
   expect(entry?.replaceAll(/\s+/g, ' ')).toMatch(step);
+});
+
+test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)('a quorum is the same beside members of %s', { timeout: 360_000 }, async (version) => {
+  const main = join(await builtRelease(version), 'dist/cli/main.js');
+  const site = await Site.start(kit);
+  await site.stop('SIGTERM', 'n1', 'n3');
+  for (const id of ['n1', 'n3']) site.releases.set(id, main);
+  await site.start('n1', 'n3');
+  await site.untilReady(...MEMBERS);
+  // Long enough for unanswered hellos to count.
+  await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
+  const status = async () => (await site.stele('status')).stdout;
+  await expect.poll(status, POLLING).toMatch(/^quorum: yes, 3 of 3/m);
+  await site.untilReady('n2');
+  expect(site.logOf('n2')).not.toContain('no answers');
+  await site.setRoles(withSenderN1);
+  await expect.poll(status, POLLING).toMatch(/^quorum: no, 3 of 3/m);
+  await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
 });
 
 test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 360_000 }, async () => {

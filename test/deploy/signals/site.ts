@@ -36,6 +36,8 @@ export async function makeKit(main: string): Promise<Kit> {
 export class Site {
   /** The address of each process that Prometheus would scrape. */
   readonly targets = new Map<string, string>();
+  /** The command lines of the members that run another release from their next start on. */
+  readonly releases = new Map<string, string>();
   readonly #kit: Kit;
   readonly #directory: string;
   readonly #port: number;
@@ -94,7 +96,7 @@ export class Site {
       this.targets.set(id, address);
       const role = id === OBSERVER ? ['--observer'] : [];
       const args = ['node', '--data', this.path(id), '--http', address, ...role, ...this.#flagsOf(id)];
-      const running = startScript(this.#kit.main, args, {
+      const running = startScript(this.releases.get(id) ?? this.#kit.main, args, {
         LD_PRELOAD: join(this.#kit.directory, 'disk.so'),
         DISK_HUNG: this.path(`${id}.hung`),
         DISK_FULL: this.path(`${id}.full`),
@@ -153,7 +155,7 @@ export class Site {
   }
 
   /** Writes new registers, and expects each write to win. */
-  async write(count: number, value = 'value'): Promise<void> {
+  async write(count: number, value: Uint8Array = Buffer.from('value')): Promise<void> {
     const names = Array.from({ length: count }, () => `orders.${++this.#writes}`);
     const results = await this.asWriter((registers) => Promise.all(names.map((name) => registers.write(name, value))));
     expect(new Set(results.map(({ outcome }) => outcome))).toEqual(new Set(['won']));
