@@ -190,8 +190,8 @@ describe('hellos go out', () => {
     expect(hellos.map(({ to, message, isStopped }) => [to, message.type, isStopped])).toEqual([
       [undefined, 'hello', false],
     ]);
-    await clock.pass(5 * HEARTBEAT_MS);
-    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true, true, false, false, false, false]);
+    await clock.pass(PEER_SILENT_MS);
+    expect(hellos.map(({ isStopped }) => isStopped)).toEqual([true, false, false, false]);
   });
 
   test('at once where somebody has just started, as long as it is not let in', async () => {
