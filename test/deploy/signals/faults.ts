@@ -253,7 +253,7 @@ const OF_DISKS: readonly Fault[] = [
   },
   {
     name: 'a store is damaged when its member starts',
-    cause: (site) => damageN3(site, 20),
+    cause: (site) => damageN3(site, BALLAST_STEP),
     alerts: ONE_GONE,
     step: /With exit code 4.*do what the log says/,
     log: ['n3', /STELE_STORE_CORRUPT.*a-store-is-damaged/],
@@ -276,10 +276,13 @@ const OF_DISKS: readonly Fault[] = [
 
 export const FAULTS: readonly Fault[] = [...OF_NATS, ...OF_MEMBERS, ...OF_MAJORITIES, ...OF_DISKS];
 
+/** The large registers that are written at once. */
+const BALLAST_STEP = 120;
+
 /** Zeroes a sector of n3's first commit, with some large registers after it, and starts n3 again. */
 async function damageN3(site: Site, registersAfter: number): Promise<void> {
   await site.write(1, OLD_VALUE);
-  for (let left = registersAfter; left > 0; left -= 20) await site.write(20, BALLAST.value);
+  for (let left = registersAfter; left > 0; left -= BALLAST_STEP) await site.write(BALLAST_STEP, BALLAST.value);
   const registers = new RegExp(`^stele_registers\\S* ${registersAfter + 1}$`, 'm');
   await expect.poll(() => site.page('n3', '/metrics')).toMatch(registers);
   await site.stop('SIGTERM', 'n3');

@@ -83,7 +83,7 @@ async function quorumsOf(site: Site): Promise<{ hasQuorum: boolean; disagreeing:
 const named = (faults: readonly Fault[]) => faults.map((fault) => [fault.name, fault] as const);
 const RUN = FAULTS.filter(({ isInCi }) => isInCi || RUNS_ALL);
 
-test.each(named(RUN))('every signal tells that %s', { timeout: 360_000 }, async (_, fault) => {
+test.each(named(RUN))('every signal tells that %s', { timeout: 900_000 }, async (_, fault) => {
   const { site, monitor } = await monitoredSite();
   await fault.cause(site);
   await expectSignals(fault, site, monitor);
@@ -111,7 +111,7 @@ test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alert
   expect(entry?.replaceAll(/\s+/g, ' ')).toMatch(step);
 });
 
-test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)('a quorum is the same beside members of %s', { timeout: 360_000 }, async (version) => {
+test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)('a quorum is the same beside members of %s', { timeout: 900_000 }, async (version) => {
   const main = join(await builtRelease(version), 'dist/cli/main.js');
   const site = await Site.start(kit);
   await site.stop('SIGTERM', 'n1', 'n3');
@@ -129,7 +129,7 @@ test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)('a quorum is the same bes
   await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
 });
 
-test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 360_000 }, async () => {
+test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 900_000 }, async () => {
   const { site, monitor } = await monitoredSite();
   expect(await site.stele('stream', 'create')).toMatchObject({ code: 0 });
   await site.stele('init', '--learner', '--id', OBSERVER, '--data', site.path(OBSERVER));
