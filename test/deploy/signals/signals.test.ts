@@ -111,23 +111,27 @@ test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alert
   expect(entry?.replaceAll(/\s+/g, ' ')).toMatch(step);
 });
 
-test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)('a quorum is the same beside members of %s', { timeout: 900_000 }, async (version) => {
-  const main = join(await builtRelease(version), 'dist/cli/main.js');
-  const site = await Site.start(kit);
-  await site.stop('SIGTERM', 'n1', 'n3');
-  for (const id of ['n1', 'n3']) site.releases.set(id, main);
-  await site.start('n1', 'n3');
-  await site.untilReady(...MEMBERS);
-  // Long enough for unanswered hellos to count.
-  await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
-  const status = async () => (await site.stele('status')).stdout;
-  await expect.poll(status, POLLING).toMatch(/^quorum: yes, 3 of 3/m);
-  await site.untilReady('n2');
-  expect(site.logOf('n2')).not.toContain('no answers');
-  await site.setRoles(withSenderN1);
-  await expect.poll(status, POLLING).toMatch(/^quorum: no, 3 of 3/m);
-  await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
-});
+test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)(
+  'a quorum is the same beside members of %s',
+  { timeout: 900_000 },
+  async (version) => {
+    const main = join(await builtRelease(version), 'dist/cli/main.js');
+    const site = await Site.start(kit);
+    await site.stop('SIGTERM', 'n1', 'n3');
+    for (const id of ['n1', 'n3']) site.releases.set(id, main);
+    await site.start('n1', 'n3');
+    await site.untilReady(...MEMBERS);
+    // Long enough for unanswered hellos to count.
+    await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
+    const status = async () => (await site.stele('status')).stdout;
+    await expect.poll(status, POLLING).toMatch(/^quorum: yes, 3 of 3/m);
+    await site.untilReady('n2');
+    expect(site.logOf('n2')).not.toContain('no answers');
+    await site.setRoles(withSenderN1);
+    await expect.poll(status, POLLING).toMatch(/^quorum: no, 3 of 3/m);
+    await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
+  },
+);
 
 test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 900_000 }, async () => {
   const { site, monitor } = await monitoredSite();
