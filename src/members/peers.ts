@@ -225,6 +225,8 @@ export class Peers extends KnownPeers {
     if (answer.type === 'moved' && isNonVoter && peer.record?.storeId === answer.sender.storeId) {
       this.heard(answer.sender.member, peer);
       this.clearDoubt(peer);
+      // A store without a vote admits nobody, so its record still names the process that said goodbye.
+      if (peer.left !== answer.sender.session) peer.left = undefined;
       this.#noteFollowed(answer.epoch);
     }
     if (answer.type === 'welcome') {
