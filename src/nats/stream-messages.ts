@@ -12,7 +12,7 @@ import type { StreamApi } from './stream-api.ts';
  */
 
 const NO_MESSAGE = 404;
-/** Without the leader, the tries before "no message" counts: at first, and once somebody else has answered. */
+/** Without the leader, the tries before "no message" counts: at first, and once an answer has named another stream. */
 const DIRECT_TRIES = 16;
 const CONTESTED_TRIES = 256;
 /** The pause before a leader that gave no answer is asked again. NATS logs each request that it denies. */
@@ -53,14 +53,14 @@ export class StreamMessages {
     for (let tries = 0; tries < this.#triesMax; tries += 1) {
       const { headers, data } = await this.#askDirectly(wanted);
       if (headers?.get('Nats-Stream') === this.#api.name) {
-        if (tries > 0) this.#triesMax = CONTESTED_TRIES;
         const [subject, sequence] = [headers.get('Nats-Subject'), Number(headers.get('Nats-Sequence'))];
         return { subject, sequence, bytes: data.length, stamp: stampOf(headers.get('Nats-Time-Stamp')) };
       }
       if (this.#hasLeader) return await this.#askLeader(wanted);
+      // A message after "no message" shows no mirror: it may have been stored between the two tries.
       if (headers?.code === NO_MESSAGE) isDisputed = false;
-      else if (!headers?.get('Nats-Stream'))
-        throw new Error(`JetStream did not return a message: ${headers?.description}`);
+      else if (headers?.get('Nats-Stream')) this.#triesMax = CONTESTED_TRIES;
+      else throw new Error(`JetStream did not return a message: ${headers?.description}`);
     }
     if (!isDisputed) return undefined;
     throw new Error(

@@ -1,0 +1,58 @@
+import { connect } from 'nats';
+import { expect, test } from 'vitest';
+import { streamAddressOf } from '../../src/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/contract/subjects.ts';
+import { StreamApi } from '../../src/nats/stream-api.ts';
+import { StreamMessages } from '../../src/nats/stream-messages.ts';
+import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
+import { startNatsServer } from '../support/nats-server.ts';
+import { undo } from '../support/undo.ts';
+
+const subjects = subjectsOf();
+
+/** Starts the lookups of a member that does not ask the stream's leader, as with the roles before 0.3.0. */
+async function startLookups() {
+  const { config, remove } = await jetStreamConfig();
+  undo.add(remove);
+  const server = await startNatsServer({ config });
+  undo.add(() => server.stop());
+  const connection = await connect({ servers: server.url });
+  undo.add(() => connection.close());
+  await createDecisionsStream(connection);
+  const address = streamAddressOf(subjects, undefined);
+  const api = new StreamApi({ connection, subjects, address, member: 'n1', onFailure: () => undefined });
+  const messages = new StreamMessages(api);
+  const ask = api.ask.bind(api);
+  /** @param afterFirst runs between the first try and the second. */
+  const find = async (name: string, afterFirst?: () => Promise<unknown>) => {
+    let tries = 0;
+    api.ask = async (...request) => {
+      const answer = await ask(...request);
+      tries += 1;
+      if (tries === 1) await afterFirst?.();
+      return answer;
+    };
+    const found = await messages.find({ last_by_subj: subjects.decidedOf(name) });
+    return { isFound: found !== undefined, tries };
+  };
+  const store = (name: string) => connection.jetstream({ timeout: 60_000 }).publish(subjects.decidedOf(name));
+  return { connection, find, store };
+}
+
+test('a decision that is stored between two tries is not taken for a mirror', async () => {
+  const { find, store } = await startLookups();
+  expect(await find('orders.1', () => store('orders.1'))).toEqual({ isFound: true, tries: 2 });
+  expect(await find('orders.2')).toEqual({ isFound: false, tries: 16 });
+});
+
+test('once a mirror has answered under its name, "no message" needs more tries', async () => {
+  const { connection, find, store } = await startLookups();
+  const mirror = { name: 'copy', mirror: { name: 'register_decided' }, allow_direct: true, mirror_direct: true };
+  await askJetStream(connection, 'STREAM.CREATE.copy', mirror);
+  await store('orders.1');
+  const triesAfterLookup = async () => {
+    await find('orders.1');
+    return (await find('orders.2')).tries;
+  };
+  await expect.poll(triesAfterLookup).toBe(256);
+});
