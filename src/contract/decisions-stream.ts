@@ -82,6 +82,8 @@ export interface StreamErasure {
   readonly problem?: string | undefined;
   /** Absent at releases before 0.3.0. */
   readonly storage?: StreamStorage;
+  /** Whether this member has asked for an overwrite that JetStream has not confirmed. Absent before release 0.6.0. */
+  readonly hasUnconfirmed?: boolean;
   /** Absent if the member cannot find them. */
   readonly copies?: readonly StreamCopy[] | undefined;
 }

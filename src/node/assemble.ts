@@ -29,11 +29,13 @@ import { type RuleReport, RuleReporter } from '../retire/rule-reporter.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
 import { diskUsageOf } from '../store/files.ts';
+import { overwritesFileIn } from '../store/overwrites-file.ts';
 import { sqliteDriver } from '../store/sqlite/driver.ts';
 import { SCHEMA_VERSION } from '../store/sqlite/schema.ts';
 import type { SqliteStore } from '../store/sqlite-store.ts';
 import { StreamEraser } from '../stream/eraser.ts';
 import { StreamKeeper } from '../stream/keeper.ts';
+import { type OverwritesFile, overwritesInMemory } from '../stream/overwrite-record.ts';
 import type { PositionFile } from '../stream/position.ts';
 import { StreamMemory } from '../stream/stream-memory.ts';
 import { Lifetime } from '../timing/lifetime.ts';
@@ -67,6 +69,7 @@ export interface Machine {
   /** See `Ports.wallClock`. */
   readonly wallClock?: () => number;
   readonly positions: PositionFile;
+  readonly overwrites?: OverwritesFile;
   /** Returns the bytes of the store that are free for reuse. */
   readonly reusableBytes?: () => Promise<number>;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
@@ -77,6 +80,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
   return {
     random: randomFraction,
     positions: store.streamPosition,
+    overwrites: overwritesFileIn(dataDir),
     reusableBytes: () => store.reusableBytes(),
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
   };
@@ -194,6 +198,7 @@ export async function assemble(
   const eraser: StreamEraser = new StreamEraser({
     store,
     stream,
+    overwrites: machine.overwrites ?? overwritesInMemory(),
     clock,
     lifetime: streamLifetime,
     isInCharge: () => member.status().takesWrites,

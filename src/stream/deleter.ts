@@ -59,7 +59,7 @@ export class Deleter implements Remover {
     }
   }
 
-  /** After a failed overwrite, JetStream may no longer return a message that its files still have. */
+  /** Keeps failing while JetStream does, so that the problem stays visible although the message is hidden. */
   async #repeatUnconfirmed(turn: Turn): Promise<void> {
     const { stream, index } = turn;
     for (const sequence of [...index.unconfirmed]) {
@@ -101,7 +101,9 @@ export class Deleter implements Remover {
     const found = searches.map(({ to }, at) => (answers[at] && answers[at].sequence <= to ? answers[at] : undefined));
     const isDue = (name: string) => (how === 'unlink' ? index.isPassed(name) : index.rules.covers(name));
     const due = new Set(found.flatMap((message) => (message && isDue(message.name) ? message.sequence : [])));
-    const deleteAll = () => Promise.all([...due].map((sequence) => deleteOne(turn, sequence, how)));
+    const deleteAt = (sequence: number) => deleteOne(turn, sequence, how);
+    const deleteAll = () =>
+      how === 'overwrite' ? turn.overwriteAll([...due], deleteAt) : Promise.all([...due].map(deleteAt));
     const deletingMs = await turn.remove(how, async () => (await deleteAll()).filter(Boolean).length, roundTripMs);
     const bytes = answers.reduce((sum, message) => sum + (message?.bytes ?? 0), 0);
     const busyMs = Math.max(readMs - roundTripMs, deletingMs);
@@ -116,6 +118,8 @@ export class Deleter implements Remover {
 }
 
 async function deleteOne({ stream, index }: Turn, sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean> {
+  // The sequences may have been reused while the record of overwrites was saved.
+  if (!index.isValid) return false;
   if (how === 'overwrite') index.unconfirmed.add(sequence);
   const wasThere = await stream.delete(sequence, how);
   index.unconfirmed.delete(sequence);

@@ -6,6 +6,7 @@ import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import { pauseAfter } from '../timing/share.ts';
 import { Deleter } from './deleter.ts';
+import { OverwriteRecord, type OverwritesFile } from './overwrite-record.ts';
 import { PURGER } from './purger.ts';
 import { READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
 import { StreamIndex } from './stream-index.ts';
@@ -30,6 +31,7 @@ const TURN_MS = 2_000;
 export interface StreamEraserOptions {
   readonly store: Pick<Store, 'retired' | 'load'>;
   readonly stream: ErasableStream;
+  readonly overwrites: OverwritesFile;
   readonly clock: Clock;
   readonly lifetime: Lifetime;
   readonly isInCharge: () => boolean;
@@ -41,6 +43,7 @@ export interface StreamEraserOptions {
 export class StreamEraser {
   readonly #options: StreamEraserOptions;
   readonly #lifetime: Lifetime;
+  readonly #overwrites: OverwriteRecord;
   #deleter: Deleter;
   #index: StreamIndex | undefined;
   /** Identifies the stream that this member erases. Undefined if it erases none. */
@@ -53,6 +56,7 @@ export class StreamEraser {
   constructor(options: StreamEraserOptions) {
     this.#options = options;
     this.#lifetime = options.lifetime;
+    this.#overwrites = new OverwriteRecord(options.overwrites);
     this.#deleter = new Deleter(options.clock);
     // A turn ends when its index is no longer valid.
     this.#lifetime.onEnd(() => this.forget());
@@ -105,7 +109,10 @@ export class StreamEraser {
     const { created, storage } = extent;
     const erasedEntries = (created === this.#created && this.erasedEntries) || 0;
     const copies = await stream.copies();
-    return { deniesPurge: storage.removal === 'none', erasedEntries, problem: this.#problem, storage, copies };
+    const erasure = { deniesPurge: storage.removal === 'none', erasedEntries, problem: this.#problem, storage, copies };
+    if (!(await this.#overwrites.hasUnconfirmed(created))) return erasure;
+    // Tools before 0.6.0 do not know `hasUnconfirmed`, but say no "yes" without `deletesOnly`.
+    return { ...erasure, hasUnconfirmed: true, storage: { ...storage, deletesOnly: false } };
   }
 
   /** Does some of the work. Returns whether more is left. */
@@ -177,6 +184,7 @@ export class StreamEraser {
   #beginTurn(index: StreamIndex): Turn {
     const { stream, clock } = this.#options;
     const endMs = clock.now() + TURN_MS;
+    const created = this.#created ?? '';
     return {
       stream,
       index,
@@ -195,6 +203,7 @@ export class StreamEraser {
         await this.#lifetime.sleep(pauseAfter(busyMs, REMOVING_PERCENT[how]));
         return busyMs;
       },
+      overwriteAll: (sequences, overwrite) => this.#overwrites.overwriteAll(created, sequences, overwrite),
       pause: (forMs) => this.#lifetime.sleep(forMs),
     };
   }

@@ -18,6 +18,8 @@ export interface Turn {
    * @returns the rest of their time.
    */
   remove(how: 'unlink' | 'overwrite' | 'purge', request: () => Promise<number>, roundTripMs?: number): Promise<number>;
+  /** Saves that these messages are in doubt, and then overwrites them. See `OverwriteRecord`. */
+  overwriteAll(sequences: readonly number[], overwrite: (sequence: number) => Promise<boolean>): Promise<boolean[]>;
   pause(forMs: number): Promise<void>;
 }
 

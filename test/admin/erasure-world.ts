@@ -9,6 +9,7 @@ import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { StreamEraser } from '../../src/stream/eraser.ts';
+import { overwritesInMemory } from '../../src/stream/overwrite-record.ts';
 import type { StreamPosition } from '../../src/stream/position.ts';
 import { StreamMemory } from '../../src/stream/stream-memory.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
@@ -79,7 +80,11 @@ export class ErasureWorld {
     });
     const lifetime = new Lifetime(this.clock, ignore);
     const parts = { store: this.#store, stream: adapter, clock: this.clock, lifetime, onUnexplainedGaps: ignore };
-    const eraser = new StreamEraser({ ...parts, isInCharge: () => this.inCharge === member });
+    const eraser = new StreamEraser({
+      ...parts,
+      overwrites: overwritesInMemory(),
+      isInCharge: () => this.inCharge === member,
+    });
     const check = () => Promise.reject(new Error('No tool compares.'));
     lifetime.onEnd(
       adapter.serve({ onStored: (name, at) => eraser.onStored(name, at), check, erasure: () => eraser.erasure() }),

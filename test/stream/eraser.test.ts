@@ -4,6 +4,7 @@ import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { StreamEraser } from '../../src/stream/eraser.ts';
+import { overwritesInMemory } from '../../src/stream/overwrite-record.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
 import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
@@ -32,6 +33,7 @@ class World extends FakeErasableStream {
   readonly eraser = new StreamEraser({
     store: this.store,
     stream: this,
+    overwrites: overwritesInMemory(),
     clock: this.clock,
     lifetime: this.lifetime,
     isInCharge: () => true,
@@ -314,5 +316,5 @@ test('a failed overwrite is not done, although JetStream no longer returns the m
   expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: 0, problem: 'no space' });
   world.delete = sound;
   await world.clock.pass(60_000);
-  expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: 1, problem: undefined });
+  expect(await world.eraser.erasure()).toMatchObject({ erasedEntries: 1, problem: undefined, hasUnconfirmed: true });
 });
