@@ -30,7 +30,15 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
   ['all members are silent', [undefined], false, unknown('_register.*.stream.check')],
   ['only the tool finds it', [{}], true, unknown('do not reach it')],
   ['only the tool may look', [{}, { denial: 'denied' }], true, unknown('denied')],
-  ['one member has erased it', [found(0), found(2), found(1), { error: 'away' }, undefined], false, ERASED],
+  ['one member has erased it', [found(0), found(2), found(1), TIMED_OUT, {}], false, ERASED],
+  [
+    'an earlier home has an unconfirmed overwrite',
+    [found(2), found(0, { hasUnconfirmed: true })],
+    false,
+    { ...ERASED, state: 'removed', remains: [{ where: 'blocks', advice: expect.stringContaining('n2 asked for') }] },
+  ],
+  ['an earlier home may have one, and is silent', [found(2), undefined], false, { ...unknown('n2'), erasedEntries: 2 }],
+  ['it cannot tell', [found(2), { error: 'away' }], false, { ...unknown('away'), erasedEntries: 2 }],
   [
     'a member of 0.2 is as far as the others',
     [OF_RELEASE_0_2, found(0)],

@@ -2,7 +2,7 @@ import type { StreamErasure } from '../../contract/decisions-stream.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
-import { type Remain, remainsOf } from './remains.ts';
+import { type Remain, remainOfUnconfirmed, remainsOf } from './remains.ts';
 
 /* Whether retired values are erased. docs/internals/PROTOCOL.md says which evidence a "yes" needs. */
 
@@ -14,7 +14,7 @@ export const NOT_ERASABLE =
 export interface StreamProgress {
   /**
    * `removed` if it delivers none of the values, but some may be left elsewhere. `unknown` if no member has found
-   * it, but there may be one.
+   * it, but there may be one, or if a member has not answered.
    */
   readonly state: 'erased' | 'removed' | 'erasing' | 'not erasable' | 'unknown';
   readonly erasedEntries: number;
@@ -66,7 +66,23 @@ export function streamProgressIn(
   if (erasedEntries < needed.entries)
     return { state: 'erasing', erasedEntries, problem: found.find(({ problem }) => problem !== undefined)?.problem };
   const remains = remainsOf(furthest, needed.rules, subjects);
-  return remains.length === 0 ? { state: 'erased', erasedEntries } : { state: 'removed', erasedEntries, remains };
+  const [unsure] = [...evidence.answers].find(([, answer]) => answer?.erasure?.hasUnconfirmed) ?? [];
+  if (unsure !== undefined) {
+    const others = remains.filter(({ where }) => where !== 'blocks');
+    return { state: 'removed', erasedEntries, remains: [remainOfUnconfirmed(unsure), ...others] };
+  }
+  if (remains.length > 0) return { state: 'removed', erasedEntries, remains };
+  const problem = doubtAboutOverwrites(evidence);
+  return problem === undefined ? { state: 'erased', erasedEntries } : { state: 'unknown', erasedEntries, problem };
+}
+
+/** Returns why a member may have an unconfirmed overwrite, although none has reported one. Only its sender knows of it. */
+function doubtAboutOverwrites({ answers }: StreamEvidence): string | undefined {
+  for (const [member, answer] of answers) {
+    if (answer !== undefined && (answer.error === undefined || answer.isMereSilence)) continue;
+    return `${member} did not say whether JetStream has confirmed its overwrites. ${answer?.error ?? 'Try again.'}`;
+  }
+  return undefined;
 }
 
 /** Returns why there may be a stream although no member has found one. */

@@ -12,6 +12,12 @@ export interface Remain {
 
 const CREATE_AGAIN = 'To be sure, delete the stream and run `stele stream create`.';
 
+/** Describes what a member's unconfirmed overwrite may have left. */
+export function remainOfUnconfirmed(member: string): Remain {
+  const advice = `JetStream has not confirmed an overwrite that ${member} asked for, so a value may stay in its files. ${CREATE_AGAIN}`;
+  return { where: 'blocks', advice };
+}
+
 /** Lists what stele cannot reach, or cannot know, of the values that some rules cover. */
 export function remainsOf(
   { storage, copies }: StreamErasure,
