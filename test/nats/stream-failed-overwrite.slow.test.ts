@@ -41,7 +41,7 @@ test.runIf(process.platform === 'linux' && !isOldServer)(
 
     const untilSettled = async () => {
       await cluster.ready();
-      await expect.poll(retired, PATIENT).toMatch(/stream of decisions: (removed|erased)/);
+      await expect.poll(retired, PATIENT).toMatch(/^erased: (yes|no, the stream is removed)/m);
       expect(filesWith(directory, ADDRESS)).toContainEqual(expect.stringContaining('.blk'));
       expect(await retired()).toMatch(/blocks: JetStream has not confirmed an overwrite that n1 .*erased: no/s);
     };
