@@ -15,7 +15,7 @@ const TO_BE_SURE = `To be sure, replace the stream. ${CREATE_AGAIN}`;
 
 /** Describes what a member's unconfirmed overwrite may have left. */
 export function remainOfUnconfirmed(member: string): Remain {
-  const advice = `JetStream has not confirmed an overwrite that ${member} asked for, so a value may stay in its files. ${CREATE_AGAIN}`;
+  const advice = `JetStream has not confirmed an overwrite that ${member} asked for, so a value may stay in its files. ${TO_BE_SURE}`;
   return { where: 'blocks', advice };
 }
 
