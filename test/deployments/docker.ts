@@ -31,11 +31,13 @@ export async function startDocker(work: string, supplies: Supplies, undo: Undo):
   const shell = after(`cd ${quoted(work)}`, sandbox);
   await shell('dockerd --data-root "$PWD/docker" >dockerd.log 2>&1 &');
   await until(shell, 'docker info || { tail dockerd.log; false; }');
+  // A Node of conda-forge would look for the settings of OpenSSL where it was installed.
   await shell(`
-    tar -c -C ${quoted(debian)} . | docker import - debian
-    printf '%s\\n' 'FROM debian' 'COPY . /opt/node' 'RUN ln -s /opt/node/bin/node /usr/local/bin' |
-      docker build --tag node:24-bookworm-slim --file - ${quoted(node24)}
-    printf '%s\\n' 'FROM debian' 'COPY nats-server /usr/local/bin' 'ENTRYPOINT ["nats-server"]' |
-      docker build --tag nats:2.15 --file - ${quoted(programs)}/usr/local/bin`);
+    mkdir -p usr/local/{bin,lib}
+    cp ${quoted(node24)}/bin/node ${quoted(programs)}/usr/local/bin/nats-server usr/local/bin
+    find ${quoted(node24)} -maxdepth 2 -path '*/lib/*.so*' -exec cp -a -t usr/local/lib {} +
+    tar -c --exclude ./usr/share --exclude ./var/lib/apt --exclude ./var/cache -C ${quoted(debian)} . -C "$PWD" usr/local/*/* |
+      docker import --change 'ENV OPENSSL_CONF=/dev/null' - node:24-bookworm-slim
+    printf '%s\\n' 'FROM node:24-bookworm-slim' 'ENTRYPOINT ["nats-server"]' | docker build --tag nats:2.15 -`);
   return { shell, firstStage };
 }

@@ -47,7 +47,10 @@ export async function goThroughIncidents(deployed: Deployed): Promise<void> {
     await runFor(['n3'], control('start'));
     await replaceStore();
   });
-  await step('A mark is stuck', () => follow(RUNBOOK, 'A mark is stuck'));
+  await step('A mark is stuck', async () => {
+    await operate('stele retire pay --keep 7d --yes');
+    await follow(RUNBOOK, 'A mark is stuck');
+  });
   await step('The stream is behind, lost or short', async () => {
     await operate('stele stream create');
     assert.match(await follow(RUNBOOK, 'The stream is behind, lost or short'), /is complete/);
@@ -94,14 +97,14 @@ function operatorOf({ name, operator, writer, runFor }: Deployed) {
 
     async write(): Promise<void> {
       const register = `orders.step-${written.length}`;
-      await until(writer, `stele write ${register} ${register}-value --op-id first`, /^won: /m);
+      await until(writer, `stele write ${register} '"${register}"' --op-id first`, /^won: /m);
       written.push(register);
     },
 
     async untilWhole(): Promise<void> {
       await until(operate, 'stele status', /quorum: yes, 3 of 3 members up/);
       const said = await operate("stele export 'orders.*'");
-      for (const register of written) assert(said.includes(`${register}-value`), `${register} is lost:\n${said}`);
+      for (const register of written) assert(said.includes(`"value":"${register}","opId":"first"`), `${register} is lost:\n${said}`);
     },
 
     unfollowed: () =>

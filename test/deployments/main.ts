@@ -26,6 +26,7 @@ const options = program.opts<{ sandbox?: true; keep?: true }>();
 
 const directory = await mkdtemp(join(tmpdir(), 'stele-deployments-'));
 const undo = new Undo();
+let stopped = Promise.resolve();
 let supplies: Supplies | undefined;
 
 async function supplied(): Promise<Supplies> {
@@ -43,8 +44,14 @@ async function deploy(deployment: string): Promise<Deployed> {
   return await deployWithCompose(work, found ?? (await startDocker(work, await supplied(), undo)), undo);
 }
 
+/** Waits for an earlier call too, since a signal may arrive during one. */
+function stopAll(): Promise<void> {
+  stopped = stopped.then(() => undo.all());
+  return stopped;
+}
+
 async function cleanUp(): Promise<void> {
-  await undo.all();
+  await stopAll();
   if (options.keep) console.log(`The files are in ${directory}.`);
   else await rm(directory, { recursive: true, force: true });
 }
@@ -59,6 +66,6 @@ for (const deployment of new Set<string>(program.processedArgs[0])) {
     console.error(`${deployment}: failed. ${asError(error).message}`);
     process.exitCode = 1;
   }
-  await undo.all();
+  await stopAll();
 }
 await cleanUp();

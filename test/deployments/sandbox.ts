@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Undo } from '../support/undo.ts';
-import { local, quoted, type Shell, through, until } from './shell.ts';
+import { after, local, quoted, type Shell, through, until } from './shell.ts';
 
 /** Clears the environment, so that no setting of this machine's Docker, npm or stele applies. */
 export const CLEAN = 'env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin';
@@ -41,5 +41,5 @@ export async function startSandbox({ work, layers, readable }: SandboxOptions, u
   if (!isReady) throw new Error('This machine has refused the sandbox, for the reason above.');
 
   const first = (await local(`pgrep --parent ${child.pid}`)).trim();
-  return through(`nsenter --target ${first} --all ${CLEAN}`, (commands) => local(`${enterCgroup}\n${commands}`));
+  return through(`nsenter --target ${first} --all ${CLEAN}`, after(enterCgroup, local));
 }

@@ -8,18 +8,36 @@ const RETRY_PAUSE_MS = 1_000;
 /** Runs commands in bash, and returns all that they print. It rejects at the first one that fails. */
 export type Shell = (commands: string) => Promise<string>;
 
+/** Reports commands that have failed. */
+class CommandsError extends Error {
+  readonly outcome: string;
+
+  constructor(commands: string, outcome: string) {
+    super(`These commands failed:\n${commands}\n\n${outcome}`);
+    this.outcome = outcome;
+  }
+}
+
+/** Returns a shell that wraps each script, and leaves the wrapping out of its errors. */
+function wrapping(shell: Shell, wrap: (commands: string) => string): Shell {
+  return (commands) =>
+    shell(wrap(commands)).catch((error: unknown) => {
+      throw error instanceof CommandsError ? new CommandsError(commands, error.outcome) : error;
+    });
+}
+
 export function quoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /** Returns the shell that runs each script after a first line, such as a `cd`. */
 export function after(line: string, shell: Shell): Shell {
-  return (commands) => shell(`${line}\n${commands}`);
+  return wrapping(shell, (commands) => `${line}\n${commands}`);
 }
 
 /** Returns the shell that a command such as `nsenter` leads to. */
 export function through(command: string, shell: Shell): Shell {
-  return (commands) => shell(`exec ${command} bash -e -o pipefail -c ${quoted(commands)}`);
+  return wrapping(shell, (commands) => `exec ${command} bash -e -o pipefail -c ${quoted(commands)}`);
 }
 
 /** The shell of this machine. */
@@ -36,7 +54,7 @@ export const local: Shell = (commands) =>
     child.on('error', reject);
     child.on('close', (code, signal) => {
       if (code === 0) resolve(said);
-      else reject(new Error(`These commands ended with ${code ?? signal}:\n${commands}\n\nThey printed:\n${said}`));
+      else reject(new CommandsError(commands, `They ended with ${code ?? signal}, and printed:\n${said}`));
     });
   });
 

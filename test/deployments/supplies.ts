@@ -14,7 +14,7 @@ export interface Supplies {
   readonly programs: string;
   /** The directory that has `bin/node` of Node 24. */
   readonly node24: string;
-  /** The file of `npm pack`, and the directory that npm has installed it in. */
+  /** The file of `npm pack`, and a directory with its contents and dependencies. */
   readonly packed: string;
   readonly installed: string;
   /** The variables with which npm installs that file without a network. */
@@ -35,14 +35,24 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
     cp -a "$(dirname "$(realpath "$(command -v npm)")")/.." "$work/programs/usr/local/lib/node_modules/npm"
     ln -s ../lib/node_modules/npm/bin/npm-cli.js "$work/programs/usr/local/bin/npm"`);
   const packed = join(work, await lastLineOf('npm pack --silent --pack-destination "$work"'));
-  // This installation fills the cache of npm. The machines take the binary of sqlite3 that this checkout has.
+  // The first installation fills the cache of npm. The machines take the binary of sqlite3 that this checkout has.
+  const dependencies = join(cache, `npm-${await lastLineOf('cat package*.json | sha256sum | cut -c 1-12')}`);
   await run(`
-    mkdir -p "$work/programs/opt/npm/sqlite3"
+    dependencies=${quoted(dependencies)}
+    if [ ! -e "$dependencies/done" ]; then
+      rm -rf "$cache"/deployments/npm-*
+      npm install --global --prefix "$dependencies" --cache "$dependencies/cache" --ignore-scripts ${quoted(packed)} nats
+      touch "$dependencies/done"
+    fi
+    mkdir -p "$work/programs/opt/npm/sqlite3" "$work/installed"
+    cp -a "$dependencies/cache" "$work/programs/opt/npm"
     name=$(node -p '["sqlite3-v" + require("sqlite3/package.json").version, "napi-v6", process.platform, process.arch].join("-")')
-    tar -czf "$work/programs/opt/npm/sqlite3/$name.tar.gz" -C node_modules/sqlite3/ build/Release/node_sqlite3.node
-    npm install --global --prefix "$work/installed" --cache "$cache/deployments/npm" --ignore-scripts ${quoted(packed)} nats
-    tar -xzf "$work/programs/opt/npm/sqlite3/$name.tar.gz" -C "$work/installed/lib/node_modules/stele/node_modules/sqlite3"
-    cp -a "$cache/deployments/npm" "$work/programs/opt/npm/cache"`);
+    binary="$work/programs/opt/npm/sqlite3/$name.tar.gz"
+    tar -czf "$binary" -C node_modules/sqlite3/ build/Release/node_sqlite3.node
+    tar -xzf ${quoted(packed)} -C "$work/installed" --strip-components 1
+    chmod +x "$work/installed/dist/cli/main.js"
+    cp -a "$dependencies/lib/node_modules/stele/node_modules" "$work/installed"
+    tar -xzf "$binary" -C "$work/installed/node_modules/sqlite3"`);
   const registry = quoted(await lastLineOf('npm config get registry'));
   return {
     debian: join(cache, 'debian'),
@@ -50,7 +60,7 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
     programs: join(work, 'programs'),
     node24: dirname(dirname(realpathSync(node24))),
     packed,
-    installed: join(work, 'installed/lib/node_modules/stele'),
+    installed: join(work, 'installed'),
     offline: `npm_config_offline=true npm_config_registry=${registry} npm_config_cache=/opt/npm/cache npm_config_sqlite3_local_prebuilds=/opt/npm/sqlite3`,
   };
 }

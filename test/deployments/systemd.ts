@@ -32,18 +32,17 @@ export async function deployWithSystemd(work: string, supplies: Supplies, undo: 
   const machines = Object.fromEntries(MEMBERS.map((id) => [id, new Machine(sandbox, work, id)])) as Machines;
   const files = (user: string) => `${basename(packed)} deploy/nats/certificates/{servers.pem,${user}.pem,${user}.key}`;
   const installation = `export ${offline}\n${blockOf(DEPLOY, 'systemd')}`;
-  for (const id of MEMBERS) {
-    await step(`boot ${id}, and install its member`, async () => {
-      await machines[id].create(layers);
-      await sandbox(`cp ${files(id)} deploy/systemd/stele.service ${quoted(machines[id].home)}`);
-      await machines[id].shell(forMember(id, installation));
-      await machines[id].shell('mountpoint /var/lib/stele');
-    });
-  }
+  const installMember = async (id: Id) => {
+    await machines[id].create(layers);
+    await sandbox(`cp ${files(id)} deploy/systemd/stele.service ${quoted(machines[id].home)}`);
+    await machines[id].shell(forMember(id, installation));
+    await machines[id].shell('mountpoint /var/lib/stele');
+  };
   const operator = after('cd operator', sandbox);
-  await step("set up the operator's machine", async () => {
+  await step('systemd', async () => {
     await sandbox(`mkdir operator; cp ${files('operator')} deploy/nats/certificates/writer.* operator`);
-    await operator(installation.split('\n', 2).join('\n'));
+    // The operator needs only the line that installs the package.
+    await Promise.all([...MEMBERS.map(installMember), operator(installation.split('\n', 2).join('\n'))]);
     await until(operator, blockOf(DEPLOY, 'systemd', 1));
   });
   return deployedOn(machines, operator);
