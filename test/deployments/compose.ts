@@ -22,6 +22,7 @@ export async function deployWithCompose(work: string, docker: Docker, undo: Undo
   await writeFile(join(copy, 'docker-compose.override.yml'), overrideFor(firstStage));
   const shell = after(`cd ${quoted(copy)}; export COMPOSE_PROJECT_NAME=${NAME}`, docker.shell);
   undo.add(() => shell(`docker compose --profile clients down --volumes --timeout 1; docker image rm --force ${NAME}`));
+  undo.add(() => shell('docker compose logs >../compose.log'));
   const versions = await shell('docker version --format "Docker {{.Server.Version}}"; docker compose version');
   console.log(`  with ${versions.trim().replaceAll('\n', ', ')}`);
   await step('The image', async () => {

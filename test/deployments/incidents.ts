@@ -104,7 +104,8 @@ function operatorOf({ name, operator, writer, runFor }: Deployed) {
     async untilWhole(): Promise<void> {
       await until(operate, 'stele status', /quorum: yes, 3 of 3 members up/);
       const said = await operate("stele export 'orders.*'");
-      for (const register of written) assert(said.includes(`"value":"${register}","opId":"first"`), `${register} is lost:\n${said}`);
+      for (const register of written)
+        assert(said.includes(`"value":"${register}","opId":"first"`), `${register} is lost:\n${said}`);
     },
 
     unfollowed: () =>

@@ -52,6 +52,7 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
     tar -xzf ${quoted(packed)} -C "$work/installed" --strip-components 1
     chmod +x "$work/installed/dist/cli/main.js"
     cp -a "$dependencies/lib/node_modules/stele/node_modules" "$work/installed"
+    cp -a "$dependencies/lib/node_modules/nats" "$work/installed/node_modules"
     tar -xzf "$binary" -C "$work/installed/node_modules/sqlite3"`);
   const registry = quoted(await lastLineOf('npm config get registry'));
   return {
