@@ -18,6 +18,7 @@ const isOldServer = /v2\.(9|10)\./.test(execFileSync('nats-server', ['--version'
 // Only Linux can limit the file size of a running process.
 test.runIf(process.platform === 'linux' && !isOldServer)(
   'a failed overwrite is never "erased", after a restart of NATS or of the home, or under another home',
+  { timeout: 600_000 },
   async () => {
     const { config, directory, remove } = await jetStreamConfig();
     undo.add(remove);
