@@ -20,8 +20,10 @@ import { NO_EPOCH } from '../protocol/epochs.ts';
 import { type RuleReport, RuleReporter } from '../retire/rule-reporter.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
+import { overwritesFileIn } from '../store/overwrites-file.ts';
 import { sqliteDriver } from '../store/sqlite/driver.ts';
 import type { SqliteStore } from '../store/sqlite-store.ts';
+import { type OverwritesFile, overwritesInMemory } from '../stream/overwrite-record.ts';
 import type { PositionFile } from '../stream/position.ts';
 import { Lifetime } from '../timing/lifetime.ts';
 import { clockOf } from '../timing/timers.ts';
@@ -52,6 +54,7 @@ export interface Machine {
   /** See `Ports.wallClock`. */
   readonly wallClock?: () => number;
   readonly positions: PositionFile;
+  readonly overwrites?: OverwritesFile;
   /** See `SqliteStore.isOldVote`. */
   readonly isOldVote?: (name: string) => boolean;
   /** Returns the bytes of the store that are free for reuse. */
@@ -64,6 +67,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
   return {
     random: randomFraction,
     positions: store.streamPosition,
+    overwrites: overwritesFileIn(dataDir),
     isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
@@ -148,6 +152,7 @@ export async function assemble(
   const stream: WiredStream = wireStream(wiring, {
     announcer,
     positions: machine.positions,
+    overwrites: machine.overwrites ?? overwritesInMemory(),
     domain: jetstreamDomain,
     counts: metrics.nats,
     isConnected: () => metrics.nats.isConnected,

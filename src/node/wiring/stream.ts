@@ -7,6 +7,7 @@ import { followStatus } from '../../nats-libraries/connection-status.ts';
 import { isHome } from '../../protocol/round-zero.ts';
 import { StreamEraser } from '../../stream/eraser.ts';
 import { StreamKeeper } from '../../stream/keeper.ts';
+import type { OverwritesFile } from '../../stream/overwrite-record.ts';
 import type { PositionFile } from '../../stream/position.ts';
 import { StreamMemory } from '../../stream/stream-memory.ts';
 import { Lifetime } from '../../timing/lifetime.ts';
@@ -15,6 +16,7 @@ import type { Wiring } from './wiring.ts';
 interface StreamParts extends Pick<NatsDecisionsStreamOptions, 'domain' | 'counts' | 'onGarbage' | 'isDenied'> {
   readonly announcer: Announcer;
   readonly positions: PositionFile;
+  readonly overwrites: OverwritesFile;
   readonly isConnected: () => boolean;
 }
 
@@ -31,7 +33,7 @@ export interface WiredStream {
 
 export function wireStream(
   wiring: Wiring,
-  { announcer, positions, isConnected, ...options }: StreamParts,
+  { announcer, positions, overwrites, isConnected, ...options }: StreamParts,
 ): WiredStream {
   const { member, nats, store, clock, endings, onFailure, onBroken } = wiring;
   const { member: id } = store.identity;
@@ -54,6 +56,7 @@ export function wireStream(
   });
   const eraser = new StreamEraser({
     ...shared,
+    overwrites,
     isInCharge: () => member.status().takesWrites,
     onUnexplainedGaps: () => keeper.scrubSoon(),
   });
