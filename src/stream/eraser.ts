@@ -29,7 +29,7 @@ const FAILED_PAUSE_MS_MAX = 30_000;
 const TURN_MS = 2_000;
 
 export interface StreamEraserOptions {
-  readonly store: Pick<Store, 'retired' | 'load'>;
+  readonly store: Pick<Store, 'retired' | 'loadForCopy'>;
   readonly stream: ErasableStream;
   readonly overwrites: OverwritesFile;
   readonly clock: Clock;
@@ -163,7 +163,7 @@ export class StreamEraser {
     const { store } = this.#options;
     const names = entriesAfter(index.rules.entries, store.retired.entries);
     if (names.length === 0) return;
-    const states = await store.load(names);
+    const states = await store.loadForCopy(names);
     const rules = names.flatMap((name) =>
       decodeEntry(states.get(name)?.accepted?.proposal.value ?? broken(`${name} is applied, but not saved`)),
     );

@@ -45,6 +45,17 @@ test('a learner that stops answering while the members compare ends the change',
   expect(() => readiness.awaited(present([{}, {}, {}]), TIMEOUT_MS)).toThrow('no longer answers');
 });
 
+test('a change that would wait for a damaged journal is refused at the deadline, before writes pause', () => {
+  const comparing = { behindMs: null };
+  const awaitedWith = (third: Partial<Voter>) => {
+    const [readiness, now] = [new Readiness('remove', 'n1', TIMEOUT_MS, 0), present([{ state: 'down' }, comparing, third])];
+    readiness.awaited(now, 0);
+    return readiness.awaited(now, TIMEOUT_MS);
+  };
+  expect(awaitedWith({})).toBeUndefined();
+  expect(() => awaitedWith({ storeDamaged: true })).toThrow('Nothing was changed');
+});
+
 test('a member that is far behind delays only a change that needs it', () => {
   const lagging = present([{}, {}, FAR_BEHIND]);
   expect(new Readiness('home', 'n2', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();

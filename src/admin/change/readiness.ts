@@ -39,9 +39,11 @@ export class Readiness {
     const all = Math.max(1, ...present.members.map(({ registers }) => registers ?? 0));
     const isLate = nowMs - this.#progressMs >= this.#timeoutMs;
     const isComplete = ({ registers }: Copy) => (registers ?? 0) >= Math.floor(COMPLETE_SHARE * all);
+    // A comparison that damage holds up would not end while writes pause, either.
+    const keepsDamaged = present.members.some((one) => one.storeDamaged && one.member !== this.#member);
     const waiting =
       this.#forLearner(present, all, (one) => isLate && isComplete(one)) ??
-      this.#forVoters(present, (one) => isLate && isComplete(one));
+      this.#forVoters(present, (one) => isLate && !keepsDamaged && isComplete(one));
     if (waiting === undefined) return undefined;
     const closer = waiting.stores.filter((store) => this.#isCloser(store, all));
     if (closer.length > 0) this.#progressMs = nowMs;

@@ -24,6 +24,8 @@ export interface Voter {
   readonly behindMs: number | null;
   /** See `MemberStatus`. */
   readonly savingMs: number | null;
+  /** See `MemberStatus`. */
+  readonly storeDamaged?: boolean;
 }
 
 /** A store without a vote that copies the registers of the members. */
@@ -94,7 +96,7 @@ function voterOf(member: MemberId, epoch: number, answers: readonly ServiceStatu
     return { member, storeId: null, state, takesWrites: false, registers: null, behindMs: null, savingMs: null };
   }
   const { storeId, state, takesWrites, registers, behindMs, savingMs = null } = answer;
-  return { member, storeId, state, takesWrites, registers, behindMs, savingMs };
+  return { member, storeId, state, takesWrites, registers, behindMs, savingMs, ...(answer.storeDamaged && { storeDamaged: true }) };
 }
 
 /** Returns whether a member reports that its disk hangs. */

@@ -71,7 +71,7 @@ async function persist(subject: string, attempt: () => Promise<ToolPage>): Promi
       }
       const mayRetry = fault === 'timeout' || error instanceof BadInputError;
       if (mayRetry && attempts < ATTEMPTS) continue;
-      const what = `The member on ${subject} did not send its journal: it is down, disconnected, still a learner, or runs another release of stele.`;
+      const what = `The member on ${subject} did not send its journal: it is down, disconnected or still a learner, its store is damaged, or it runs another release of stele.`;
       throw new UnavailableError(what, error);
     }
   }
