@@ -4,7 +4,7 @@ import { createRegisters } from 'stele';
 import { claim } from 'stele/recipes';
 
 const servers = process.env.STELE_NATS ?? 'nats://127.0.0.1:4222';
-const nats = await connect({ servers, maxReconnectAttempts: -1 });
+const nats = await connect({ servers, maxReconnectAttempts: -1, timeout: 5_000 });
 const registers = createRegisters(nats);
 const name = `users.ada-${Date.now()}`; // Another one for each run: a name is claimed for good.
 

@@ -4,7 +4,7 @@ import { createRegisters } from 'stele';
 import { commit, fateOf } from 'stele/recipes';
 
 const servers = process.env.STELE_NATS ?? 'nats://127.0.0.1:4222';
-const nats = await connect({ servers, maxReconnectAttempts: -1 });
+const nats = await connect({ servers, maxReconnectAttempts: -1, timeout: 5_000 });
 const registers = createRegisters(nats);
 const run = Date.now();
 

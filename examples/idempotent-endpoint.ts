@@ -9,7 +9,7 @@ import { createRegisters } from 'stele';
 import { honoIdempotency, idempotentRunOf } from 'stele/recipes';
 
 const { STELE_NATS = 'nats://127.0.0.1:4222', PORT = 3000, BANK_MS = 3_000, LEASE_MS = 10_000 } = process.env;
-const registers = createRegisters(await connect({ servers: STELE_NATS, maxReconnectAttempts: -1 }));
+const registers = createRegisters(await connect({ servers: STELE_NATS, maxReconnectAttempts: -1, timeout: 5_000 }));
 
 const callerOf = (context: Context) => context.get('user');
 const idempotent = honoIdempotency(registers, {

@@ -38,7 +38,7 @@ class SignupService {
 }
 
 const servers = process.env.STELE_NATS ?? 'nats://127.0.0.1:4222';
-const nats = await connect({ servers, maxReconnectAttempts: -1, ignoreAuthErrorAbort: true });
+const nats = await connect({ servers, maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, timeout: 5_000 });
 const signup = new SignupService();
 await signup.start(nats, process.env.STELE_DATA ?? '.stele/signup');
 

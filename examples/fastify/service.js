@@ -8,7 +8,7 @@ import { createRegisters } from 'stele';
 import { fastifyIdempotency, idempotentRunOf } from 'stele/recipes';
 
 // By default the connection gives up after ten attempts, and every request then gets 503.
-const nats = await connect({ servers: process.env.NATS_URL, maxReconnectAttempts: -1 });
+const nats = await connect({ servers: process.env.NATS_URL, maxReconnectAttempts: -1, timeout: 5_000 });
 const registers = createRegisters(nats);
 const onUnavailable = (error) => console.error(error);
 const callerOf = (request) => request.headers['x-user']; // take it from your login instead

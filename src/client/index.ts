@@ -27,7 +27,7 @@ const TRY_TIMEOUT_MS = 1_000;
  * Creates a client over a connection of `nats` 2 or `@nats-io/nats-core` 3, which the caller closes.
  * @throws BadInputError for an invalid prefix, timeout or connection.
  * @example
- * const registers = createRegisters(await connect({ servers: 'nats://127.0.0.1:4222', maxReconnectAttempts: -1 }));
+ * const registers = createRegisters(await connect({ servers: 'nats://127.0.0.1:4222', maxReconnectAttempts: -1, timeout: 5_000 }));
  * const { outcome } = await registers.write('orders.17', { owner: 'alice' });
  */
 export function createRegisters(connection: Connection, options: RegistersOptions = {}): RegisterClient {

@@ -71,7 +71,7 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
  * @throws StoreVersionError, PrefixTakenError for a store of an earlier release, while that release or another cluster
  * serves on the prefix. The store stays as it was.
  * @example
- * const nats = await connect({ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true });
+ * const nats = await connect({ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, timeout: 5_000 });
  * const node = await createNode({ nats, dataDir: '/var/lib/stele' });
  * await node.done;
  */
