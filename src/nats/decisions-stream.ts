@@ -13,7 +13,7 @@ import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
-import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../ports.ts';
+import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../stream-ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
 import { receiveOn } from './connection.ts';

@@ -1,6 +1,7 @@
 import type { StreamErasure } from '../contract/decisions-stream.ts';
 import { asError } from '../contract/thrown.ts';
-import type { Clock, ErasableStream, Store } from '../ports.ts';
+import type { Clock, Store } from '../ports.ts';
+import type { ErasableStream } from '../stream-ports.ts';
 import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
 import type { Lifetime } from '../timing/lifetime.ts';

@@ -2,7 +2,8 @@ import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stre
 import { RecentNames } from '../contract/recent-names.ts';
 import { hasAllRules } from '../follow/all-rules.ts';
 import { unretired } from '../follow/retired-source.ts';
-import type { Clock, StreamExtent } from '../ports.ts';
+import type { Clock } from '../ports.ts';
+import type { StreamExtent } from '../stream-ports.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import { type Compared, laterOf, PageCheck, type PageCheckParts, type StoredDecision } from './page-check.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';

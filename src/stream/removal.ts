@@ -1,4 +1,4 @@
-import type { ErasableStream } from '../ports.ts';
+import type { ErasableStream } from '../stream-ports.ts';
 import type { StreamIndex } from './stream-index.ts';
 
 /** The pause after a batch of messages was read: at most 12,800 a second. */

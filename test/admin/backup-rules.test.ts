@@ -14,7 +14,8 @@ import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
-import { run, temporaryDirectory } from '../cli/support.ts';
+import { run } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf } from '../support/paxos.ts';
 

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { formatLine, readLines } from '../../src/admin/export/lines.ts';
 import { LINE_BYTES_MAX, parseLine } from '../../src/admin/export/parse-line.ts';
 import { byteLines } from '../../src/admin/files/byte-lines.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 let file: string;
 beforeAll(async () => {

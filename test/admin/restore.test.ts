@@ -8,7 +8,7 @@ import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { retirementEntryOf } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { openStore } from '../../src/store/open.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: member }));
 

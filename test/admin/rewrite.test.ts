@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { rewriteMembers } from '../../src/admin/recovery/rewrite.ts';
 import { restoreStores } from '../../src/store/restore.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 

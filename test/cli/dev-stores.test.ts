@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { prepareStores, rememberMembers, storesIn } from '../../src/cli/dev/stores.ts';
 import { BadInputError } from '../../src/contract/errors.ts';
 import { initStore } from '../../src/store/init.ts';
-import { temporaryDirectory } from './support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 test('a new directory gets as many stores as are asked for, or the usual number', async () => {
   const data = await temporaryDirectory();

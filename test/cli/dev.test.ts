@@ -2,17 +2,8 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import {
-  FAST_CLOCK,
-  freePort,
-  isAlive,
-  listens,
-  type Running,
-  run,
-  start,
-  temporaryDirectory,
-  until,
-} from './support.ts';
+import { FAST_CLOCK, type Running, run, start } from './support.ts';
+import { freePort, isAlive, listens, temporaryDirectory, until } from '../support/host.ts';
 
 const UP = /Ctrl-C stops the cluster/;
 

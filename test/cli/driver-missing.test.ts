@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { initStore } from '../../src/node/index.ts';
 import { snapshotOf } from '../support/snapshot.ts';
-import { temporaryDirectory } from './support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 

@@ -7,7 +7,8 @@ import { createRegisters } from '../../src/client/index.ts';
 import { type Retirement, Retirements } from '../../src/contract/retirement.ts';
 import { startCluster } from '../support/cluster.ts';
 import { undo } from '../support/undo.ts';
-import { run, temporaryDirectory } from './support.ts';
+import { run } from './support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const RULES: readonly Retirement[] = [
   { kind: 'name', name: 'orders' },

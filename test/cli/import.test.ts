@@ -6,7 +6,8 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { MAIN } from '../support/command.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
-import { run, start, temporaryDirectory } from './support.ts';
+import { run, start } from './support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 let world: ServiceWorld;
 beforeEach(async () => {

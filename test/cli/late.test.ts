@@ -8,7 +8,8 @@ import { initStore } from '../../src/store/init.ts';
 import { StoreLock } from '../../src/store/lock/store-lock.ts';
 import { findStore } from '../../src/store/open.ts';
 import { undo } from '../support/undo.ts';
-import { natsServer, start, temporaryDirectory } from './support.ts';
+import { start } from './support.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 
 /** Starts a member whose key is still to be written. */
 async function memberWithoutKey(more: readonly string[] = []) {

@@ -6,7 +6,8 @@ import { Certificates } from '../support/certificates.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';
-import { FAST_CLOCK, natsServer, type Running, run, start, startScript, temporaryDirectory } from './support.ts';
+import { FAST_CLOCK, type Running, run, start, startScript } from './support.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 
 async function newStore(): Promise<string> {
   const data = await temporaryDirectory();

@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { steleCommand } from '../../src/cli/dev/own-command.ts';
 import { SHIPPED_MAIN } from '../support/command.ts';
-import { temporaryDirectory } from './support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 test('the hints of stele dev name a command that another terminal has', async () => {
   const [project, global, elsewhere] = [

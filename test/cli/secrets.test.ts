@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { explained } from '../../src/cli/failure.ts';
-import { FAST_CLOCK, freePort, run, start, temporaryDirectory } from './support.ts';
+import { FAST_CLOCK, run, start } from './support.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 
 const SECRET = 'hunter22/of,mine';
 

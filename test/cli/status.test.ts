@@ -11,7 +11,8 @@ import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
-import { natsServer, run, start, until } from './support.ts';
+import { run, start } from './support.ts';
+import { natsServer, until } from '../support/host.ts';
 
 class Saying extends FakeMember {
   readonly #given: Partial<MemberStatus>;

@@ -12,7 +12,7 @@ import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { type RecordingServer, startRecordingServer } from '../support/recording-server.ts';
 import { Undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
-import { freePort, temporaryDirectory } from './support.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 
 const undo = new Undo();
 let certificates: Certificates;

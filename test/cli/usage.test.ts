@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { freePort, run, temporaryDirectory } from './support.ts';
+import { run } from './support.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 
 describe('bad usage', () => {
   test.concurrent.each([

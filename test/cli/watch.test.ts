@@ -5,7 +5,8 @@ import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../sup
 import type { NatsServer } from '../support/nats-server.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
-import { natsServer, type Running, run, start } from './support.ts';
+import { type Running, run, start } from './support.ts';
+import { natsServer } from '../support/host.ts';
 
 function watch(args: readonly string[], url: string): Running {
   const running = start(['watch', ...args, '--nats', url]);

@@ -12,7 +12,8 @@ import { MAIN } from '../support/command.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo, undoAfterFile } from '../support/undo.ts';
-import { run, start, temporaryDirectory, until } from './support.ts';
+import { run, start } from './support.ts';
+import { temporaryDirectory, until } from '../support/host.ts';
 
 const isRoot = process.getuid?.() === 0;
 

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
-import { freePort } from '../cli/support.ts';
+import { freePort } from '../support/host.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { Undo } from '../support/undo.ts';

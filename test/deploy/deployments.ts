@@ -1,7 +1,7 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { freePort } from '../cli/support.ts';
+import { freePort } from '../support/host.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import type { SecuredNats } from '../support/secured-nats.ts';

@@ -3,7 +3,7 @@ import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectClient } from '../../src/cli/connect/connection.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { Certificates } from '../support/certificates.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 

@@ -8,7 +8,7 @@ import { serveHttp } from '../../src/cli/http.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { storeFileOf } from '../../src/store/files.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { DEPLOYED, makeCertificates } from '../support/secured-nats.ts';
 
 const ROOT = join(import.meta.dirname, '../..');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { startRegisterService } from '../../src/nats/service/service.ts';
-import { freePort, natsServer } from '../cli/support.ts';
+import { freePort, natsServer } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { settleRead } from '../support/raw.ts';

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { listenToEnd } from '../../src/nats-libraries/guarded-callbacks.ts';
-import { natsServer } from '../cli/support.ts';
+import { natsServer } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 
 const SOURCE = new URL('../../src/', import.meta.url);

@@ -5,7 +5,7 @@ import { createRegisters } from '../../src/index.ts';
 import { QueueCheck } from '../../src/nats/queue-check.ts';
 import { Intake } from '../../src/nats/service/intake.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
-import { natsServer } from '../cli/support.ts';
+import { natsServer } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 

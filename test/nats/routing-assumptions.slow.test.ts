@@ -4,7 +4,7 @@ import { connect, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
 import { isTooOldForRegions } from '../../src/contract/routing.ts';
 import { regionOf } from '../../src/nats/connection.ts';
-import { freePort, natsServer } from '../cli/support.ts';
+import { freePort, natsServer } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { REGIONS, type Region } from '../support/gateways.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
-import { freePort, natsServer, run } from '../cli/support.ts';
+import { run } from '../cli/support.ts';
+import { freePort, natsServer } from '../support/host.ts';
 import { jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
 import { undo } from '../support/undo.ts';

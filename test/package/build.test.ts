@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
 
 test('a checkout is built again only if a source has changed, or the last build has failed', async () => {

@@ -2,7 +2,8 @@ import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { blocksOf } from '../docs/page.ts';
 import { createProject, type Project } from './project.ts';
 

@@ -2,7 +2,8 @@ import { mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
-import { natsServer, startScript } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { natsServer } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
 import { createProject } from './project.ts';
 

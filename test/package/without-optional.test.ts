@@ -3,7 +3,8 @@ import { cp, mkdir, readdir, readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
 import { needNode24 } from '../support/programs.ts';
 

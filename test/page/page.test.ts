@@ -5,7 +5,8 @@ import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundle } from '../../scripts/build-page.ts';
-import { freePort, type Running, run, start, temporaryDirectory } from '../cli/support.ts';
+import { type Running, run, start } from '../cli/support.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 import { launchChromium } from './browser.ts';
 
 let dev: Running;

@@ -1,7 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startScript, temporaryDirectory } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { blocksOf, startText } from '../docs/page.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 

@@ -1,7 +1,8 @@
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { createNode, initStore } from '../../src/node/index.ts';
-import { natsServer, run, start, temporaryDirectory, until } from '../cli/support.ts';
+import { run, start } from '../cli/support.ts';
+import { natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 
 /* Programs and scripts as they were written for the first release, 38a8a40, after its README and its pages of help. */

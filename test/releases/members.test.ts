@@ -2,7 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { natsServer, startScript, temporaryDirectory } from '../cli/support.ts';
+import { startScript } from '../cli/support.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { createProject, type Project } from '../package/project.ts';
 
 /*

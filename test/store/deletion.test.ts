@@ -5,7 +5,7 @@ import type { NoStoreError } from '../../src/contract/errors.ts';
 import { watchDeletion } from '../../src/store/deletion.ts';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 /** Opens a store, does something to its directory, and returns what the member is told. */
 async function toldAfter(harm: (dataDir: string) => Promise<unknown>): Promise<string> {

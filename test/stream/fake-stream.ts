@@ -1,4 +1,4 @@
-import type { DecisionsStream, StreamFault } from '../../src/ports.ts';
+import type { DecisionsStream, StreamFault } from '../../src/stream-ports.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 
 /** Stands for a message that JetStream knows to be lost. */

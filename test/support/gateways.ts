@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { freePort } from '../cli/support.ts';
+import { freePort } from './host.ts';
 import { CAN_FIND_DIALER, dialerOf } from './dialer.ts';
 import type { Undo } from './undo.ts';
 import { Wire } from './wire.ts';

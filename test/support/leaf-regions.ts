@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { freePort, natsServer } from '../cli/support.ts';
+import { freePort, natsServer } from './host.ts';
 import { connectTo } from './connect.ts';
 import { REGIONS, type Region } from './gateways.ts';
 import type { NatsServer } from './nats-server.ts';

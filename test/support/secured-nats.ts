@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { connectClient } from '../../src/cli/connect/connection.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
-import { freePort } from '../cli/support.ts';
+import { freePort } from './host.ts';
 import type { Gateways, Region } from './gateways.ts';
 import { type NatsServer, startNatsServer } from './nats-server.ts';
 import { need } from './programs.ts';

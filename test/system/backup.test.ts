@@ -2,7 +2,8 @@ import { readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
-import { run, temporaryDirectory } from '../cli/support.ts';
+import { run } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 
 let cluster: Cluster;

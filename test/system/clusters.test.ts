@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createNode, initStore, type MemberEvent, type SteleNode } from '../../src/node/index.ts';
-import { freePort } from '../cli/support.ts';
+import { freePort } from '../support/host.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { connectTo } from '../support/connect.ts';
 import { LASTING } from '../support/embedding.ts';

@@ -5,7 +5,8 @@ import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts'
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
-import { run, temporaryDirectory } from '../cli/support.ts';
+import { run } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { startCluster } from '../support/cluster.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { LASTING } from '../support/embedding.ts';

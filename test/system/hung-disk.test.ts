@@ -6,7 +6,8 @@ import type { ChangeKind } from '../../src/admin/change/checks.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import { SqliteStore } from '../../src/store/sqlite-store.ts';
-import { run, temporaryDirectory } from '../cli/support.ts';
+import { run } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { Embedding, LASTING } from '../support/embedding.ts';
 import { Undo } from '../support/undo.ts';
 

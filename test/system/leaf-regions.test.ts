@@ -4,7 +4,7 @@ import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
 import { DUPLICATES_WARNING, isTooOldForRegions } from '../../src/contract/routing.ts';
 import { createNode, initStore, type MemberEvent } from '../../src/node/index.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { LASTING, troublesIn } from '../support/embedding.ts';
 import { startLeafRegions } from '../support/leaf-regions.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { commandsBelow } from '../docs/commands.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { freePort } from '../cli/support.ts';
+import { freePort } from '../support/host.ts';
 import type { Gateways } from '../support/gateways.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 

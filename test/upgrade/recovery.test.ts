@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { run, startScript, temporaryDirectory } from '../cli/support.ts';
+import { run, startScript } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { startCluster } from '../support/cluster.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';

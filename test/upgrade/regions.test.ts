@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
 import { createRegisters } from '../../src/index.ts';
-import { temporaryDirectory } from '../cli/support.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { initStoreBy } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';

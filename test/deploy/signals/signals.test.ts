@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
-import { temporaryDirectory } from '../../cli/support.ts';
+import { temporaryDirectory } from '../../support/host.ts';
 import { anchorsOf, ROOT, readPage } from '../../docs/page.ts';
 import { MAIN } from '../../support/command.ts';
 import { need } from '../../support/programs.ts';

@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { NatsDecisionsStream } from '../../../src/nats/decisions-stream.ts';
-import type { DecisionsStream, ErasableStream } from '../../../src/ports.ts';
+import type { DecisionsStream, ErasableStream } from '../../../src/stream-ports.ts';
 import type { Decision } from '../../../src/protocol/register.ts';
 import { StreamMemory } from '../../../src/stream/stream-memory.ts';
 import { Broker } from '../../../src/testing/nats/broker.ts';
