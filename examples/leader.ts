@@ -4,7 +4,11 @@ import { connect } from 'nats';
 import { createRegisters } from 'stele';
 import { lead, type OwnTerm } from 'stele/recipes';
 
-const nats = await connect({ servers: process.env.STELE_NATS ?? 'nats://127.0.0.1:4222', maxReconnectAttempts: -1, timeout: 5_000 });
+const nats = await connect({
+  servers: process.env.STELE_NATS ?? 'nats://127.0.0.1:4222',
+  maxReconnectAttempts: -1,
+  timeout: 5_000,
+});
 const shutdown = new AbortController();
 process.on('SIGINT', () => shutdown.abort());
 

@@ -13,9 +13,9 @@ import { type Subjects, subjectsOf } from '../contract/subjects.ts';
 import { asError } from '../contract/thrown.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
-import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../stream-ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
+import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../stream-ports.ts';
 import { receiveOn } from './connection.ts';
 import {
   createDecisionPublisher,

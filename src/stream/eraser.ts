@@ -1,9 +1,9 @@
 import type { StreamErasure } from '../contract/decisions-stream.ts';
 import { asError } from '../contract/thrown.ts';
 import type { Clock, Store } from '../ports.ts';
-import type { ErasableStream } from '../stream-ports.ts';
 import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
+import type { ErasableStream } from '../stream-ports.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import { pauseAfter } from '../timing/share.ts';
 import { Deleter } from './deleter.ts';

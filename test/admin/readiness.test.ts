@@ -48,7 +48,10 @@ test('a learner that stops answering while the members compare ends the change',
 test('a change that would wait for a damaged journal is refused at the deadline, before writes pause', () => {
   const comparing = { behindMs: null };
   const awaitedWith = (third: Partial<Voter>) => {
-    const [readiness, now] = [new Readiness('remove', 'n1', TIMEOUT_MS, 0), present([{ state: 'down' }, comparing, third])];
+    const [readiness, now] = [
+      new Readiness('remove', 'n1', TIMEOUT_MS, 0),
+      present([{ state: 'down' }, comparing, third]),
+    ];
     readiness.awaited(now, 0);
     return readiness.awaited(now, TIMEOUT_MS);
   };

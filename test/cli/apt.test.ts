@@ -4,9 +4,9 @@ import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { compiled } from '../support/compiled.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { need } from '../support/programs.ts';
 import { undo } from '../support/undo.ts';
-import { temporaryDirectory } from '../support/host.ts';
 
 const IN_TERMINAL = ['python3', '-c', 'import os, pty, sys; sys.exit(os.WEXITSTATUS(pty.spawn(sys.argv[1:])))'];
 

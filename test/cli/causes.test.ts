@@ -4,8 +4,8 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { summaryOf } from '../../src/admin/backup/backup-file.ts';
 import { parseServers } from '../../src/cli/connect/servers.ts';
-import { run } from './support.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { run } from './support.ts';
 
 test.each<[string, string | Buffer]>([
   ['it is empty', ''],

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { run } from './support.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { run } from './support.ts';
 
 function isThere(shell: string): boolean {
   try {

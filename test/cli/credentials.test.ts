@@ -7,10 +7,10 @@ import { describe, expect, test } from 'vitest';
 import { parseAccess } from '../../src/cli/connect/access.ts';
 import { connectClient, connectMember } from '../../src/cli/connect/connection.ts';
 import { BadInputError } from '../../src/contract/errors.ts';
+import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { operatorMode } from '../support/nats-users.ts';
 import { startRecordingServer } from '../support/recording-server.ts';
 import { undo } from '../support/undo.ts';
-import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 
 async function recorder(info?: Record<string, unknown>) {
   const server = await startRecordingServer(info);

@@ -2,8 +2,8 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { FAST_CLOCK, type Running, run, start } from './support.ts';
 import { freePort, isAlive, listens, temporaryDirectory, until } from '../support/host.ts';
+import { FAST_CLOCK, type Running, run, start } from './support.ts';
 
 const UP = /Ctrl-C stops the cluster/;
 

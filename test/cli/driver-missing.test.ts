@@ -4,8 +4,8 @@ import { chmod, cp, mkdir, readdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { initStore } from '../../src/node/index.ts';
-import { snapshotOf } from '../support/snapshot.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { snapshotOf } from '../support/snapshot.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 

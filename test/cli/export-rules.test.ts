@@ -6,9 +6,9 @@ import { formatRule, rulesToWrite } from '../../src/admin/export/rule-lines.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { type Retirement, Retirements } from '../../src/contract/retirement.ts';
 import { startCluster } from '../support/cluster.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { run } from './support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 
 const RULES: readonly Retirement[] = [
   { kind: 'name', name: 'orders' },

@@ -5,8 +5,8 @@ import { progressLine } from '../../src/cli/progress.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { matcherOf } from '../../src/contract/patterns.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
-import { run } from './support.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { run } from './support.ts';
 
 const VALUES: Readonly<Record<string, unknown>> = {
   'orders.text': 'alice',

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { type Groups, startGroups } from '../support/groups.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { undoAfterFile } from '../support/undo.ts';
 import { run } from './support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((scope) => `${scope}.1`);
 const PREFIXES = ['stele.0', 'stele.1', 'stele.2'];

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT } from '../docs/page.ts';
+import { freePort, listens, temporaryDirectory, until } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { run } from './support.ts';
-import { freePort, listens, temporaryDirectory, until } from '../support/host.ts';
 
 test('the script of `deploy/groups/` starts three groups, and stops them in order', async () => {
   const port = await freePort();

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import { problemWithAddress } from '../../src/cli/http.ts';
 import { initStore } from '../../src/node/index.ts';
 import { namesIn } from '../observe/series.ts';
+import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 import { FAST_CLOCK, run, start } from './support.ts';
-import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 
 test('an address for HTTP has a host and a port', () => {
   for (const good of ['127.0.0.1:8223', '0.0.0.0:0', 'localhost:80', '[::1]:8223']) {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { MAIN } from '../support/command.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 import { run, start } from './support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 
 let world: ServiceWorld;
 beforeEach(async () => {

@@ -7,9 +7,9 @@ import { expect, test } from 'vitest';
 import { initStore } from '../../src/store/init.ts';
 import { StoreLock } from '../../src/store/lock/store-lock.ts';
 import { findStore } from '../../src/store/open.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { start } from './support.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
 
 /** Starts a member whose key is still to be written. */
 async function memberWithoutKey(more: readonly string[] = []) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { run } from './support.ts';
 import { natsServer } from '../support/host.ts';
+import { run } from './support.ts';
 
 test('where no member answers, members and learners are told so (3)', async () => {
   const { url } = await natsServer();

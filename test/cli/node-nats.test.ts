@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { connect } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { Certificates } from '../support/certificates.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';
 import { FAST_CLOCK, type Running, run, start, startScript } from './support.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
 
 async function newStore(): Promise<string> {
   const data = await temporaryDirectory();

@@ -2,9 +2,9 @@ import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { killedStore } from '../store/world.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { snapshotOf } from '../support/snapshot.ts';
 import { FAST_CLOCK, run, start } from './support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 
 /** The flags for an address where nothing listens. */
 const NOWHERE = ['--nats', 'nats://127.0.0.1:1', '--log-format', 'json'];

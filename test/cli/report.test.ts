@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { lastLines, withoutNames } from '../../src/cli/commands/report.ts';
 import { initStore } from '../../src/store/init.ts';
+import { freePort, natsServer, temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { run, start } from './support.ts';
-import { freePort, natsServer, temporaryDirectory } from '../support/host.ts';
 
 const PASSWORD = 'hunter22';
 /** What must not be in a report. */

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writeBackup } from '../../src/admin/backup/backup-file.ts';
 import type { Pulled } from '../../src/formats/journal.ts';
-import { run } from './support.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { run } from './support.ts';
 
 const N1 = { cluster: 'stele', member: 'n1', storeId: 's1', epoch: 0, incarnation: 1, session: 'x', commits: 1 };
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { explained } from '../../src/cli/failure.ts';
-import { FAST_CLOCK, run, start } from './support.ts';
 import { freePort, temporaryDirectory } from '../support/host.ts';
+import { FAST_CLOCK, run, start } from './support.ts';
 
 const SECRET = 'hunter22/of,mine';
 

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { settingsIn } from '../../src/cli/commands/node.ts';
 import { initStore } from '../../src/store/init.ts';
+import { natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { run, start } from './support.ts';
-import { natsServer, temporaryDirectory, until } from '../support/host.ts';
 
 test('settings of several flags, or with commas between them, come together; the last one counts', () => {
   const first = settingsIn('heartbeatMs=100, peerSilentMs=400');

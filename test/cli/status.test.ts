@@ -9,10 +9,10 @@ import type { MemberStatus, ServiceStatus } from '../../src/contract/status.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
+import { natsServer, until } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
 import { run, start } from './support.ts';
-import { natsServer, until } from '../support/host.ts';
 
 class Saying extends FakeMember {
   readonly #given: Partial<MemberStatus>;

@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { MAIN, nodeArguments } from '../support/command.ts';
-import { undo } from '../support/undo.ts';
 
 interface Ended {
   readonly code: number | null;

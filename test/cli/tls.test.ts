@@ -8,11 +8,11 @@ import { connectClient } from '../../src/cli/connect/connection.ts';
 import { diagnose, showFailures } from '../../src/cli/connect/dial.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
 import { Certificates } from '../support/certificates.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { type RecordingServer, startRecordingServer } from '../support/recording-server.ts';
 import { Undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
-import { freePort, temporaryDirectory } from '../support/host.ts';
 
 const undo = new Undo();
 let certificates: Certificates;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { run } from './support.ts';
 import { freePort, temporaryDirectory } from '../support/host.ts';
+import { run } from './support.ts';
 
 describe('bad usage', () => {
   test.concurrent.each([

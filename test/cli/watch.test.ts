@@ -2,11 +2,11 @@ import { connect } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
+import { natsServer } from '../support/host.ts';
 import type { NatsServer } from '../support/nats-server.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 import { type Running, run, start } from './support.ts';
-import { natsServer } from '../support/host.ts';
 
 function watch(args: readonly string[], url: string): Running {
   const running = start(['watch', ...args, '--nats', url]);

@@ -9,11 +9,11 @@ import { openOutput } from '../../src/cli/export-output.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { decodePull, encodePulled, type Pulled } from '../../src/formats/journal.ts';
 import { MAIN } from '../support/command.ts';
+import { temporaryDirectory, until } from '../support/host.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo, undoAfterFile } from '../support/undo.ts';
 import { run, start } from './support.ts';
-import { temporaryDirectory, until } from '../support/host.ts';
 
 const isRoot = process.getuid?.() === 0;
 

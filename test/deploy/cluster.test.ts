@@ -9,8 +9,8 @@ import { createRegisters } from '../../src/index.ts';
 import { permissionsOf } from '../../src/nats/denials.ts';
 import { createNode, initStore, type MemberEvent } from '../../src/node/index.ts';
 import { openStore } from '../../src/store/open.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { troublesIn } from '../support/embedding.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 import { Undo } from '../support/undo.ts';
 

@@ -1,9 +1,9 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
-import { freePort } from '../support/host.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
+import { freePort } from '../support/host.ts';
 import type { SecuredNats } from '../support/secured-nats.ts';
 import type { Entrances } from './features.ts';
 import { type Container, Host } from './host.ts';

@@ -3,8 +3,8 @@ import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { test } from 'vitest';
 import { start } from '../cli/support.ts';
-import { freePort, temporaryDirectory } from '../support/host.ts';
 import { SHIPPED_MAIN } from '../support/command.ts';
+import { freePort, temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { useFeatures } from './features.ts';
 

@@ -5,8 +5,8 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { temporaryDirectory } from '../support/host.ts';
 import { MAIN } from '../support/command.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const COMMANDS = join(import.meta.dirname, 'commands');
 const LOOK_MS = 100;

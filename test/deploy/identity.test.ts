@@ -3,8 +3,8 @@ import { connect as connectTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connectClient } from '../../src/cli/connect/connection.ts';
 import type { NatsFlags } from '../../src/cli/options.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { Certificates } from '../support/certificates.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 
 let nats: SecuredNats;

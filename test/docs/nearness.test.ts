@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { startRegisterService } from '../../src/nats/service/service.ts';
-import { freePort, natsServer } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
+import { freePort, natsServer } from '../support/host.ts';
 import { settleRead } from '../support/raw.ts';
 
 /** A fair choice between two members misses one of them once in 2^63 runs. */

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { createRegisters, RefusedError } from '../../src/index.ts';
 import { initStore } from '../../src/store/init.ts';
 import { run } from '../cli/support.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { Embedding, LASTING } from '../support/embedding.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { blocksOf, readPage, startText } from './page.ts';
 

@@ -2,9 +2,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { drawPicture } from '../../scripts/demo/picture.ts';
 import { readmeSession, recordSession } from '../../scripts/demo/session.ts';
 import { parseConsole, runShown } from '../../scripts/demo/shell.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { blocksOf, readPage, shownIn, startText } from './page.ts';
 

@@ -5,9 +5,9 @@ import { createRegisters } from '../../src/index.ts';
 import { QueueCheck } from '../../src/nats/queue-check.ts';
 import { Intake } from '../../src/nats/service/intake.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
-import { natsServer } from '../support/host.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
+import { natsServer } from '../support/host.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
-import { freePort, natsServer } from '../support/host.ts';
 import { jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
+import { freePort, natsServer } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
 

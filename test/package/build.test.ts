@@ -3,8 +3,8 @@ import { cp, mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promise
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 test('a checkout is built again only if a source has changed, or the last build has failed', async () => {
   const checkout = await temporaryDirectory();

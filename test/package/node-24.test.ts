@@ -5,9 +5,9 @@ import { connect } from 'nats';
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { startScript } from '../cli/support.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
 import { SHIPPED_MAIN } from '../support/command.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { needNode24 } from '../support/programs.ts';
 import { undo } from '../support/undo.ts';
 

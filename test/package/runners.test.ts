@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { blocksOf } from '../docs/page.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { createProject, type Project } from './project.ts';
 
 const JEST = 'node_modules/jest/bin/jest.js';

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { freePort } from '../support/host.ts';
 import { deadLinksIn } from '../docs/links.ts';
 import { blocksOf } from '../docs/page.ts';
+import { freePort } from '../support/host.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { createProject, type Project } from './project.ts';
 

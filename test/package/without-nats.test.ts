@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, onTestFinished, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { natsServer } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
+import { natsServer } from '../support/host.ts';
 import { createProject } from './project.ts';
 
 const SERVICE = `

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { ROOT } from '../docs/page.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { needNode24 } from '../support/programs.ts';
 
 const BUILT_FROM = [

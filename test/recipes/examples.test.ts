@@ -2,9 +2,9 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { blocksOf, startText } from '../docs/page.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../examples');
 

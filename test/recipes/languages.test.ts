@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { claim } from '../../src/recipes/index.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { PATIENT } from '../support/patient.ts';
 import { need, type Program } from '../support/programs.ts';
 

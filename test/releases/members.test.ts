@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
 import { createProject, type Project } from '../package/project.ts';
+import { natsServer, temporaryDirectory } from '../support/host.ts';
 
 /*
  * Programs that embed a member, and the doubles of their tests. Each was compiled and run with the release that it was written

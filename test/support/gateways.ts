@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { freePort } from './host.ts';
 import { CAN_FIND_DIALER, dialerOf } from './dialer.ts';
+import { freePort } from './host.ts';
 import type { Undo } from './undo.ts';
 import { Wire } from './wire.ts';
 

@@ -1,8 +1,8 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { freePort, natsServer } from './host.ts';
 import { connectTo } from './connect.ts';
 import { REGIONS, type Region } from './gateways.ts';
+import { freePort, natsServer } from './host.ts';
 import type { NatsServer } from './nats-server.ts';
 import { inEachRegion } from './plain-regions.ts';
 

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { expect, vi } from 'vitest';
 import { gatherStatus } from '../../src/admin/cluster/gather.ts';
-import { freePort } from './host.ts';
 import { exitOf, type MemberProcess, startMember } from './cluster.ts';
 import { MAIN } from './command.ts';
 import { REGIONS, type Region } from './gateways.ts';
+import { freePort } from './host.ts';
 import type { Undo } from './undo.ts';
 
 /** The member of each region. */

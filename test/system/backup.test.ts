@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import { run } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 let cluster: Cluster;
 let directory: string;

@@ -6,11 +6,11 @@ import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
 import { run } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { startCluster } from '../support/cluster.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { LASTING } from '../support/embedding.ts';
 import { filesWith } from '../support/files-with.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { startJetStream } from '../support/jetstream-servers.ts';
 import { undo } from '../support/undo.ts';
 

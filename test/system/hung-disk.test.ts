@@ -7,8 +7,8 @@ import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore, type SteleNode } from '../../src/node/index.ts';
 import { SqliteStore } from '../../src/store/sqlite-store.ts';
 import { run } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { Embedding, LASTING } from '../support/embedding.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { Undo } from '../support/undo.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];

@@ -8,8 +8,8 @@ import { subjectsOf } from '../../src/contract/subjects.ts';
 import { encodePulled, JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { run } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { pullJournal, pullUntil } from '../support/journal.ts';
 import { PATIENT } from '../support/patient.ts';
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { commandsBelow } from '../docs/commands.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';
+import { temporaryDirectory } from '../support/host.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 const [BACKUP, ...AFTER] = commandsBelow('docs/RUNBOOK.md', 'Most members are lost').map(({ text }) => text);

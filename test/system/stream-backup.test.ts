@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import { run } from '../cli/support.ts';
-import { temporaryDirectory } from '../support/host.ts';
 import { startCluster } from '../support/cluster.ts';
 import { jetStreamConfig } from '../support/decisions-stream.ts';
+import { temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 
 /** More messages than one batch, and values that are not JSON, not in its usual form, empty or large. */

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { BadInputError, createRegisters } from '../../src/index.ts';
 import { NatsUnfitError } from '../../src/node/index.ts';
 import { startTestCluster } from '../../src/testing/index.ts';
-import { listens, temporaryDirectory } from '../support/host.ts';
 import { startText } from '../docs/page.ts';
+import { listens, temporaryDirectory } from '../support/host.ts';
 
 /** Gives the test a temporary directory of its own. */
 async function ownTemporaryDirectory(): Promise<string> {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { freePort } from '../support/host.ts';
 import type { Gateways } from '../support/gateways.ts';
+import { freePort } from '../support/host.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 
 /** Whom members log in as; everybody else needs nothing. */

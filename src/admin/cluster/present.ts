@@ -96,7 +96,16 @@ function voterOf(member: MemberId, epoch: number, answers: readonly ServiceStatu
     return { member, storeId: null, state, takesWrites: false, registers: null, behindMs: null, savingMs: null };
   }
   const { storeId, state, takesWrites, registers, behindMs, savingMs = null } = answer;
-  return { member, storeId, state, takesWrites, registers, behindMs, savingMs, ...(answer.storeDamaged && { storeDamaged: true }) };
+  return {
+    member,
+    storeId,
+    state,
+    takesWrites,
+    registers,
+    behindMs,
+    savingMs,
+    ...(answer.storeDamaged && { storeDamaged: true }),
+  };
 }
 
 /** Returns whether a member reports that its disk hangs. */

@@ -3,8 +3,8 @@ import { headers } from 'nats';
 import { expect, test } from 'vitest';
 import { makeLearner } from '../../../src/admin/change/learner.ts';
 import { createRegisters } from '../../../src/index.ts';
-import { temporaryDirectory } from '../../support/host.ts';
 import { Embedding, troublesIn } from '../../support/embedding.ts';
+import { temporaryDirectory } from '../../support/host.ts';
 import { startNatsServer } from '../../support/nats-server.ts';
 import { undo } from '../../support/undo.ts';
 
