@@ -277,7 +277,7 @@ const OF_DISKS: readonly Fault[] = [
 export const FAULTS: readonly Fault[] = [...OF_NATS, ...OF_MEMBERS, ...OF_MAJORITIES, ...OF_DISKS];
 
 /** The large registers that are written at once. */
-const BALLAST_STEP = 120;
+const BALLAST_STEP = 20;
 
 /** Zeroes a sector of n3's first commit, with some large registers after it, and starts n3 again. */
 async function damageN3(site: Site, registersAfter: number): Promise<void> {

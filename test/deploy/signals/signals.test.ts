@@ -154,6 +154,9 @@ test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 900_00
   // The last scrape stands for the rest of the time, so it waits until the member has caught up.
   await expect.poll(async () => (await site.stele('status')).stdout, POLLING).not.toMatch(/warning|does not hear/);
   await expect.poll(() => site.page('n1', '/metrics')).toMatch(/^stele_behind_registers\S* 0$/m);
+  for (const id of site.targets.keys()) {
+    await expect.poll(() => site.page(id, '/metrics'), { message: id }).toMatch(/^stele_quorum\S* 1$/m);
+  }
   await step();
   expect(monitor.problemWithQuiet()).toBeUndefined();
   for (const id of site.targets.keys()) expect(site.logOf(id)).not.toMatch(/no answers|has not answered|is gone/);
