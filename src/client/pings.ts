@@ -1,6 +1,7 @@
 import { RefusedError } from '../contract/errors.ts';
 import { ask, listen } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import { respond } from '../nats-libraries/sending.ts';
 import { onAbort } from './abort.ts';
 import type { Connection, Message } from './connection.ts';
 import { ConnectionWatch, closedError } from './decisions/connection-watch.ts';
@@ -13,6 +14,7 @@ import type { PingOutcome } from './outcomes.ts';
  */
 
 const TIMEOUT_MS = 1_000;
+const NOTHING = new Uint8Array(0);
 
 /** The subject of some pings, and the client that sends or answers them. */
 export interface Pinged {
@@ -50,7 +52,7 @@ export async function answerPings(pinged: Pinged, signal: AbortSignal | undefine
     const callback = (error: Error | null, message: Message) => {
       if (error !== null) fail(error);
       // Otherwise the sender could make this client publish anywhere, such as on the subject of a write.
-      else if (message.reply?.startsWith(parentOf(subject))) message.respond();
+      else if (message.reply?.startsWith(parentOf(subject))) respond(message, NOTHING);
     };
     subscription = listen(connection, subject, { callback }, fail);
   };

@@ -4,6 +4,7 @@ import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/he
 import { asError } from '../../contract/thrown.ts';
 import { followClosed } from '../../nats-libraries/connection-status.ts';
 import { listen } from '../../nats-libraries/guarded-callbacks.ts';
+import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { OnFailure } from '../../timing/timers.ts';
 import { problemLines, type Replies, type ServiceReply } from './reply.ts';
 
@@ -143,10 +144,12 @@ export class ProtocolService<Kind> {
 
   /** Answers a question to all services, to those of this name, and to this instance. */
   #answer(verb: 'PING' | 'INFO' | 'STATS', fields: () => Answer): Subscription[] {
-    const { name, version, metadata, replies } = this.#options;
+    const { name, version, metadata, replies, connection } = this.#options;
     const common = { type: `io.nats.micro.v1.${verb.toLowerCase()}_response`, name, id: this.#id, version, metadata };
     return [`$SRV.${verb}`, `$SRV.${verb}.${name}`, `$SRV.${verb}.${name}.${this.#id}`].map((subject) =>
-      this.#subscribe(subject, {}, (request) => replies.send(request, replyOf({ ...common, ...fields() }))),
+      this.#subscribe(subject, {}, (request) =>
+        replies.send(request, replyOf({ ...common, ...fields() }, payloadBytesMaxOf(connection))),
+      ),
     );
   }
 
@@ -187,9 +190,13 @@ async function drain(subscription: Subscription | undefined): Promise<void> {
   await subscription?.drain().catch(() => undefined);
 }
 
-function replyOf(answer: Answer): ServiceReply {
+function replyOf(answer: Answer, payloadBytesMax: number): ServiceReply {
+  const whole = Buffer.from(JSON.stringify(answer));
+  // With a small `max_payload`, the last errors give way to the status of the member.
+  const withoutErrors = () => JSON.stringify(answer, (key, value) => (key === 'last_error' ? undefined : value));
+  const payload = whole.length <= payloadBytesMax ? whole : Buffer.from(withoutErrors());
   // The first endpoint is kept if possible, because its statistics have the status of the member.
-  return { payload: Buffer.from(JSON.stringify(answer)), ifTooLarge: (bytesMax) => shortened(answer, 1, bytesMax) };
+  return { payload, ifTooLarge: (bytesMax) => shortened(answer, 1, bytesMax) };
 }
 
 /** Builds an answer with only its first endpoints. If that is too large, it loses those, and then its payload. */

@@ -9,6 +9,7 @@ test('damage that the store reports reaches the status, the metrics, and listene
   const embedding = await Embedding.begin();
   undo.add(() => embedding.end());
   const { node } = await embedding.node(await embedding.connect());
+  await expect.poll(() => node.status().state).toBe('serving');
   expect(await node.metrics()).toMatch(/^stele_store_damaged\S* 0$/m);
   const damage = vi.spyOn(SqliteStore.prototype, 'damage', 'get').mockReturnValue('Commit 7 is damaged.');
   undo.add(() => damage.mockRestore());
