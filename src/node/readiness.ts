@@ -4,7 +4,6 @@ import type { MemberState } from '../events.ts';
 import type { Peers } from '../members/peers.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import { majority } from '../protocol/quorum.ts';
 
 const OUTLIVED =
   'This observer hears none of its members, and another cluster serves on its prefix, so it takes no requests until it hears one of them. If the members were restored, its store may have decisions that they lack: back it up, and only then give it a new store.';
@@ -31,7 +30,8 @@ export class Readiness {
 
   /** Whether this member and the ones that answer it are a majority. A process without a vote does not count itself. */
   get hasQuorum(): boolean {
-    return this.#ownVotes + this.#peers.countMutual() >= majority(this.#context.members);
+    const { rules, members } = this.#context;
+    return rules.mayTakeWrites(this.#ownVotes + this.#peers.countMutual(), members);
   }
 
   get #ownVotes(): number {

@@ -70,6 +70,7 @@ export async function runSession(main: string): Promise<Session> {
   await record('stream create', 'restore ~/n1.backup --id a1 --members a1 --data ~/a1', 'verify ~/n1.backup');
   await recordOnce('stream verify', { code: 0 });
   await record('stream info', 'stream repair', 'watch orders.> --from start --count 1', 'verify ~/a1');
+  await record('stream backup ~/stream.backup');
 
   await writeFile(
     join(directory, 'lines'),
