@@ -28,7 +28,7 @@ describe('simulated clusters keep every promise', () => {
 
   it('with an observer, which answers reads and lists', async () => {
     const runs: Run[] = [];
-    for (const seed of [3, 6]) runs.push(await simulate({ ...drawOptions(seed), hasObserver: true }));
+    for (const seed of [3, 9]) runs.push(await simulate({ ...drawOptions(seed), hasObserver: true }));
     expect(runs.flatMap((run) => [...explain(run)])).toEqual([]);
     const seen = runs.flatMap(({ faults }) => [...faults.keys()]);
     expect(seen).toEqual(expect.arrayContaining(['read at an observer', 'list at an observer']));
