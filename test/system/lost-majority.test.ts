@@ -11,9 +11,9 @@ import { temporaryDirectory } from '../support/host.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 const [BACKUP, ...AFTER] = commandsBelow('docs/RUNBOOK.md', 'Most members are lost').map(({ text }) => text);
-const RESTORE = /^stele restore .*$/m.exec(AFTER.join('\n'))?.[0] ?? '';
+const RESTORE = /^stele restore .* --data \S+/m.exec(AFTER.join('\n'))?.[0] ?? '';
 const [REWRITE = ''] = commandsBelow('docs/RUNBOOK.md', 'From directories').map(({ text }) => text);
-const NEW_STORE = '/var/lib/stele';
+const NEW_STORE = '/var/lib/stele/new';
 
 let cluster: Cluster;
 let directory: string;
@@ -44,11 +44,11 @@ async function backUpAlone(id: string, dataDir: string): Promise<void> {
 }
 
 /** Follows the page from the backups to a cluster that serves. */
-async function makeNewCluster(backups: string): Promise<void> {
+async function makeNewCluster(): Promise<void> {
   const storeOf = (id: string) => join(directory, 'new', id);
   await Promise.all(
     MEMBERS.map((id) =>
-      runShown(RESTORE.replace('./*.backup', backups).replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id))),
+      runShown(RESTORE.replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id))),
     ),
   );
   for (const id of MEMBERS) cluster.start(id, storeOf(id));
@@ -70,7 +70,8 @@ test('two of three disks are gone for good: the page makes a new cluster out of 
   for (const id of MEMBERS) await cluster.kill(id);
   for (const id of ['n1', 'n2']) await rm(cluster.dataDir(id), { recursive: true });
 
-  expect(await runShown(REWRITE.replace('/mnt/n3', cluster.dataDir('n3')))).toMatch(
+  const withoutBackups = REWRITE.replace(' --backups ./*.backup', '');
+  expect(await runShown(withoutBackups.replace('/mnt/n3', cluster.dataDir('n3')))).toMatch(
     /with 500 registers.*n1, n2 are lost/s,
   );
   for (const id of MEMBERS) cluster.start(id, join(directory, 'new', id));
@@ -83,7 +84,7 @@ test('two of three disks are gone for good: the page makes a new cluster out of 
 test('the page makes a new cluster out of the backup of one member', async () => {
   for (const id of MEMBERS) await cluster.kill(id);
   await backUpAlone('n3', cluster.dataDir('n3'));
-  await makeNewCluster('n3.backup');
+  await makeNewCluster();
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(new Set((await write('old', 500)).map(({ outcome }) => outcome))).toEqual(new Set(['lost']));
 });
@@ -108,7 +109,7 @@ test('members that all come from snapshots of different moments do not serve, an
   expect(await exitOf(newest as never)).toBe(0);
 
   for (const id of MEMBERS) await backUpAlone(id, snapshotOf(id));
-  await makeNewCluster(MEMBERS.map((id) => `${id}.backup`).join(' '));
+  await makeNewCluster();
   // All that was written before the second of the three snapshots.
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(await read('after-n1', 20)).toEqual(numbers(20));
