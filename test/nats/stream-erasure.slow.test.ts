@@ -9,7 +9,7 @@ import { undo } from '../support/undo.ts';
 const STREAM = 'register_decided';
 const PATIENT = { timeout: 90_000 };
 const OF_RELEASE_0_2 = { deny_delete: true, deny_purge: false };
-const WAY_OUT = /delete (it|the stream) and run `stele stream create`/i;
+const WAY_OUT = /`stele stream verify`.* Only then delete it, and run `stele stream create`/;
 
 /** @param denied the requests to JetStream that NATS does not permit the member. */
 async function startWorld(...denied: string[]) {

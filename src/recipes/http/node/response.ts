@@ -62,7 +62,7 @@ export function send(response: NodeResponse, answer: HttpResponse): void {
   response.end(bufferOf(answer.body));
 }
 
-export const bufferOf = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+export const bufferOf = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Returns a response without a connection. */
 export function spareResponse(request: object, head?: Head): NodeResponse {
