@@ -1,8 +1,10 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { join } from 'node:path';
 import { headers, type Msg, type NatsConnection } from 'nats';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
+import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { createRegisters } from '../../src/index.ts';
 import { currentTerm } from '../../src/recipes/index.ts';
 import { initStore } from '../../src/store/init.ts';
@@ -229,9 +231,9 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
   });
 
   test.each([
-    { cut: 'its link to the home', to: 'east', expected: /^(orders\.watched\.2\.east|gap)$/ },
-    { cut: 'both its links', to: undefined, expected: /^gap$/ },
-  ] as const)('a watcher in the west learns of a lone write in the east, without $cut', async ({ to, expected }) => {
+    { cut: 'without its link to the home', to: 'east' },
+    { cut: 'once both its links are back', to: undefined },
+  ] as const)('a watcher in the west learns of a lone write in the east, $cut', async ({ to }) => {
     await until(HOME_IN_EAST);
     const watch = createRegisters(await nats.connect('watcher', serverIn('west'))).watch('orders.watched.>', {});
     undo.add(() => watch.stop());
@@ -247,8 +249,14 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     items.length = 0;
     for (const wire of gateways.between('west', to)) wire.cut();
     undo.add(() => gateways.heal());
-    await expectWon('east', `orders.watched.2.${to ?? 'all'}`);
-    await expect.poll(() => items).toContainEqual(expect.stringMatching(expected));
+    const name = `orders.watched.2.${to ?? 'all'}`;
+    await expectWon('east', name);
+    if (to === undefined) {
+      // By then the member in the west has given up on the others.
+      await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
+      gateways.heal();
+    }
+    await expect.poll(() => items.includes(name) || items.includes('gap')).toBe(true);
   });
 
   test('with the region of the home and the stream lost, the two others write', async () => {

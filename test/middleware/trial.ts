@@ -81,7 +81,9 @@ class Trial {
     await (timeouts === undefined ? this.#retries() : this.#expectTimeoutKept(timeouts));
     const { registers, options } = this.#stele;
     for await (const { name } of registers.list(`${options.scope}.>`)) {
-      const stored = new TextDecoder().decode(await registers.readBytes(name));
+      const text = new TextDecoder().decode(await registers.readBytes(name));
+      // If the timeout's response is the outcome, the header that the timeout has set belongs to it.
+      const stored = timeouts === undefined ? text : text.replace('["x-late","visitor"]', '');
       check('replay', !stored.includes('visitor-') && !stored.includes('"visitor'), `a register holds ${stored}`);
     }
   }

@@ -40,19 +40,22 @@ test.runIf(process.platform === 'linux' && !isOldServer)(
     await registers.retire('users.17');
     await expect.poll(() => isInStream(connection, 'users.17'), PATIENT).toBe(false);
 
-    const untilSettled = async () => {
+    // JetStream may show the message again. The overwrite is then repeated: it fails under the limit, and works without.
+    const untilSettled = async (settled: RegExp) => {
       await cluster.ready();
-      await expect.poll(retired, PATIENT).toMatch(/^erased: (yes|no, the stream is removed)/m);
-      expect(filesWith(directory, ADDRESS)).toContainEqual(expect.stringContaining('.blk'));
-      expect(await retired()).toMatch(/blocks: JetStream has not confirmed an overwrite that n1 .*erased: no/s);
+      await expect.poll(retired, PATIENT).toMatch(settled);
+      const report = await retired();
+      const hasValue = filesWith(directory, ADDRESS).some((file) => file.includes('.blk'));
+      if (hasValue) expect(report).toMatch(/(has not confirmed an overwrite that n1 |could not delete).*erased: no/s);
+      return hasValue;
     };
     await cluster.kill('n1');
     cluster.start('n1');
-    await untilSettled();
+    expect(await untilSettled(/^erased: (yes|no, the stream is removed)|could not delete/m)).toBe(true);
     await cluster.restartNats();
     await cluster.ready();
     expect(await stele('members', 'home', 'n2')).toMatchObject({ code: 0 });
-    await untilSettled();
+    await untilSettled(/^erased: (yes|no, the stream is removed)/m);
 
     await askJetStream(connection, 'STREAM.DELETE.register_decided');
     await createDecisionsStream(connection);
