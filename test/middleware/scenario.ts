@@ -86,7 +86,8 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
   'Hono takes the result of next for the missing response': (one) =>
     one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
   'tRPC takes only JSON': (one) => one.ending === 'tRPC' && one.body !== 'json',
-  'Yoga takes a body that flows': (one) => one.ending === 'Yoga' && uses(one, 'meter'),
+  'a flowing body is gone before an adapter starts': (one) =>
+    ['Yoga', 'tRPC'].includes(one.ending) && uses(one, 'meter'),
   'only a hook commits': (one) => one.ending === 'a commit that fails' && !uses(one, 'commit'),
   'a handler without a promise ends with its response': (one) => Boolean(endingOf(one).lingers) && one.usesCallbacks,
   'a timeout inside a listener is a part of it': (one) => one.framework === 'node:http' && has(one.after, 'timeout'),

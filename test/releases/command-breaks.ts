@@ -6,7 +6,7 @@ import type { Session } from './command-session.ts';
 
 /** Only the types of these fields are compared: they depend on timing or on the release. Messages may change. */
 const BY_TYPE = new Set([
-  ...['error', 'problem', 'version', 'sha256', 'lastAt', 'atMs', 'savingMs'],
+  ...['error', 'problem', 'advice', 'version', 'sha256', 'lastAt', 'atMs', 'savingMs'],
   ...['commits', 'seen', 'heard', 'bytes', 'freedBytes', 'bytesBefore', 'bytesAfter'],
 ]);
 /** Matches ids, times in milliseconds since 1970, and durations in a note. */
