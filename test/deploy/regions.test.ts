@@ -1,12 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { headers, type Msg, type NatsConnection } from 'nats';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { createRegisters } from '../../src/index.ts';
 import { currentTerm } from '../../src/recipes/index.ts';
+import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { initStore } from '../../src/store/init.ts';
 import { run } from '../cli/support.ts';
 import { campaign } from '../lead/candidacy.ts';

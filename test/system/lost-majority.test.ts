@@ -47,9 +47,7 @@ async function backUpAlone(id: string, dataDir: string): Promise<void> {
 async function makeNewCluster(): Promise<void> {
   const storeOf = (id: string) => join(directory, 'new', id);
   await Promise.all(
-    MEMBERS.map((id) =>
-      runShown(RESTORE.replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id))),
-    ),
+    MEMBERS.map((id) => runShown(RESTORE.replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id)))),
   );
   for (const id of MEMBERS) cluster.start(id, storeOf(id));
   await cluster.ready();
