@@ -3,7 +3,7 @@ import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import { isOfSystem } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
 import { NumberReader } from './varint.ts';
-import { SEPARATOR } from './writer.ts';
+import { LINE_FEED, SEPARATOR } from './writer.ts';
 
 /*
  * The rules of src/contract/names.ts for names and operation ids, over bytes, because every write passes here several
@@ -42,8 +42,6 @@ export function isOpIdAt(bytes: Uint8Array, start: number, end: number): boolean
   }
   return true;
 }
-
-const LINE_FEED = SEPARATOR.charCodeAt(0);
 
 /** Reads one record, in the order in which a `Writer` wrote it. Its results are copies of the bytes. */
 export class Reader {
@@ -110,8 +108,10 @@ export class Reader {
   /** Skips a text of a scanned record. Returns where it begins; it ends before a line feed. */
   skipText(): number {
     const start = this.#textAt;
+    const bytes = this.#bytes;
+    const end = this.#textsEnd;
     let at = start;
-    while (at < this.#textsEnd && this.#bytes[at] !== LINE_FEED) at += 1;
+    while (at < end && bytes[at] !== LINE_FEED) at += 1;
     if (at === start) throw new Malformed('a text is missing');
     this.#textAt = at + 1;
     return start;
@@ -166,7 +166,7 @@ export class Reader {
     return new Uint8Array(values.buffer, values.byteOffset + start, this.#valueAt - start);
   }
 
-  /** Skips a value. Returns where it begins, for `copyValue`. */
+  /** Skips a value. Returns where it begins among the values. */
   skipValue(): number {
     const start = this.#valueAt;
     this.#valueAt += this.number();
@@ -176,11 +176,6 @@ export class Reader {
 
   get valueAt(): number {
     return this.#valueAt;
-  }
-
-  /** Copies a value that was skipped. */
-  copyValue(start: number, end: number): Uint8Array {
-    return new Uint8Array(this.#bytes.subarray(this.#valuesAt + start, this.#valuesAt + end));
   }
 }
 

@@ -16,6 +16,7 @@ import { NUMBER_BYTES_MAX, numberBytes, putNumber } from './varint.ts';
 
 /** Separates texts. No text has one: names and ids are printable. */
 export const SEPARATOR = '\n';
+export const LINE_FEED = SEPARATOR.charCodeAt(0);
 /** How many earlier ballots `ballot` compares. */
 const BALLOTS_BACK_MAX = 8;
 

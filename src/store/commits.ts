@@ -1,7 +1,14 @@
 import type { Followed } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
-import { type Accepted, type Change, type Decision, type RegisterState, sameProposal } from '../protocol/register.ts';
+import {
+  type Accepted,
+  type Change,
+  type Decision,
+  type Proposal,
+  type RegisterState,
+  sameProposal,
+} from '../protocol/register.ts';
 import type { AppliedRules } from './erase/applied-rules.ts';
 import type { Progress } from './erase/progress.ts';
 import type { SavedZone } from './erase/zones.ts';
@@ -44,6 +51,11 @@ export interface StoreParts {
 interface Wanted {
   readonly name: string;
   readonly locations: readonly Location[];
+}
+
+/** A state in its block. It has its proposal unless an earlier block has that. */
+interface Found extends Saved {
+  readonly proposal: Proposal | undefined;
 }
 
 /** The most registers in one commit, because reading one of them later reads them all. */
@@ -187,16 +199,20 @@ export class Commits {
    */
   async readStates(wanted: readonly Wanted[]): Promise<Map<string, RegisterState>> {
     const found = await this.#findSaved(wanted);
-    const blocks = await this.#journal.read([...found.values()].flatMap(({ accepted }) => accepted?.at.commit ?? []));
+    const earlier: number[] = [];
+    for (const { accepted, proposal } of found.values()) {
+      if (accepted !== null && proposal === undefined) earlier.push(accepted.at.commit);
+    }
+    const blocks = earlier.length === 0 ? undefined : await this.#journal.read(earlier);
     const states = new Map<string, RegisterState>();
-    for (const [name, { promised, decided, accepted: held }] of found) {
+    for (const [name, { promised, decided, accepted: held, proposal: own }] of found) {
       // A rule may have come during the reads, and the proposal may be erased by now.
       if (this.#rules.isErasable(name)) continue;
       if (held === null) {
         states.set(name, { promised, accepted: null, decided: false });
         continue;
       }
-      const proposal = (blocks.get(held.at.commit) as Block).proposal(held.at.index);
+      const proposal = own ?? (blocks?.get(held.at.commit) as Block).proposal(held.at.index);
       const accepted = { ballot: held.ballot, proposal };
       // The state of a decided register no longer changes.
       if (!decided) this.#written.set(accepted, held.at);
@@ -206,8 +222,8 @@ export class Commits {
   }
 
   /** Finds each register in the latest block that names it. If all its blocks name other registers, it has no state. */
-  async #findSaved(wanted: readonly Wanted[]): Promise<Map<string, Saved>> {
-    const found = new Map<string, Saved>();
+  async #findSaved(wanted: readonly Wanted[]): Promise<Map<string, Found>> {
+    const found = new Map<string, Found>();
     let open = wanted;
     for (let attempt = 0; open.length > 0; attempt += 1) {
       open = open.filter(({ locations }) => locations.length > attempt);
@@ -217,8 +233,10 @@ export class Commits {
         const block = blocks.get(commitOf(one)) as Block;
         const index = block.find(one.name);
         if (index === undefined) return true;
-        const saved = block.saved(index);
-        found.set(one.name, { ...saved, decided: saved.decided || (one.locations[attempt] as Location).isDecided });
+        const { promised, decided, accepted } = block.saved(index);
+        const proposal = accepted?.at.commit === block.commit ? block.proposal(accepted.at.index) : undefined;
+        const { isDecided } = one.locations[attempt] as Location;
+        found.set(one.name, { promised, decided: decided || isDecided, accepted, proposal });
         return false;
       });
     }

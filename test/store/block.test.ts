@@ -47,6 +47,26 @@ test('a block says of every register what was written of it, and of the commit w
   );
 });
 
+test('blocks that are used in turn each give their own registers, and none of the other', () => {
+  fc.assert(
+    fc.property(changeLists, changeLists, (first, second) => {
+      const both = [first, second].map((changes) => ({ changes, block: blockWith(changes) }));
+      for (let index = 0; index <= 20; index += 1) {
+        for (const { changes, block } of both) {
+          const one = changes[index];
+          if (one === undefined) expect(() => block.saved(index)).toThrow(`has no register ${index}`);
+          else expect(plain([[one.name, stateIn(block, index)]])).toEqual(plain([[one.name, one.after]]));
+        }
+      }
+      for (const { name } of [...first, ...second]) {
+        for (const { changes, block } of both) {
+          expect(block.find(name) ?? -1).toBe(changes.findLastIndex((one) => one.name === name));
+        }
+      }
+    }),
+  );
+});
+
 test('a block of very different lengths and many ballots comes back too', () => {
   const changes = Array.from({ length: 400 }, (_, at) =>
     change(`r.${'x'.repeat(1 + (at % 200))}`, accepted(Buffer.alloc(at === 7 ? 70_000 : at, at), `op-${at}`, at)),

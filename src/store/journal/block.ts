@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { member, proposal } from '../../codec/protocol.ts';
 import { Reader } from '../../codec/reader.ts';
 import { list, struct, whole } from '../../codec/schema.ts';
-import { SEPARATOR, Writer } from '../../codec/writer.ts';
+import { LINE_FEED, Writer } from '../../codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
 import { type Change, isOfSystem, type Proposal } from '../../protocol/register.ts';
@@ -91,68 +91,50 @@ function putRegister(out: Writer, { name, before, after }: Change, reference: Wr
 }
 
 /**
- * The registers of a block, in one column for each field. Finding one register reads all names, so texts and values
- * stay in the bytes, and only their positions are kept. Names and ids are not validated again, because the checksum
- * covers them.
+ * The registers of the block that was used last, in one column for each field. All blocks share it: most are read for
+ * one register, and columns of their own would take as much memory as their bytes. Texts and values stay in the bytes.
+ * Names and ids are not validated again, because the checksum covers them.
  */
-class BlockRegisters {
+class Columns {
+  /** The block that they describe, by its `#id`. */
+  of = 0;
+  count = 0;
+  textsEnd = 0;
   readonly kinds: number[] = [];
   readonly names: number[] = [];
   readonly promised: Ballot[] = [];
   readonly acceptedAt: (Ballot | null)[] = [];
   readonly references: (Written | undefined)[] = [];
   readonly opIds: number[] = [];
-  /** The beginning of each value, and the end of the last one. */
+  /** The beginning of each value, and the end of the last one. The values follow the texts. */
   readonly values: number[] = [];
-  readonly #bytes: Buffer;
-  readonly #reader: Reader;
 
-  constructor(bytes: Buffer) {
+  parse(id: number, bytes: Buffer): void {
+    this.of = 0;
     const from = new Reader(bytes, CRC_BYTES, true);
-    this.#bytes = bytes;
-    this.#reader = from;
     readHead(from);
-    for (let left = count.read(from); left > 0; left -= 1) {
+    this.count = count.read(from);
+    this.textsEnd = from.textsEnd;
+    for (let index = 0; index < this.count; index += 1) {
       const kind = from.number();
       const isErased = kind === ERASED;
       const hasProposal = (kind & HAS_PROPOSAL) !== 0;
-      this.kinds.push(kind);
-      this.names.push(isErased ? 0 : from.skipText());
-      this.promised.push(isErased ? NO_BALLOT : from.ballot());
-      this.acceptedAt.push(kind < HAS_PROPOSAL || isErased ? null : from.ballot());
-      this.opIds.push(hasProposal ? from.skipText() : 0);
-      this.values.push(hasProposal ? from.skipValue() : from.valueAt);
-      this.references.push((kind & HAS_REFERENCE) === 0 ? undefined : written.read(from));
+      this.kinds[index] = kind;
+      this.names[index] = isErased ? 0 : from.skipText();
+      this.promised[index] = isErased ? NO_BALLOT : from.ballot();
+      this.acceptedAt[index] = kind < HAS_PROPOSAL || isErased ? null : from.ballot();
+      this.opIds[index] = hasProposal ? from.skipText() : 0;
+      this.values[index] = hasProposal ? from.skipValue() : from.valueAt;
+      this.references[index] = (kind & HAS_REFERENCE) === 0 ? undefined : written.read(from);
     }
-    this.values.push(from.valueAt);
+    this.values[this.count] = from.valueAt;
     from.end();
-  }
-
-  name(index: number): string {
-    return this.kinds[index] === ERASED ? '' : this.#text(this.names[index] as number);
-  }
-
-  /** Compares the name of a register without creating a string: from its end, because most names begin alike. */
-  isNamed(index: number, name: string): boolean {
-    const start = this.names[index] as number;
-    for (let at = name.length - 1; at >= 0; at -= 1) if (this.#bytes[start + at] !== name.charCodeAt(at)) return false;
-    return this.#endOf(start) === start + name.length && this.kinds[index] !== ERASED;
-  }
-
-  proposal(index: number): Proposal {
-    const value = this.#reader.copyValue(this.values[index] as number, this.values[index + 1] as number);
-    return { opId: this.#text(this.opIds[index] as number), value };
-  }
-
-  #text(start: number): string {
-    return this.#bytes.toString('latin1', start, this.#endOf(start));
-  }
-
-  #endOf(start: number): number {
-    const end = this.#bytes.indexOf(SEPARATOR.charCodeAt(0), start);
-    return end === -1 || end > this.#reader.textsEnd ? this.#reader.textsEnd : end;
+    this.of = id;
   }
 }
+
+const columns = new Columns();
+let lastId = 0;
 
 /** The state of a register in a block, except the proposal, which may be in an earlier block. */
 export interface Saved {
@@ -173,7 +155,7 @@ export class Block implements BlockHead {
   readonly newRegisters: number;
   readonly peers: BlockHead['peers'];
   readonly #origin: Origin | undefined;
-  #read: BlockRegisters | undefined;
+  readonly #id = ++lastId;
 
   constructor(bytes: Buffer, head = readHead(new Reader(bytes, CRC_BYTES, true))) {
     this.bytes = bytes;
@@ -200,7 +182,7 @@ export class Block implements BlockHead {
   }
 
   get isHole(): boolean {
-    return this.isReplacement && this.#registers.kinds.length === 0;
+    return this.isReplacement && this.#columns.count === 0;
   }
 
   /** Returns whether one of its commits was written with a checksum. A hole can tell only for its last commit. */
@@ -210,14 +192,15 @@ export class Block implements BlockHead {
 
   /** The name of each slot; the empty string for an erased register. */
   get names(): string[] {
-    return this.#registers.kinds.map((_, index) => this.#registers.name(index));
+    const { count, kinds, names } = this.#columns;
+    return names.slice(0, count).map((start, index) => (kinds[index] === ERASED ? '' : this.#text(start)));
   }
 
   /** Finds the latest state of a register in this block, which may have several. Undefined if there is none. */
   find(name: string): number | undefined {
-    const registers = this.#registers;
-    for (let index = registers.kinds.length - 1; index >= 0; index -= 1)
-      if (registers.isNamed(index, name)) return index;
+    const { count, kinds, names } = this.#columns;
+    for (let index = count - 1; index >= 0; index -= 1)
+      if (this.#hasText(names[index] as number, name) && kinds[index] !== ERASED) return index;
     return undefined;
   }
 
@@ -233,7 +216,7 @@ export class Block implements BlockHead {
 
   saved(index: number): Saved {
     const decided = this.isDecided(index);
-    const { promised, acceptedAt, references } = this.#registers;
+    const { promised, acceptedAt, references } = this.#columns;
     const ballot = acceptedAt[index] as Ballot | null;
     const at = references[index] ?? { commit: this.commit, index };
     return { promised: promised[index] as Ballot, decided, accepted: ballot === null ? null : { ballot, at } };
@@ -242,18 +225,39 @@ export class Block implements BlockHead {
   /** Copies a proposal out of this block. A view of it would keep the whole block in memory. */
   proposal(index: number): Proposal {
     if ((this.#kind(index) & HAS_PROPOSAL) === 0) broken(`Block ${this.commit} has no proposal ${index}`);
-    return this.#registers.proposal(index);
+    const { opIds, values, textsEnd } = this.#columns;
+    const value = this.bytes.subarray(textsEnd + (values[index] as number), textsEnd + (values[index + 1] as number));
+    return { opId: this.#text(opIds[index] as number), value: new Uint8Array(value) };
   }
 
   #kind(index: number): number {
-    const kind = this.#registers.kinds[index];
+    const { count, kinds } = this.#columns;
+    const kind = index < count ? kinds[index] : undefined;
     if (kind === undefined) broken(`Block ${this.commit} has no register ${index}`);
     return kind;
   }
 
-  get #registers(): BlockRegisters {
-    this.#read ??= new BlockRegisters(this.bytes);
-    return this.#read;
+  /** Compares a text without creating a string: from its end, because most names begin alike. */
+  #hasText(start: number, text: string): boolean {
+    for (let at = text.length - 1; at >= 0; at -= 1) if (this.bytes[start + at] !== text.charCodeAt(at)) return false;
+    return this.#endOf(start) === start + text.length;
+  }
+
+  #text(start: number): string {
+    return this.bytes.toString('latin1', start, this.#endOf(start));
+  }
+
+  #endOf(start: number): number {
+    const { textsEnd } = this.#columns;
+    let end = start;
+    while (end < textsEnd && this.bytes[end] !== LINE_FEED) end += 1;
+    return end;
+  }
+
+  /** Valid until another block is used. */
+  get #columns(): Columns {
+    if (columns.of !== this.#id) columns.parse(this.#id, this.bytes);
+    return columns;
   }
 }
 

@@ -19,8 +19,10 @@ const READ_BLOCKS = 16;
 /** The number of bytes that `after` reads ahead, or one block. */
 const STEP_BYTES = 4_194_304;
 const STEP_BLOCKS_MAX = 1_024;
-/** The memory for a block beside its bytes. Parsed fields take about as much as the bytes. */
+/** The memory for a block beside its bytes. */
 const BLOCK_BYTES = 1_024;
+/** Larger blocks count twice. They leave the cache so fast that as many again wait for the garbage collector. */
+const LARGE_BYTES = 16_384;
 
 /**
  * The journal: one row for each commit, which only erasing changes. A hole has the row of its last commit. Recent
@@ -50,7 +52,7 @@ export class Journal {
     this.#parse = parse;
     this.#recent = new LRUCache({
       maxSize: cacheBytesMax,
-      sizeCalculation: ({ bytes }) => BLOCK_BYTES + 2 * bytes.length,
+      sizeCalculation: ({ bytes }) => BLOCK_BYTES + (bytes.length > LARGE_BYTES ? 2 : 1) * bytes.length,
     });
   }
 
