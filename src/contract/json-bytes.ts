@@ -22,7 +22,8 @@ export function parseJsonBytes(bytes: Uint8Array): Json | undefined {
   if (!BEGINS_JSON.has(bytes[0] ?? 0)) return undefined;
   try {
     const text = decodeUtf8(bytes);
-    return { text, value: JSON.parse(text) };
+    // Lines of JSON, as the recipes write them. No string of JSON can contain a line feed.
+    return text.includes('}\n{') ? undefined : { text, value: JSON.parse(text) };
   } catch {
     return undefined;
   }

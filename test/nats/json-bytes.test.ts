@@ -33,3 +33,10 @@ test.each(['1', '-1', '"x"', '{}', '[]', 'true', 'false', 'null', ' 1', '\t1', '
 test.each(['', 'x', '+1', '.5', "'x'", '\u00a01', '\ufeff1', 'undefined', 'NaN', '\v1'])('%j is not', (text) => {
   expect(parseJsonBytes(Buffer.from(text))).toBeUndefined();
 });
+
+test('lines of JSON are no JSON, and a line feed between braces does no harm where JSON allows one', () => {
+  const parsed = (text: string) => parseJsonBytes(Buffer.from(text))?.value;
+  expect(parsed('{"a":1}\n{"b":2}')).toBeUndefined();
+  expect(parsed('[{},\n{"a":{}\n}]')).toEqual([{}, { a: {} }]);
+  expect(parsed(JSON.stringify('}\n{'))).toBe('}\n{');
+});

@@ -1,33 +1,70 @@
 /** Returns the object that is to take an access, or undefined to leave it to the original. */
 type TargetOf = (access: 'use' | 'assign', name: string) => object | undefined;
 
+interface Accessors {
+  get(): unknown;
+  set(value: unknown): void;
+}
+
+/** The accessors of the first diversion of each name. */
+const FIRST = Symbol('stele.diverted');
+type Diverted = { readonly [FIRST]?: Map<string, Accessors> };
+const shared = new Map<string, PropertyDescriptor>();
+
 /** Lets another object stand in for some properties and methods of an object, whose identity stays the same. */
-export function divert(object: object, names: readonly string[], targetOf: TargetOf): void {
+export function divert(object: Diverted, names: readonly string[], targetOf: TargetOf): void {
+  const first = (Object.hasOwn(object, FIRST) && object[FIRST]) || new Map<string, Accessors>();
+  Object.defineProperty(object, FIRST, { value: first });
   for (const name of names) {
     const original = descriptorOf(object, name);
     if (original === undefined) continue;
-    const get = () => {
+    const accessors = accessorsOf(object, name, original, targetOf);
+    if (first.has(name)) Object.defineProperty(object, name, { configurable: true, ...accessors });
+    else {
+      first.set(name, accessors);
+      Object.defineProperty(object, name, sharedDescriptor(name));
+    }
+  }
+}
+
+/** Returns accessors that serve all objects. With accessors of its own, V8 would turn each object into a slow one. */
+function sharedDescriptor(name: string): PropertyDescriptor {
+  const descriptor = shared.get(name) ?? {
+    configurable: true,
+    get(this: Diverted) {
+      return this[FIRST]?.get(name)?.get();
+    },
+    set(this: Diverted, value: unknown) {
+      this[FIRST]?.get(name)?.set(value);
+    },
+  };
+  shared.set(name, descriptor);
+  return descriptor;
+}
+
+function accessorsOf(object: object, name: string, original: PropertyDescriptor, targetOf: TargetOf): Accessors {
+  const invoke = (method: () => unknown, args: unknown[]) => {
+    const target = targetOf('use', name) ?? object;
+    const result = Reflect.apply(target === object ? method : Reflect.get(target, name), target, args);
+    return result === target ? object : result;
+  };
+  return {
+    get() {
       const { value } = original;
       if (typeof value === 'function') return (...args: unknown[]) => invoke(value, args);
       const target = targetOf('use', name);
       const found = target === undefined ? (original.get?.call(object) ?? value) : Reflect.get(target, name);
       // A method that is diverted a second time comes from a getter.
       return typeof found === 'function' ? (...args: unknown[]) => invoke(found, args) : found;
-    };
-    const invoke = (method: () => unknown, args: unknown[]) => {
-      const target = targetOf('use', name) ?? object;
-      const result = Reflect.apply(target === object ? method : Reflect.get(target, name), target, args);
-      return result === target ? object : result;
-    };
-    const set = (value: unknown) => {
+    },
+    set(value) {
       // A wrapper around a method belongs on the original, because it calls the method that it has replaced.
       const target = typeof value === 'function' ? undefined : targetOf('assign', name);
       if (target !== undefined) Reflect.set(target, name, value);
       else if (original.set === undefined) original.value = value;
       else original.set.call(object, value);
-    };
-    Object.defineProperty(object, name, { configurable: true, get, set });
-  }
+    },
+  };
 }
 
 function descriptorOf(object: object | null, name: string): PropertyDescriptor | undefined {
