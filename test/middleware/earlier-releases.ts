@@ -50,6 +50,10 @@ const CORRECTED: Record<string, Correction> = {
     applies: (one) => one.ending.includes('502 from a pool') && one.releases === 'on 5xx',
   },
   'the handler got a proxy of its reply': { of: ['0.5.0'], applies: (one) => uses(one, 'state by reply') },
+  "the error page for a missing view was taken for the handler's response, and lost its compression": {
+    of: ['0.4.1'],
+    applies: (one) => one.ending === 'a missing view' && has(one.after, 'compression'),
+  },
   "a timeout's response was stored, a second mounting waited for the first, or an upload froze the process": {
     of: ['0.4.1'],
     applies: (one) => one.story === 'times out' || one.mount === 'twice' || uses(one, 'uploads: parts'),
