@@ -58,6 +58,8 @@ interface Found extends Saved {
   readonly proposal: Proposal | undefined;
 }
 
+const NO_BLOCKS: ReadonlyMap<number, Block> = new Map();
+
 /** The most registers in one commit, because reading one of them later reads them all. */
 const COMMIT_REGISTERS_MAX = 64;
 
@@ -203,7 +205,7 @@ export class Commits {
     for (const { accepted, proposal } of found.values()) {
       if (accepted !== null && proposal === undefined) earlier.push(accepted.at.commit);
     }
-    const blocks = earlier.length === 0 ? undefined : await this.#journal.read(earlier);
+    const blocks = earlier.length === 0 ? NO_BLOCKS : await this.#journal.read(earlier);
     const states = new Map<string, RegisterState>();
     for (const [name, { promised, decided, accepted: held, proposal: own }] of found) {
       // A rule may have come during the reads, and the proposal may be erased by now.
@@ -212,7 +214,7 @@ export class Commits {
         states.set(name, { promised, accepted: null, decided: false });
         continue;
       }
-      const proposal = own ?? (blocks?.get(held.at.commit) as Block).proposal(held.at.index);
+      const proposal = own ?? (blocks.get(held.at.commit) as Block).proposal(held.at.index);
       const accepted = { ballot: held.ballot, proposal };
       // The state of a decided register no longer changes.
       if (!decided) this.#written.set(accepted, held.at);

@@ -35,8 +35,7 @@ test.each(['', 'x', '+1', '.5', "'x'", '\u00a01', '\ufeff1', 'undefined', 'NaN',
 });
 
 test('lines of JSON are no JSON, and a line feed between braces does no harm where JSON allows one', () => {
-  const parsed = (text: string) => parseJsonBytes(Buffer.from(text))?.value;
-  expect(parsed('{"a":1}\n{"b":2}')).toBeUndefined();
-  expect(parsed('[{},\n{"a":{}\n}]')).toEqual([{}, { a: {} }]);
-  expect(parsed(JSON.stringify('}\n{'))).toBe('}\n{');
+  for (const text of ['{"a":1}\n{"b":2}', '"}\n{"', '[{},\n{"a":{}\n}]', JSON.stringify('}\n{')]) {
+    expect(parseJsonBytes(Buffer.from(text))).toEqual(parsed(text));
+  }
 });

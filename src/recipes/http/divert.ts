@@ -8,7 +8,7 @@ interface Accessors {
 
 /** The accessors of the first diversion of each name. */
 const FIRST = Symbol('stele.diverted');
-type Diverted = { readonly [FIRST]?: Map<string, Accessors> };
+type Diverted = object & { readonly [FIRST]?: Map<string, Accessors> };
 const shared = new Map<string, PropertyDescriptor>();
 
 /** Lets another object stand in for some properties and methods of an object, whose identity stays the same. */
