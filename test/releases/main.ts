@@ -52,9 +52,9 @@ async function transplant(folder: string): Promise<void> {
   }
   await writeFile(join(folder, 'transplanted.config.ts'), CONFIG);
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
+  await writeFile(join(folder, 'package.json'), JSON.stringify({ ...manifest, version: VERSION }));
   // A build there would bring the release back.
-  const scripts = { ...manifest.scripts, build: 'exit 0', prepare: 'exit 0' };
-  await writeFile(join(folder, 'package.json'), JSON.stringify({ ...manifest, version: VERSION, scripts }));
+  await writeFile(join(folder, 'scripts/build.mjs'), '');
 }
 
 const program = new Command('npm run test:last-release --')
