@@ -18,6 +18,10 @@ export const EXCEPTIONS = {
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
 export const CORRECTED: readonly Correction[] = [
   {
+    tests: /system\/leaf-regions.* on leaf nodes of two hubs/,
+    why: 'The warnings say that regions need nats-server 2.10.28, and not 2.10.26.',
+  },
+  {
     tests: /middleware\/edges.* on the request, its 502 is not replayed as a success/,
     why: 'A 502 that the handler sends through a function of a hook is replayed. The key stayed leased.',
   },
@@ -33,6 +37,14 @@ export const CORRECTED: readonly Correction[] = [
 
 /** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
+  // `node_modules` is a link to this checkout, where the bundle would find the wrong package.
+  { file: 'test/support/command.ts', from: 'node_modules/.cache/stele/command', to: 'bundle' },
+  // The manual of that release cannot name later metrics.
+  {
+    file: 'test/node/embedded/metrics.test.ts',
+    from: 'expect(documented.sort())',
+    to: "expect([...documented, 'stele_store_damaged', 'stele_stream_missing'].sort())",
+  },
   // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },
   {

@@ -13,7 +13,9 @@ import { verdictOn } from './old-results.ts';
 const ROOT = join(import.meta.dirname, '../..');
 
 /** The tests of the library, the recipes and the commands. */
-const SUITES = ['client', 'recipes', 'testing', 'node/embedded', 'cli', 'system'].map((name) => `test/${name}/`);
+const SUITES = ['client', 'recipes', 'middleware', 'testing', 'node/embedded', 'cli', 'system'].map(
+  (name) => `test/${name}/`,
+);
 
 /**
  * The modules that lead to this build: the entry points, and those through which old tests reach the same exports. All
@@ -30,6 +32,7 @@ const REPLACED = [
   // Tests make a member fail through the prototypes of these classes.
   'store/sqlite-store',
   'nats/denials',
+  'retire/rule-log',
 ];
 
 /** Adds to the settings of the release that Node loads the build as it is, without Vitest's transformations. */
