@@ -85,11 +85,12 @@ export function ask<Reply>(connection: object, request: () => Reply, onFailure: 
   return reply;
 }
 
-const guardedCallbacks = new WeakSet<object>();
+/** Each is guarded once. Its callback tells nothing, because another copy of this package may have wrapped it since. */
+const guardedSubscriptions = new WeakSet<object>();
 
 function guardOwn(subscription: OwnSubscription | null | undefined, onFailure: OnFailure): void {
   const callback = subscription?.callback;
-  if (subscription == null || callback === undefined || guardedCallbacks.has(callback)) return;
+  if (subscription == null || callback === undefined || guardedSubscriptions.has(subscription)) return;
   subscription.callback = (error, message) =>
     attempt(
       () => callback(error, message),
@@ -98,5 +99,5 @@ function guardOwn(subscription: OwnSubscription | null | undefined, onFailure: O
         if (subscription.max !== undefined) attempt(() => callback(failure as Error, message), onFailure);
       },
     );
-  guardedCallbacks.add(subscription.callback);
+  guardedSubscriptions.add(subscription);
 }

@@ -65,3 +65,16 @@ test.each([
   await connection.flush();
   await connection.close();
 });
+
+test('two copies of the package that take turns on one connection do not pile up their guards', async () => {
+  vi.resetModules();
+  const other = await import('../../src/nats-libraries/guarded-callbacks.ts');
+  expect(other.ask).not.toBe(ask);
+  const connection = await connectors.nats();
+  onTestFinished(() => connection.close());
+  connection.subscribe('x', { callback: (_, message) => void message.respond('here') });
+  const request = () => connection.request('x', '', { timeout: 10_000 });
+  await request();
+  for (let turn = 0; turn < 20_000; turn += 1) for (const guard of [ask, other.ask]) guard(connection, () => undefined);
+  expect((await request()).string()).toBe('here');
+});

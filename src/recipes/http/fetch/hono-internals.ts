@@ -4,7 +4,8 @@ import type { FullContext, Handler, Next } from './hono-context.ts';
 // This file has all that the middleware knows beyond the public interface of Hono.
 
 const watchers = new WeakMap<object, (next: Next) => Promise<void>>();
-const wrappers = new WeakSet<Handler>();
+/** Each entry of a route is wrapped once, even if another copy of this package wraps it too. */
+const wrapped = new WeakSet<[Handler]>();
 
 /**
  * Lets a watcher make the calls of `next` for each later middleware, so that a timeout among them is not taken for the
@@ -21,12 +22,12 @@ export function watchLaterMiddleware(context: FullContext, watcher: (next: Next)
   watchers.set(context, watcher);
   for (const [entry] of matches.slice((request.routeIndex ?? 0) + 1) as [[Handler]][]) {
     const [handler] = entry;
-    if (handler.length < 2 || wrappers.has(handler)) continue;
+    if (handler.length < 2 || wrapped.has(entry)) continue;
     entry[0] = (given, next) => {
       const watch = watchers.get(given);
       return handler(given, watch === undefined ? next : () => watch(next));
     };
-    wrappers.add(entry[0]);
+    wrapped.add(entry);
   }
 }
 
