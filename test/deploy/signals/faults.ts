@@ -1,4 +1,5 @@
 import { rename, rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { exists } from '../../../src/store/files.ts';
 import { BALLAST, damageOldBlock, OLD_VALUE } from '../../store/old-damage.ts';
@@ -86,6 +87,8 @@ const OF_NATS: readonly Fault[] = [
       expect(await site.stele('stream', 'create')).toMatchObject({ code: 0 });
       await site.write(10);
       for (const id of MEMBERS) await expect.poll(() => exists(site.path(`${id}/stele-stream.json`))).toBe(true);
+      // A stream that is lost before a member's next look, every five seconds, passes for one across a leaf node.
+      await sleep(11_000);
       await site.killNats();
       await rm(site.path('data'), { recursive: true });
       await site.startNats();
