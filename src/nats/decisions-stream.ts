@@ -142,9 +142,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
   }
 
   async look(): Promise<StreamExtent | undefined> {
-    const acknowledged = this.#acknowledgements.takeUnexpected();
-    // It may have arrived just before the last look found the stream, and then is no sign of one elsewhere.
-    const unexpected = this.#isThere ? undefined : acknowledged;
+    const unexpected = this.#acknowledgements.takeUnexpected();
     if (this.#options.isDenied()) {
       this.#isThere = false;
       this.#isProbeDue = true;
