@@ -173,12 +173,15 @@ groups:
           description: The member answers late, and others may take it for down. Its processor is busy or shared.
           runbook_url: docs/RUNBOOK.md#writes-are-slow
 
+      # A member that starts may take the writes for a moment, so each start excuses one move.
       - alert: SteleWritesMove
-        expr: sum by (cluster) (increase(stele_charges_total[15m])) >= 4
+        expr: >-
+          sum by (cluster) (increase(stele_charges_total[15m]))
+          - sum by (cluster) (changes(stele_incarnation[15m])) >= 4
         labels: { severity: warning }
         annotations:
           summary: The writes of {{ $labels.cluster }} move from member to member
-          description: They changed hands {{ $value | humanize }} times in 15 minutes.
+          description: Apart from restarts, they changed hands {{ $value | humanize }} times in 15 minutes.
           runbook_url: docs/RUNBOOK.md#the-writes-move-from-member-to-member
 
       - alert: SteleRestarts

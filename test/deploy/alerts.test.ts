@@ -52,7 +52,7 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
   SteleCommitsSlow: [15, slowBuckets('stele_commit_duration_seconds', '')],
   SteleCommitsVerySlow: [15, slowBuckets('stele_commit_duration_seconds', '')],
   SteleEventLoopLag: [6, { 'nodejs_eventloop_lag_p99_seconds{job="stele",instance="n1:8223"}': '0.3x60' }],
-  SteleWritesMove: [16, { [`stele_charges_total{${OF_N1}}`]: '0+1x60' }],
+  SteleWritesMove: [16, { [`stele_charges_total{${OF_N1}}`]: '0+1x60', [`stele_incarnation{${OF_N1}}`]: '1x60' }],
   SteleRestarts: [5, { [`stele_incarnation{${OF_N1}}`]: '1 2 3 4x60' }],
   StelePendingHigh: [
     2,
@@ -140,6 +140,18 @@ function check(series: Series, query: string, minutes: readonly number[], value?
 describe('on written series', () => {
   test.each(Object.entries(FIRING))('%s fires', (name, [minute, series]) => {
     check(series, `count(ALERTS{alertname="${name}",alertstate="firing"})`, [minute], 1);
+  });
+
+  test('none fires in a rolling restart, even if each member takes the writes for a moment when it starts', () => {
+    const series = {
+      'stele_incarnation{cluster="stele",member="n3"}': '1x20 2x40',
+      'stele_charges_total{cluster="stele",member="n3"}': '0x20 1x40',
+      'stele_incarnation{cluster="stele",member="n2"}': '1x22 2x38',
+      'stele_charges_total{cluster="stele",member="n2"}': '0x22 1 2x37',
+      [`stele_incarnation{${OF_N1}}`]: '1x24 2x36',
+      [`stele_charges_total{${OF_N1}}`]: '1x24 0 1x35',
+    };
+    check(series, 'ALERTS', [27, 30]);
   });
 
   test('none fires while erasure follows a moving mark, and one clock is a day ahead', () => {
