@@ -78,11 +78,11 @@ test('an empty journal is not read', async () => {
   expect([world.reads, world.saved]).toEqual([[], []]);
 });
 
-test('the scan takes 0.5 % of the time of an idle store', async () => {
+test('the scan takes 0.25 % of the time of an idle store', async () => {
   const world = new World(10_000_000, 5);
   world.restart();
   await world.clock.pass(100_000);
-  expect((world.reads.length * 5) / 100_000).toBeCloseTo(0.005, 3);
+  expect((world.reads.length * 5) / 100_000).toBeCloseTo(0.0025, 3);
 });
 
 test('however long a step takes, the next one follows within ten seconds', async () => {
@@ -93,12 +93,12 @@ test('however long a step takes, the next one follows within ten seconds', async
 });
 
 test('a pass ends although no process lives long enough for one, and the next process begins another', async () => {
-  const world = new World(200_000, 5);
+  const world = new World(80_000, 5);
   for (let starts = 0; starts < 4 && world.saved.at(-1) !== 0; starts += 1) {
     world.restart();
     await world.clock.pass(90_000);
   }
-  expect(world.readUpTo).toBe(200_000);
+  expect(world.readUpTo).toBe(80_000);
   expect(world.reads.filter(({ after }) => after === 0)).toHaveLength(1);
   expect(world.saved).toEqual([expect.any(Number), expect.any(Number), expect.any(Number), 0]);
 });

@@ -9,7 +9,7 @@ import type { ScanPositionFile } from './scan-position.ts';
  * Reads the whole journal from disk again and again, so that damage is found while other members have good copies. It
  * ends at the first damage, because the only repair is to replace the store.
  *
- * A step reads 256 KiB or 1,024 commits. The pause after it keeps the scan to 0.5 % of the time, but lasts ten seconds
+ * A step reads 256 KiB or 1,024 commits. The pause after it keeps the scan to 0.25 % of the time, but lasts ten seconds
  * at most. So a pass takes under a week for up to 50,000 steps, however busy the member is.
  */
 
@@ -31,7 +31,7 @@ interface ScannerParts {
 
 /** Scans a journal for damage, and keeps the first that it or any other reader has found. */
 export class Scanner implements Job {
-  readonly percentUnderLoad = 0.5;
+  readonly percentUnderLoad = 0.25;
   readonly pauseMsMax = 10_000;
   readonly isBehind = false;
   readonly leavesIdleTime = true;
