@@ -87,7 +87,7 @@ const OF_NATS: readonly Fault[] = [
       expect(await site.stele('stream', 'create')).toMatchObject({ code: 0 });
       await site.write(10);
       for (const id of MEMBERS) await expect.poll(() => exists(site.path(`${id}/stele-stream.json`))).toBe(true);
-      // A stream that is lost before a member's next look, every five seconds, passes for one across a leaf node.
+      // A stream that is lost before a member has seen it twice, five seconds apart, can pass for one across a leaf node.
       await sleep(11_000);
       await site.killNats();
       await rm(site.path('data'), { recursive: true });
