@@ -5,7 +5,7 @@ import type { Journal } from './journal.ts';
 const PAGE_BLOCKS = 1_024;
 const PAGE_NAMES = 4_096;
 const PAGE_BYTES = 262_144;
-/** The number of blocks that are read at once. */
+/** The most blocks that are read at once. */
 const PAGE_STEP = 8;
 
 /** Reads the page after a commit, up to `end` at most: see `Store.savedAfter`. */
@@ -13,8 +13,10 @@ export async function pageAfter(journal: Journal, commit: number, end: number): 
   const names: string[] = [];
   let [upTo, blocks, bytes] = [commit, 0, 0];
   while (upTo < end) {
+    // Large blocks beyond the page would push its own out of the cache.
+    const fitting = blocks === 0 ? 1 : Math.ceil(((PAGE_BYTES - bytes) * blocks) / bytes);
     // This fills the cache of blocks, because the caller loads the states of these names next.
-    for (const block of await journal.nextInMemory(upTo, end, PAGE_STEP)) {
+    for (const block of await journal.nextInMemory(upTo, end, Math.min(PAGE_STEP, fitting))) {
       names.push(...block.names.filter((name) => name !== ''));
       upTo = Math.min(end, block.commit);
       blocks += 1;
