@@ -42,9 +42,9 @@ export class BatchQueue<Item> {
   #waitingBytes = 0;
   #inFlight = 0;
   #scheduled = false;
-  /** When the latest batch was sent, and the duration of the latest finished one. */
   #sentMs = Number.NEGATIVE_INFINITY;
-  #tookMs = 0;
+  /** The duration of the latest finished batch. Until there is one, the members count as busy. */
+  #tookMs = Number.POSITIVE_INFINITY;
   #pauseTimer: unknown;
   #gatherTimer: unknown;
   /** The number of waiting items at which the next batch is sent before the timer fires. */

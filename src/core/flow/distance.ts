@@ -24,6 +24,8 @@ const ANSWER_MS_MAX = 1_000;
 const PAUSE_MS_MIN = 1;
 /** A batch this much slower than two round trips was delayed by load, not by the network. */
 const BUSY_MS = 50;
+/** So was one that took this many. Slow members answer a hello as late as members that are a few milliseconds apart. */
+const BUSY_TRIPS = 4;
 /** The number of batches that are in flight at once to members that are far. */
 const BATCHES_IN_FLIGHT = 16;
 /** A phase may take this many round trips to a majority: members also save, and wait for their turn. */
@@ -129,7 +131,7 @@ export class Distance {
   nextBatchAfterMs(tookMs: number, opener?: MemberId): number | undefined {
     const toOpenerMs = opener === undefined ? undefined : this.#minRttMs.get(opener);
     const rttMs = Math.max(this.#toMajorityMs, toOpenerMs ?? 0);
-    if (!this.#isFar(rttMs) || tookMs > BUSY_MS + 2 * rttMs) return undefined;
+    if (!this.#isFar(rttMs) || tookMs > Math.min(BUSY_MS + 2 * rttMs, BUSY_TRIPS * rttMs)) return undefined;
     return Math.max(PAUSE_MS_MIN, rttMs / BATCHES_IN_FLIGHT);
   }
 }

@@ -3,6 +3,7 @@ import { BatchQueue } from '../../../src/core/flow/batch-queue.ts';
 import { ManualClock, settled } from '../../support/member/manual-clock.ts';
 
 const DELAY_MS = 2;
+const BUSY_MS = 1_000;
 
 /** A queue of numbers, whose batches end when the test says so. */
 function world({
@@ -19,7 +20,7 @@ function world({
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: 1 };
-  const distance = { nextBatchAfterMs: () => nextBatchAfterMs };
+  const distance = { nextBatchAfterMs: (tookMs: number) => (tookMs > BUSY_MS ? undefined : nextBatchAfterMs) };
   const queue = new BatchQueue<number>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0);
   const add = async (count: number) => {
     for (let item = 0; item < count; item += 1) queue.add(item);
@@ -58,19 +59,34 @@ test('a batch holds no more items, and no more bytes, than it may', async () => 
 test('where the members are far, the next batch leaves after a short pause, and no more than two dozen beyond the limit', async () => {
   const { clock, add, end, sizes } = world({ nextBatchAfterMs: 3 });
   await add(1);
+  await end();
+  await add(1);
   await add(2);
   await clock.pass(2);
   await add(3);
-  expect(sizes()).toEqual([1]);
+  expect(sizes()).toEqual([1, 1]);
   await clock.pass(1);
-  expect(sizes()).toEqual([1, 5]);
+  expect(sizes()).toEqual([1, 1, 5]);
   for (let batch = 0; batch < 32; batch += 1) {
     await add(1);
     await clock.pass(3);
   }
-  expect(sizes()).toHaveLength(25);
+  expect(sizes()).toHaveLength(26);
   await end();
-  expect(sizes().slice(24)).toEqual([1, 9]);
+  expect(sizes().slice(25)).toEqual([1, 9]);
+});
+
+test('members that seem far get no further batches until one has ended in time: they may only be slow', async () => {
+  const { clock, add, end, sizes } = world({ nextBatchAfterMs: 3 });
+  await add(3_000);
+  await clock.pass(BUSY_MS + 1);
+  expect(sizes()).toHaveLength(1);
+  await end();
+  await clock.pass(3);
+  expect(sizes()).toHaveLength(2);
+  await end();
+  await clock.pass(3);
+  expect(sizes()).toHaveLength(4);
 });
 
 describe('a queue that gathers', () => {

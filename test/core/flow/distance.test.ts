@@ -24,9 +24,10 @@ describe('the next batch', () => {
   });
 
   test('waits for the one under way where that takes long though the way is short: the members are busy', () => {
-    expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(50)).toBe(1);
-    expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(100)).toBeUndefined();
-    expect(distanceOf(3, 80, 120).nextBatchAfterMs(200)).toBe(5);
+    expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(10)).toBe(1);
+    expect(distanceOf(3, 2.5, 80).nextBatchAfterMs(11)).toBeUndefined();
+    expect(distanceOf(3, 80, 120).nextBatchAfterMs(210)).toBe(5);
+    expect(distanceOf(3, 80, 120).nextBatchAfterMs(211)).toBeUndefined();
   });
 
   test('is not kept apart by members that are busy for minutes, and follows a way that has become longer', () => {
