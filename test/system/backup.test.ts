@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import { run } from '../cli/support.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
+import { fill } from '../support/fill.ts';
 import { temporaryDirectory } from '../support/host.ts';
 
 let cluster: Cluster;
@@ -19,9 +20,9 @@ const NAMES = Array.from({ length: 2_000 }, (_, at) => `old.${at}`);
 
 test('a new cluster comes out of backups with every register, and the old one does not take it for its own', async () => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
-  await Promise.all(NAMES.slice(0, 1_000).map((name) => registers.write(name, { of: name })));
+  await fill(registers, NAMES.slice(0, 1_000), (name) => ({ of: name }));
   await cluster.kill('n3');
-  await Promise.all(NAMES.slice(1_000).map((name) => registers.write(name, { of: name })));
+  await fill(registers, NAMES.slice(1_000), (name) => ({ of: name }));
 
   const files = ['n1', 'n2'].map((member) => join(directory, `${member}.backup`));
   for (const [at, member] of ['n1', 'n2'].entries()) {

@@ -3,6 +3,7 @@ import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { fill } from '../support/fill.ts';
 
 let cluster: Cluster;
 beforeAll(async () => {
@@ -17,8 +18,7 @@ test('a member that was down for ten thousand writes holds them all soon after i
   const registers = createRegisters(cluster.connection, { timeoutMs: 30_000 });
   const names = Array.from({ length: 10_000 }, (_, at) => `missed.${at}`);
   await cluster.kill('n3');
-  for await (const { outcome } of registers.writeMany(names.map((name) => ({ name, value: name }))))
-    expect(outcome).toBe('won');
+  await fill(registers, names);
 
   cluster.start('n3');
   await cluster.ready();

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { fill } from '../support/fill.ts';
 import { pullJournal, pullUntil } from '../support/journal.ts';
 
 let cluster: Cluster;
@@ -15,7 +16,7 @@ test('a member sends its whole journal to a tool, which can go on from any page'
   const registers = createRegisters(cluster.connection, { timeoutMs: 30_000 });
   const large = new Uint8Array(65_536).fill(7);
   const names = Array.from({ length: 3_000 }, (_, at) => `journal.${at}`);
-  await Promise.all(names.map((name) => registers.write(name, name)));
+  await fill(registers, names);
   await Promise.all(names.slice(0, 20).map((name) => registers.write(`${name}.large`, large)));
 
   const pages = await pullUntil(cluster.connection, 'n2', names.length + 20);

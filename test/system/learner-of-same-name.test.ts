@@ -9,6 +9,7 @@ import { encodePulled, JOURNAL_START, type Pulled } from '../../src/formats/jour
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { run } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
+import { fill } from '../support/fill.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { pullJournal, pullUntil } from '../support/journal.ts';
 import { PATIENT } from '../support/patient.ts';
@@ -29,7 +30,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 test('a learner under the name of a member that still serves leaves the answers to that member', async () => {
   const names = Array.from({ length: 2_000 }, (_, at) => `old.${at}`);
   const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
-  await Promise.all(names.map((name) => registers.write(name, name)));
+  await fill(registers, names);
   const dataDir = join(await temporaryDirectory(), 'n3');
   const env = { STELE_NATS: cluster.url };
   expect(await run(['init', '--learner', '--id', 'n3', '--data', dataDir], { env })).toMatchObject({ code: 0 });
