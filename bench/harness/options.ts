@@ -93,9 +93,13 @@ export function systemOptions(systems: readonly string[], parts: readonly string
       `how long a system gets each load before it is measured (default: ${WARM_SECONDS}; quick: none)`,
     ).argParser(number),
     new Option('--only <systems>', `some of ${systems.join(', ')}`).argParser(words(systems)).default(systems, 'all'),
-    new Option('--before <main.js>', 'an earlier build of stele, to measure in the same turns').argParser(programPath),
+    beforeOption(),
     etcdOption(),
   ];
+}
+
+export function beforeOption(where = 'in the same turns'): Option {
+  return new Option('--before <main.js>', `an earlier build of stele, to measure ${where}`).argParser(programPath);
 }
 
 export function etcdOption(): Option {

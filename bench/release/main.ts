@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { installTool } from '../../scripts/tools.ts';
-import { commonOptions, etcdOption, words } from '../harness/options.ts';
+import { beforeOption, commonOptions, etcdOption, words } from '../harness/options.ts';
 import { onSite } from '../harness/site.ts';
 import { isApart, runApart } from '../network/apart.ts';
 import { FULL, measureRelease, type Options, PARTS } from './measure.ts';
@@ -21,6 +21,7 @@ Exit codes: 0 measured, 1 something failed, 2 bad usage, 130 ended by Ctrl-C.`;
 const program = new Command('npm run bench -- release')
   .description('Measures this release beside JetStream KV and etcd, and writes the figures into the documentation.')
   .option('--parts <list>', `measure these again: ${PARTS.join(', ')} (default: the unfinished ones)`, words(PARTS))
+  .addOption(beforeOption('in the parts values, size and millions; it is shown, but not written into the pages'))
   .addOption(etcdOption())
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));

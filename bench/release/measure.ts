@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { asError } from '../../src/contract/thrown.ts';
@@ -18,7 +19,7 @@ import type { Run } from './parts/run.ts';
 import { measureSize } from './parts/size.ts';
 import { measureValues } from './parts/values.ts';
 import { type Figures, isFinished, readResult } from './results.ts';
-import { tablesOf } from './tables.ts';
+import { tableBesideBefore, tablesOf } from './tables.ts';
 
 const exec = promisify(execFile);
 const MEASURE = {
@@ -36,7 +37,7 @@ export const PARTS = Object.keys(MEASURE) as Part[];
 export const FULL = { rounds: 3, seconds: 1, warmupSeconds: 0.3, warmSeconds: 2, arrivalSeconds: 3, keys: KEYS };
 const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, arrivalSeconds: 0.5, keys: QUICK_KEYS };
 
-export type Options = CommonOptions & { readonly etcd: string; readonly parts?: readonly Part[] };
+export type Options = CommonOptions & Pick<Run, 'etcd' | 'before'> & { readonly parts?: readonly Part[] };
 
 /** Measures the parts that are asked for or unfinished, and writes the pages after each. */
 export async function measureRelease(site: Site, options: Options): Promise<void> {
@@ -58,7 +59,10 @@ export async function measureRelease(site: Site, options: Options): Promise<void
     if (result !== undefined) await save(out, { [`${part}.json`]: json(result) });
     await publish();
   }
-  site.tell(`\n${Object.values(tablesOf(await publish())).join('\n\n')}\n\nSaved in ${out}`);
+  const figures = await publish();
+  const tables = Object.values(tablesOf(figures));
+  if (options.before !== undefined) tables.push(tableBesideBefore(figures));
+  site.tell(`\n${tables.join('\n\n')}\n\nSaved in ${out}`);
   site.tell(`Unfinished parts: ${(await unfinished()).join(', ') || 'none'}.`);
   if (failed.length > 0) throw new Error(`Some figures are missing: see above. Repeat with --parts ${failed}.`);
 }
@@ -80,7 +84,8 @@ async function measurePart(run: Run, part: Part): Promise<Figures | undefined> {
 }
 
 /** Describes what is measured. Throws if a system is missing, before any time is spent. */
-async function stampOf({ stele, natsServer, etcd }: Options): Promise<{ version: string; setup: string }> {
+async function stampOf({ stele, before, natsServer, etcd }: Options): Promise<{ version: string; setup: string }> {
+  if (before !== undefined && !existsSync(before)) throw new Error(`There is no ${before}.`);
   const [version, ofNats, ofEtcd] = await Promise.all([
     versionOf(process.execPath, stele),
     versionOf(natsServer),
@@ -99,7 +104,7 @@ async function runOf(site: Site, options: Options): Promise<Run> {
   // The run has a network namespace of its own, whose loopback starts down.
   await exec('ip', ['link', 'set', 'lo', 'up']);
   const sizes = options.quick ? QUICK : FULL;
-  const { stele, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
+  const { stele, before, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
   const extent = { inFlight: [], rounds, seconds, warmupSeconds: sizes.warmupSeconds };
-  return { ...sizes, site, client, stele, natsServer, etcd, extent };
+  return { ...sizes, site, client, stele, natsServer, etcd, extent, ...(before === undefined ? {} : { before }) };
 }

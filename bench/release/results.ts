@@ -29,10 +29,11 @@ export function hasFailed(rounds: readonly number[]): boolean {
   return rounds.length === 0 || !rounds.every(Number.isFinite);
 }
 
-/** Returns whether a part was measured, and none of its figures failed. */
+/** Returns whether a part was measured, and none of the figures for the pages failed. */
 export function isFinished(result: PartResult | undefined): boolean {
   if (result === undefined) return false;
-  return !Object.values(result.figures).some((samples) => Object.values(samples).some((one) => hasFailed(one ?? [])));
+  const rounds = Object.values(result.figures).flatMap((samples) => SYSTEMS.map((id) => samples[id]));
+  return !rounds.some((one) => one !== undefined && hasFailed(one));
 }
 
 /** Reads the result of a part. Undefined unless it is of this version and setup, so that no table mixes two. */

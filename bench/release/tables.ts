@@ -4,7 +4,7 @@ import { RATES } from '../network/regions/arrivals.ts';
 import { IN_FLIGHT } from '../network/regions/load.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { NETWORK_MS } from './parts/requests.ts';
-import { COLUMNS, type Figures, hasFailed, SYSTEMS } from './results.ts';
+import { COLUMNS, type Figures, hasFailed } from './results.ts';
 
 /** The words above the first column, and the words of each row by the name of its figure. */
 type Layout = readonly [head: string, rows: Record<string, string>];
@@ -107,11 +107,19 @@ export function tablesOf(figures: Figures): Record<string, string> {
   return Object.fromEntries(Object.entries(LAYOUTS).map(([name, layout]) => [name, tableOf(layout, figures)]));
 }
 
-function tableOf([head, rows]: Layout, figures: Figures): string {
-  const cells = (name: string) => SYSTEMS.map((id) => (name in figures ? cellOf(figures[name]?.[id]) : 'not measured'));
+/** Returns a table of all figures that an earlier build has too. */
+export function tableBesideBefore(figures: Figures): string {
+  const names = Object.keys(figures).filter((name) => figures[name]?.before !== undefined);
+  const rows = Object.fromEntries(names.map((name) => [name, name]));
+  return tableOf(['', rows], figures, { ...COLUMNS, before: 'stele before' });
+}
+
+function tableOf([head, rows]: Layout, figures: Figures, columns: Record<string, string> = COLUMNS): string {
+  const ids = Object.keys(columns);
+  const cells = (name: string) => ids.map((id) => (name in figures ? cellOf(figures[name]?.[id]) : 'not measured'));
   const lines = [
-    [head, ...Object.values(COLUMNS)],
-    ['---', ...SYSTEMS.map(() => '---:')],
+    [head, ...Object.values(columns)],
+    ['---', ...ids.map(() => '---:')],
     ...Object.entries(rows).map(([name, words]) => [words, ...cells(name)]),
   ];
   return lines.map((line) => `| ${line.join(' | ')} |`).join('\n');

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { json, save } from '../../bench/harness/save.ts';
 import { filled } from '../../bench/release/pages.ts';
 import { isFinished, readResult } from '../../bench/release/results.ts';
-import { cellOf, tablesOf } from '../../bench/release/tables.ts';
+import { cellOf, tableBesideBefore, tablesOf } from '../../bench/release/tables.ts';
 import { undo } from '../support/undo.ts';
 
 test('a cell shows the median and the range, and no figure if a round failed', () => {
@@ -20,6 +20,13 @@ test('the summary shows the same figures as the full table, and says which are m
     expect(table).toContain('| 200 (100–300) |  | 1,000 |');
     expect(table).toContain('| not measured |');
   }
+});
+
+test('an earlier build has a table of its own, and its failure leaves a part finished', () => {
+  const figures = { 'size.keys': { stele: [5], before: [] }, 'failover.pauseMs': { stele: [100] } };
+  expect(tableBesideBefore(figures).split('\n').slice(2)).toEqual(['| size.keys | 5.00 |  |  | failed |']);
+  expect(tablesOf(figures).size).toContain('| keys | 5.00 |  |  |\n');
+  expect(isFinished({ version: '1.0.0', setup: 'here', figures })).toBe(true);
 });
 
 test('only the marked places of a page are written', () => {

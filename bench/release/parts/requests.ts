@@ -1,3 +1,4 @@
+import type { SystemId } from '../../harness/gather.ts';
 import { prepareReads } from '../../harness/prepare.ts';
 import { type Cell, type Plan, takeTurns } from '../../harness/turns.ts';
 import { layNetwork } from '../../network/network.ts';
@@ -40,8 +41,8 @@ export function throughService(run: Run, turns: Turns): Turns {
   };
 }
 
-export async function startTurns(run: Run): Promise<Turns> {
-  const contenders = await startAll(run, SYSTEMS);
+export async function startTurns(run: Run, systems: readonly SystemId[] = SYSTEMS): Promise<Turns> {
+  const contenders = await startAll(run, systems);
   return { site: run.site, client: run.client, contenders, everyone: contenders, ...run.extent };
 }
 
