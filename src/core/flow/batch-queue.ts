@@ -25,6 +25,8 @@ export interface BatchLimits {
 
 /** The most batches that may be in flight beyond the usual limit, if the members are far apart. */
 const FURTHER_BATCHES_MAX = 24;
+/** The duration to assume until a batch has finished: too long for members that only seem far because they are new. */
+const FIRST_BATCH_MS = 50;
 /** The smallest batch that counts as load. After a smaller one, the next batch does not wait. */
 const GATHER_ITEMS_MIN = 5;
 /** The next batch waits for new items until they amount to this share of the last batch. */
@@ -42,9 +44,9 @@ export class BatchQueue<Item> {
   #waitingBytes = 0;
   #inFlight = 0;
   #scheduled = false;
+  /** When the latest batch was sent, and the duration of the latest finished one. */
   #sentMs = Number.NEGATIVE_INFINITY;
-  /** The duration of the latest finished batch. Until there is one, the members count as busy. */
-  #tookMs = Number.POSITIVE_INFINITY;
+  #tookMs = FIRST_BATCH_MS;
   #pauseTimer: unknown;
   #gatherTimer: unknown;
   /** The number of waiting items at which the next batch is sent before the timer fires. */

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { BatchQueue } from '../../../src/core/flow/batch-queue.ts';
+import { Distance } from '../../../src/core/flow/distance.ts';
+import { RULES } from '../../../src/protocol/rules.ts';
+import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { ManualClock, settled } from '../../support/member/manual-clock.ts';
 
 const DELAY_MS = 2;
-const BUSY_MS = 1_000;
 
 /** A queue of numbers, whose batches end when the test says so. */
 function world({
@@ -11,6 +13,7 @@ function world({
   nextBatchAfterMs = undefined as number | undefined,
   batchRegistersMax = 100,
   batchBytesMax = 1_000,
+  distance = { nextBatchAfterMs: () => nextBatchAfterMs } as Pick<Distance, 'nextBatchAfterMs'>,
 } = {}) {
   const clock = new ManualClock();
   const batches: (readonly number[])[] = [];
@@ -20,7 +23,6 @@ function world({
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: 1 };
-  const distance = { nextBatchAfterMs: (tookMs: number) => (tookMs > BUSY_MS ? undefined : nextBatchAfterMs) };
   const queue = new BatchQueue<number>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0);
   const add = async (count: number) => {
     for (let item = 0; item < count; item += 1) queue.add(item);
@@ -59,34 +61,31 @@ test('a batch holds no more items, and no more bytes, than it may', async () => 
 test('where the members are far, the next batch leaves after a short pause, and no more than two dozen beyond the limit', async () => {
   const { clock, add, end, sizes } = world({ nextBatchAfterMs: 3 });
   await add(1);
-  await end();
-  await add(1);
   await add(2);
   await clock.pass(2);
   await add(3);
-  expect(sizes()).toEqual([1, 1]);
+  expect(sizes()).toEqual([1]);
   await clock.pass(1);
-  expect(sizes()).toEqual([1, 1, 5]);
+  expect(sizes()).toEqual([1, 5]);
   for (let batch = 0; batch < 32; batch += 1) {
     await add(1);
     await clock.pass(3);
   }
-  expect(sizes()).toHaveLength(26);
+  expect(sizes()).toHaveLength(25);
   await end();
-  expect(sizes().slice(25)).toEqual([1, 9]);
+  expect(sizes().slice(24)).toEqual([1, 9]);
 });
 
-test('members that seem far get no further batches until one has ended in time: they may only be slow', async () => {
-  const { clock, add, end, sizes } = world({ nextBatchAfterMs: 3 });
+test.each([
+  { helloMs: 5, batches: 1 },
+  { helloMs: 60, batches: 25 },
+])('a first burst is $batches batches if a hello takes $helloMs ms', async ({ helloMs, batches }) => {
+  const distance = new Distance(3, RULES.isFar, DEFAULT_SETTINGS);
+  distance.note('n2', helloMs);
+  const { clock, add, sizes } = world({ distance });
   await add(3_000);
-  await clock.pass(BUSY_MS + 1);
-  expect(sizes()).toHaveLength(1);
-  await end();
-  await clock.pass(3);
-  expect(sizes()).toHaveLength(2);
-  await end();
-  await clock.pass(3);
-  expect(sizes()).toHaveLength(4);
+  for (let ms = 0; ms < 200; ms += 1) await clock.pass(1);
+  expect(sizes()).toHaveLength(batches);
 });
 
 describe('a queue that gathers', () => {

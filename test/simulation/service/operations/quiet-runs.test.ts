@@ -30,6 +30,7 @@ test.each([
   },
   {
     fault: diskFaults('n3', 'enter')[0],
+    seed: 2,
     occasion: 'while the home changes' as const,
     mistake: 'a member that waits for an answer from a later epoch',
     plant: () => vi.spyOn(Readiness.prototype, 'isStranded', 'get').mockReturnValue(false),
@@ -37,6 +38,7 @@ test.each([
   },
   {
     fault: diskFaults('n3', 'savePeer')[0],
+    seed: 2,
     occasion: 'while the home changes' as const,
     mistake: 'a member that keeps its subscriptions while it cannot join',
     plant: () => vi.spyOn(Readiness.prototype, 'watchWhileJoining').mockReturnValue(),
