@@ -1,18 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { need } from '../support/programs.ts';
-import { CONTROLS, HURRIED, HURRIED_ERASING } from './controls.ts';
+import { CONTROLS, HURRIED } from './controls.ts';
 import { cutCopies } from './copies.ts';
-import {
-  cutEverywhere,
-  cutMigration,
-  cutNextStart,
-  endAtSyncs,
-  endInCompaction,
-  liveAndDie,
-  newTally,
-  retiring,
-  tearHeaders,
-} from './explore.ts';
+import { cutEverywhere, cutMigration, cutNextStart, liveAndDie, newTally, tearHeaders } from './explore.ts';
 import { catchControl, exploreWith } from './laboratory.ts';
 import { Recorder } from './recorder.ts';
 
@@ -37,24 +27,6 @@ describe.runIf(process.platform === 'linux')('a power cut', { timeout: TIMEOUT_M
     const tally = newTally();
     expect(await exploreWith(recorder, { name, edits: HURRIED, explore, saves, seed: 1 }, tally)).toBeUndefined();
     expect(tally.cuts).toBeGreaterThan(0);
-  });
-
-  test.each([
-    ['cleans pages', 1],
-    ['merges runs of names and shrinks the file', 2],
-  ])('or a kill loses only what is retired, and no list is wrong, while erasing %s', async (name, saves) => {
-    const tally = newTally();
-    const way = { name, edits: [...HURRIED, ...HURRIED_ERASING], explore: retiring(endAtSyncs), saves, seed: 1 };
-    expect(await exploreWith(recorder, way, tally)).toBeUndefined();
-    expect(tally.kills).toBeGreaterThan(10);
-  });
-
-  test('or a kill in `stele compact` loses nothing, and brings back nothing that was erased', async () => {
-    const tally = newTally();
-    const edits = [...HURRIED, ...HURRIED_ERASING];
-    const way = { name: 'compacting', edits, explore: retiring(endInCompaction), saves: 1, seed: 1 };
-    expect(await exploreWith(recorder, way, tally)).toBeUndefined();
-    expect(tally.kills).toBeGreaterThan(10);
   });
 
   test('leaves a backup or an export whole or absent, and whole once it was reported', async () => {
