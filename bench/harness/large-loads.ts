@@ -20,6 +20,9 @@ const FILL_IN_FLIGHT = 1_024;
 /** Few writes in flight make many batches, and the number of batches decides when Node compiles a member's code. */
 const WARM_IN_FLIGHT = 16;
 
+/** Large values can overload the members. The client then repeats a write that ends as `unknown`, and counts that. */
+const REPEATING = { retry: true, tryTimeout: '10s' } as const;
+
 type Turns = Omit<Plan, 'operation'>;
 
 /** Fills each system with keys, and measures reads of random ones. */
@@ -36,7 +39,7 @@ export async function writeValues(turns: Turns, valueBytes: number): Promise<Cel
   for (const contender of turns.contenders) await warm(small, contender, WARM_IN_FLIGHT);
   const contenders = turns.contenders.map(({ startsCold: _, ...one }) => ({
     ...one,
-    load: { ...one.load, valueBytes },
+    load: { ...one.load, valueBytes, ...(one.load.system === 'stele' && !one.load.library ? REPEATING : {}) },
   }));
   return takeTurns({ ...turns, contenders, operation: 'create' });
 }

@@ -58,6 +58,7 @@ const LAYOUTS: Record<string, Layout> = {
     {
       [SMALLER_VALUES]: 'writes of 4 KiB',
       [`values.plain.${VALUE_BYTES[1]}.create.64.perSecond`]: 'writes of 60 KiB',
+      [`values.plain.${VALUE_BYTES[1]}.create.64.retries`]: 'their repeats in a round; lower is better',
       [`values.service.${VALUE_BYTES[0]}.create.64.perSecond`]: 'writes of 4 KiB from a Node service',
     },
   ],

@@ -6,7 +6,7 @@ import type { Row } from './peers-report.ts';
 import { failureLines } from './tables.ts';
 
 const MIB_BYTES = 1_048_576;
-const HEAD = ['', 'in flight', 'a second', 'p50 ms', 'p99 ms', 'stele’s rate ÷', 'stele’s p99 ÷', 'peak MiB'];
+const HEAD = ['', 'in flight', 'a second', 'p50 ms', 'p99 ms', 'stele’s rate ÷', 'stele’s p99 ÷', 'peak MiB', 'repeats'];
 
 /** The figures of one load. */
 export interface LargeFigures {
@@ -53,6 +53,7 @@ function rowOf({ contenders, cells }: LargeFigures, cell: Cell): string[] {
   const { perSecond, p50Ms, p99Ms } = middleOf(cell);
   const stele = cellOf(cells, 'stele', cell.operation, cell.inFlight);
   const ratio = (name: 'perSecond' | 'p99Ms') => (stele && stele !== cell ? times(ratioOf(stele, cell, name)) : '');
+  const repeats = cell.turns.reduce((sum, turn) => sum + turn.figure.retries, 0);
   const own = [perSecond, p50Ms, p99Ms].map(figure);
-  return [...first, ...own, ratio('perSecond'), ratio('p99Ms'), figure(peakMemoryBytes / MIB_BYTES)];
+  return [...first, ...own, ratio('perSecond'), ratio('p99Ms'), figure(peakMemoryBytes / MIB_BYTES), String(repeats)];
 }

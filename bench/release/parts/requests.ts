@@ -59,7 +59,7 @@ async function writesAndReads({ site, client, warmSeconds }: Run, turns: Turns, 
 export function figuresOf(setup: string, cells: readonly Cell[]): Figures {
   const figures: Figures = {};
   for (const { contender, operation, inFlight, turns } of cells) {
-    for (const name of ['perSecond', 'p50Ms', 'p99Ms'] as const) {
+    for (const name of ['perSecond', 'p50Ms', 'p99Ms', 'retries'] as const) {
       const rounds = turns.map(({ figure }) => figure[name]);
       record(figures, `${setup}.${operation}.${inFlight}.${name}`, contender, rounds);
     }
