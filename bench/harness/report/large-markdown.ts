@@ -6,7 +6,17 @@ import type { Row } from './peers-report.ts';
 import { failureLines } from './tables.ts';
 
 const MIB_BYTES = 1_048_576;
-const HEAD = ['', 'in flight', 'a second', 'p50 ms', 'p99 ms', 'stele’s rate ÷', 'stele’s p99 ÷', 'peak MiB', 'repeats'];
+const HEAD = [
+  '',
+  'in flight',
+  'a second',
+  'p50 ms',
+  'p99 ms',
+  'stele’s rate ÷',
+  'stele’s p99 ÷',
+  'peak MiB',
+  'repeats',
+];
 
 /** The figures of one load. */
 export interface LargeFigures {
