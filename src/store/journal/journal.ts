@@ -4,6 +4,7 @@ import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter, Row } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';
 import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
+import { type Outline, outlineOf } from './outline.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
@@ -23,6 +24,8 @@ const STEP_BLOCKS_MAX = 1_024;
 const BLOCK_BYTES = 1_024;
 /** Larger blocks count twice. They leave the cache so fast that as many again wait for the garbage collector. */
 const LARGE_BYTES = 16_384;
+/** The most large blocks whose outlines are kept. */
+const OUTLINES_MAX = 256;
 
 /**
  * The journal: one row for each commit, which only erasing changes. A hole has the row of its last commit. Recent
@@ -32,6 +35,8 @@ export class Journal {
   readonly #database: Database;
   readonly #file: string;
   readonly #recent: LRUCache<number, Block>;
+  /** The outlines of the large blocks that were appended last. These leave `#recent` before their names are indexed. */
+  readonly #outlines = new LRUCache<number, Outline>({ max: OUTLINES_MAX });
   /** Parses the blocks of an earlier schema. Undefined for the present one. */
   readonly #parse: ParseBlock | undefined;
   /** Counts the calls of `forget`, so that a read which overlaps one keeps no erased register in memory. */
@@ -68,7 +73,10 @@ export class Journal {
   /** Drops blocks from memory that were replaced on disk. */
   forget(blocks: readonly Block[]): void {
     this.#version += 1;
-    for (const { commit } of blocks) this.#recent.delete(commit);
+    for (const { commit } of blocks) {
+      this.#recent.delete(commit);
+      this.#outlines.delete(commit);
+    }
   }
 
   /** Appends blocks, all or none: one statement is atomic without a transaction. Resolves once they are on disk. */
@@ -76,6 +84,8 @@ export class Journal {
     const rows: Parameter[] = [];
     for (const { commit, bytes } of blocks) rows.push(commit, bytes);
     await this.#database.write(`${APPEND}${', (?, ?)'.repeat(blocks.length - 1)}`, blocks.length, rows);
+    for (const block of blocks)
+      if (block.bytes.length > LARGE_BYTES) this.#outlines.set(block.commit, outlineOf(block));
   }
 
   /**
@@ -130,6 +140,23 @@ export class Journal {
         yield block;
       }
       limit = limitAfter(blocks, limit, STEP_BYTES);
+    }
+  }
+
+  /** Like `after`, for outlines. It does not read the blocks whose outlines are in memory. */
+  async *outlinesAfter(commit: number, to: number): AsyncGenerator<Outline> {
+    for (let last = commit; last < to; ) {
+      const known = this.#outlines.peek(last + 1);
+      if (known !== undefined) {
+        last = known.commit;
+        yield known;
+        continue;
+      }
+      const nextKnown = Math.min(...[...this.#outlines.keys()].filter((one) => one > last));
+      for await (const block of this.after(last, Math.min(to, nextKnown - 1))) {
+        last = block.commit;
+        yield outlineOf(block);
+      }
     }
   }
 

@@ -153,13 +153,13 @@ export class Runs {
   async *#add(lastCommit: number): AsyncGenerator<void, void> {
     let entries: string[] = [];
     let [bytes, blocks] = [0, 0];
-    for await (const block of this.#journal.after(this.#covered.commit, lastCommit)) {
-      const { commit, checksum, registers, names } = block;
+    for await (const outline of this.#journal.outlinesAfter(this.#covered.commit, lastCommit)) {
+      const { commit, checksum, registers, names, decided, blockBytes } = outline;
       for (const [at, name] of names.entries()) {
-        if (name !== '' && !isOfSystem(name)) entries.push(entryOf(name, block.isDecided(at)));
+        if (name !== '' && !isOfSystem(name)) entries.push(entryOf(name, decided[at] === true));
       }
       this.#unflushedEntries += names.filter(isRetirementEntry).length;
-      bytes += block.bytes.length;
+      bytes += blockBytes;
       blocks += 1;
       const isStep = Math.max(entries.length, blocks, bytes / BYTES_PER_NAME) >= SORTED_NAMES;
       if (commit < lastCommit && !isStep) continue;
