@@ -1,3 +1,4 @@
+import { keptBytes } from '../contract/kept-bytes.ts';
 import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX, problemWithMemberId } from '../contract/names.ts';
 import type { Ballot, MemberId } from '../protocol/ballot.ts';
 import { isOfSystem } from '../protocol/register.ts';
@@ -43,7 +44,7 @@ export function isOpIdAt(bytes: Uint8Array, start: number, end: number): boolean
   return true;
 }
 
-/** Reads one record, in the order in which a `Writer` wrote it. Its results are copies of the bytes. */
+/** Reads one record, in the order in which a `Writer` wrote it. Large values may be views of the bytes. */
 export class Reader {
   readonly #bytes: Buffer;
   readonly #numbers: NumberReader;
@@ -51,7 +52,7 @@ export class Reader {
   readonly #texts: readonly string[] | undefined;
   readonly #textsEnd: number;
   readonly #valuesAt: number;
-  /** A copy of all values, made when the first one is read. */
+  /** All values, once the first one is read. A value that is kept retains the others. */
   #values: Uint8Array | undefined;
   #text = 0;
   #textAt: number;
@@ -160,7 +161,7 @@ export class Reader {
 
   value(): Uint8Array {
     const start = this.skipValue();
-    this.#values ??= copyFrom(this.#bytes, this.#valuesAt);
+    this.#values ??= keptBytes(this.#bytes.subarray(this.#valuesAt));
     const values = this.#values;
     if (this.#valueAt - start === values.length) return values;
     return new Uint8Array(values.buffer, values.byteOffset + start, this.#valueAt - start);
@@ -177,13 +178,4 @@ export class Reader {
   get valueAt(): number {
     return this.#valueAt;
   }
-}
-
-/**
- * Copies the values of a record. A value that is kept then retains the other values, but not the rest of the buffer.
- */
-function copyFrom(bytes: Buffer, start: number): Uint8Array {
-  const copy = new Uint8Array(bytes.length - start);
-  copy.set(bytes.subarray(start));
-  return copy;
 }

@@ -6,6 +6,7 @@ import {
   frameEntriesMax,
   frameVersionOf,
 } from '../../contract/frame.ts';
+import { keptBytes } from '../../contract/kept-bytes.ts';
 import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
 import { refused } from '../../contract/outcomes.ts';
 import {
@@ -111,9 +112,8 @@ function entriesOf(payload: Uint8Array, bytesMax: number, answer: SendReply): re
     answer(() => bareReply(refusal, undefined), [refusal]);
   };
   try {
-    // The values are views of the frame, and the payload is a view of everything that arrived with it. A copy frees
-    // that.
-    const entries = decodeEntries(new Uint8Array(payload));
+    // The values are views of the frame.
+    const entries = decodeEntries(keptBytes(payload));
     const fitting = frameEntriesMax(bytesMax);
     if (entries.length <= fitting) return entries;
     refuse(

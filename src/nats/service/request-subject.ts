@@ -1,5 +1,6 @@
 import type { Msg } from 'nats';
 import { BadInputError } from '../../contract/errors.ts';
+import { keptBytes } from '../../contract/kept-bytes.ts';
 import { refused } from '../../contract/outcomes.ts';
 import type { Operations } from './operations.ts';
 import { bareReply, type SendReply, valueReply } from './reply.ts';
@@ -16,8 +17,7 @@ export function writeBySubject(operations: Operations, name: string, message: Ms
     answer(() => bareReply(refusal, undefined), [refusal]);
     return;
   }
-  // The payload is a view of everything that arrived with it. A copy frees that.
-  const value = new Uint8Array(message.data);
+  const value = keptBytes(message.data);
   operations.write({ name, value, opId }, (result, idOfWrite) => answer(() => valueReply(result, idOfWrite), [result]));
 }
 
