@@ -124,6 +124,7 @@ interface NodeFlags extends ServiceFlags {
  */
 async function runNode(flags: NodeFlags): Promise<number> {
   const { createNode } = await import('../../node/index.ts');
+  const { reserveWholeMessages } = await import('../../nats-libraries/large-messages.ts');
   const { parseSettings } = await import('../../settings.ts');
   const { requireStore } = await import('../../store/open.ts');
   const { peekNames } = await import('../../store/peek-names.ts');
@@ -151,6 +152,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
     endOutage();
     if (typeof nats === 'string') return EXIT.ok;
     running.hasReachedNats = true;
+    reserveWholeMessages(nats);
     const { data: dataDir, prefix, jetstreamDomain, observer = false } = flags;
     const member = await patiently(log, signal, () =>
       createNode({
