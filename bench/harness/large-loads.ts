@@ -8,6 +8,7 @@ import { prepareReads } from './prepare.ts';
 import { type LargeFigures, largeMarkdown } from './report/large-markdown.ts';
 import { json, save } from './save.ts';
 import { inNewSite, type Site } from './site.ts';
+import type { Contender } from './systems/contender.ts';
 import { type Cell, type Plan, takeTurns, warm } from './turns.ts';
 
 /* Large stores and large values. Each load gets new servers, so that none inherits the data or the memory of another. */
@@ -20,15 +21,17 @@ const FILL_IN_FLIGHT = 1_024;
 /** Few writes in flight make many batches, and the number of batches decides when Node compiles a member's code. */
 const WARM_IN_FLIGHT = 16;
 
-/** Large values can overload the members. The client then repeats a write that ends as `unknown`, and counts that. */
-const REPEATING = { retry: true, tryTimeout: '10s' } as const;
+/** Large values or a slow disk can make a request of stele time out. The client then repeats it, and counts that. */
+function repeating(load: Contender['load']): Contender['load'] {
+  return load.system === 'stele' && !load.library ? { ...load, retry: true, tryTimeout: '10s' } : load;
+}
 
 type Turns = Omit<Plan, 'operation'>;
 
 /** Fills each system with keys, and measures reads of random ones. */
 export async function readAtRandom(turns: Turns, keys: number): Promise<Cell[]> {
   const reads = { prefix: 'exists', keys, atRandom: true } as const;
-  const contenders = turns.contenders.map((contender) => ({ ...contender, reads }));
+  const contenders = turns.contenders.map((contender) => ({ ...contender, load: repeating(contender.load), reads }));
   for (const contender of contenders) await prepareReads(turns.site, turns.client, contender, FILL_IN_FLIGHT);
   return takeTurns({ ...turns, contenders, operation: 'read' });
 }
@@ -39,7 +42,7 @@ export async function writeValues(turns: Turns, valueBytes: number): Promise<Cel
   for (const contender of turns.contenders) await warm(small, contender, WARM_IN_FLIGHT);
   const contenders = turns.contenders.map(({ startsCold: _, ...one }) => ({
     ...one,
-    load: { ...one.load, valueBytes, ...(one.load.system === 'stele' && !one.load.library ? REPEATING : {}) },
+    load: { ...repeating(one.load), valueBytes },
   }));
   return takeTurns({ ...turns, contenders, operation: 'create' });
 }

@@ -22,6 +22,7 @@ function sizeLayout(name: string): Layout {
       [`${name}.restartMs`]: 'start after `kill -9`, ms',
       [`${name}.read.64.perSecond`]: 'reads per second at random, 64 in flight',
       [`${name}.read.64.p99Ms`]: 'their p99, ms',
+      [`${name}.read.64.retries`]: 'their repeats in a round',
     },
   ];
 }

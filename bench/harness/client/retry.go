@@ -8,8 +8,8 @@ import (
 // The shortest pause before another try that stele's own library makes.
 const retryPause = 25 * time.Millisecond
 
-// retrier repeats a write with its operation id until it is settled, over the next connection each time. A request that
-// was on its way to a member that dies is one that only the client can send again.
+// retrier repeats a read, or a write with its operation id, until it is settled, over the next connection each time. A
+// request that was on its way to a member that dies is one that only the client can send again.
 type retrier struct {
 	*stele
 	tries []try // by slot
@@ -48,6 +48,10 @@ func (r *retrier) send(slot int) {
 		return
 	}
 	name := r.asked[slot]
+	if r.operation == "read" {
+		r.requests.ask(slot, connection, "register.read."+name, "", nil)
+		return
+	}
 	header := "NATS/1.0\r\nRegister-Op-Id: " + name + "\r\n\r\n"
 	r.requests.ask(slot, connection, "register.write."+name, header, r.valueOf(name))
 }

@@ -24,8 +24,8 @@ func newStele(c config, e *engine) (driver, error) {
 		return nil, fmt.Errorf("there is no operation %q", c.operation)
 	}
 	var err error
-	if c.retry && (c.operation == "read" || c.operation == "lose") {
-		return nil, fmt.Errorf("only writes that win are tried again")
+	if c.retry && c.operation == "lose" {
+		return nil, fmt.Errorf("writes that lose are not tried again")
 	}
 	if s.requests, err = newRequests(c, e, onReply); err == nil && c.retry {
 		s.retrier = newRetrier(s)
@@ -70,6 +70,10 @@ func (s *stele) lost(slot int, header, payload []byte) {
 func (s *stele) read(slot int, header, payload []byte) {
 	if outcomeOf(header) == "decided" && bytes.Equal(payload, s.valueOf(s.asked[slot])) {
 		s.engine.done(slot, nil)
+		return
+	}
+	if outcome := outcomeOf(header); s.retrier != nil && (outcome == "unavailable" || outcome == "refused") {
+		s.retrier.unsettled(slot)
 		return
 	}
 	s.engine.done(slot, wrong("the read of "+s.asked[slot], header, payload))
