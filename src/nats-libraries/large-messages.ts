@@ -11,22 +11,18 @@ interface Parser {
   readonly msgBuf?: { readonly length: number; grow?(bytes: number): void };
 }
 
-const adapted = new WeakSet<object>();
-
 /**
  * Makes the library reserve room for the whole of a message when its first part arrives. It would otherwise double its
  * buffer as the parts come, and so allocate three times the size of a large message.
  *
- * Each reconnect has a new parser, so this changes their class, for all connections of the process. Call it only in a
- * process that stele owns.
+ * Each reconnect has a new parser, so this changes their class, for all connections of the process. Call it once, and
+ * only in a process that stele owns.
  */
 export function reserveWholeMessages(connection: object): void {
   const parser = (connection as WithParser).protocol?.parser;
   const parse = parser?.parse;
   if (parse === undefined) return;
   const prototype: Parser = Object.getPrototypeOf(parser);
-  if (adapted.has(prototype)) return;
-  adapted.add(prototype);
   prototype.parse = function (this: Parser, chunk) {
     parse.call(this, chunk);
     const { ma: head, msgBuf: part } = this;

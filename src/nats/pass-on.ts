@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection } from 'nats';
 import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
+import { keptBytes } from '../contract/kept-bytes.ts';
 import type { ReadResult } from '../contract/outcomes.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { ask } from '../nats-libraries/guarded-callbacks.ts';
@@ -56,7 +57,6 @@ function resultOf({ headers, data }: Msg): ReadResult {
   }
   const ballot = parseBallot(headers?.get(BALLOT_HEADER) ?? '');
   if (outcome !== 'decided' || ballot === undefined) return { outcome: 'unavailable' };
-  // The payload is a view of everything that arrived with it.
-  const proposal = { opId: headers?.get(OP_ID_HEADER) ?? '', value: new Uint8Array(data) };
+  const proposal = { opId: headers?.get(OP_ID_HEADER) ?? '', value: keptBytes(data) };
   return { outcome, decision: { ballot, proposal } };
 }

@@ -6,12 +6,21 @@ import { reserveWholeMessages } from '../../src/nats-libraries/large-messages.ts
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 
+type Parsers = new (to: { push(event: { data: Uint8Array }): void }) => { parse(chunk: Uint8Array): void };
+
 let connection: NatsConnection;
+let Parser: Parsers;
 beforeEach(async () => {
   const server = await startNatsServer();
   undo.add(() => server.stop());
   connection = await connect({ servers: server.url });
   undo.add(() => connection.close());
+  Parser = (connection as unknown as { protocol: { parser: object } }).protocol.parser.constructor as Parsers;
+  // Other files run in this process too, and must get the library as it is.
+  const { parse } = Parser.prototype;
+  undo.add(() => {
+    Parser.prototype.parse = parse;
+  });
   reserveWholeMessages(connection);
 });
 
@@ -19,6 +28,8 @@ beforeEach(async () => {
 function bytesOf(length: number): Buffer {
   return createHash('shake128', { outputLength: length }).update(String(length)).digest();
 }
+
+const hexOf = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
 test('a large message takes little more room than its size, also after a reconnect', async () => {
   const sent = bytesOf(530_000);
@@ -35,8 +46,6 @@ test('a large message takes little more room than its size, also after a reconne
 });
 
 test('messages arrive unchanged wherever the chunks end, and later ones do not overwrite them', () => {
-  type Parsers = new (to: { push(event: { data: Uint8Array }): void }) => { parse(chunk: Uint8Array): void };
-  const Parser = (connection as unknown as { protocol: { parser: object } }).protocol.parser.constructor as Parsers;
   const sizes = (min: number, max: number) => fc.array(fc.integer({ min, max }), { minLength: 1, maxLength: 6 });
   const property = fc.property(sizes(0, 300), sizes(1, 200), (lengths, cuts) => {
     const sent = lengths.map(bytesOf);
@@ -51,7 +60,7 @@ test('messages arrive unchanged wherever the chunks end, and later ones do not o
       parser.parse(stream.subarray(at, end));
       at = end;
     }
-    expect(received.map((one) => Buffer.from(one))).toEqual(sent);
+    expect(received.map(hexOf)).toEqual(sent.map(hexOf));
   });
   fc.assert(property, { seed: 1, numRuns: 500 });
 });

@@ -35,7 +35,7 @@ export class Journal {
   readonly #database: Database;
   readonly #file: string;
   readonly #recent: LRUCache<number, Block>;
-  /** The outlines of the large blocks that were appended last. These leave `#recent` before their names are indexed. */
+  /** The outlines of the latest large blocks, because such blocks leave `#recent` before their names are indexed. */
   readonly #outlines = new LRUCache<number, Outline>({ max: OUTLINES_MAX });
   /** Parses the blocks of an earlier schema. Undefined for the present one. */
   readonly #parse: ParseBlock | undefined;
