@@ -3,15 +3,15 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** `npm run test:unit`: tests that need no build, no server and no SQLite. */
 const UNIT = [
-  'test/{codec,contract,core,follow,formats,members,mutation,observe,protocol,retire,stream,timing}/**/*.test.ts',
+  'test/{codec,contract,core,follow,formats,members,faults/mutation,observe,protocol,retire,stream,timing}/**/*.test.ts',
   'test/node/*.test.ts',
   'test/*.test.ts',
 ];
 
 /** `npm run test:system`: the proofs, clusters of processes, the command line, deployments, upgrades, and slow files. */
 const SYSTEM = [
-  'test/{simulation,explore,torture,power-cut}/**/*.test.ts',
-  'test/{system,cli,deploy,upgrade,releases,package,page,bench}/**/*.test.ts',
+  'test/faults/{simulation,explore,torture,power-cut}/**/*.test.ts',
+  'test/{system,cli,deploy,compatibility/upgrade,compatibility/releases,package,page,bench}/**/*.test.ts',
   'test/**/*.slow.test.ts',
 ];
 

@@ -18,7 +18,7 @@ const SOURCES = [
   'src',
   'page',
   // The page runs the simulation.
-  'test/simulation',
+  'test/faults/simulation',
 ];
 const STAMP = 'dist/.sources';
 

@@ -2,8 +2,8 @@ import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { wholeNumber } from '../src/cli/options.ts';
-import { buildRelease, commitIn } from '../test/upgrade/release.ts';
-import { rollUpgrade } from '../test/upgrade/rolling.ts';
+import { buildRelease, commitIn } from '../test/compatibility/upgrade/release.ts';
+import { rollUpgrade } from '../test/compatibility/upgrade/rolling.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 

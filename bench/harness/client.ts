@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { startChild } from '../../test/torture/children.ts';
+import { startChild } from '../../test/faults/torture/children.ts';
 
 const BIN = z.object({ operations: z.number(), maxMs: z.number() });
 const FIGURE = z.object({

@@ -1,4 +1,4 @@
-import { startChild } from '../../test/torture/children.ts';
+import { startChild } from '../../test/faults/torture/children.ts';
 import { type Host, hostOf } from './hosts.ts';
 import type { Site } from './site.ts';
 

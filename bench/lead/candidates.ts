@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Child, startChild } from '../../test/torture/children.ts';
+import { type Child, startChild } from '../../test/faults/torture/children.ts';
 import { type Site, until } from '../harness/site.ts';
 
 export interface Role {

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { startChild } from '../../test/faults/torture/children.ts';
 import { isThere } from '../../test/support/path.ts';
-import { startChild } from '../../test/torture/children.ts';
 
 const run = promisify(execFile);
 /** The programs that lay a network, with their packages in Debian. */

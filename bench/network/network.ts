@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { startChild } from '../../test/torture/children.ts';
+import { startChild } from '../../test/faults/torture/children.ts';
 import { buildGo } from '../harness/go-build.ts';
 import type { Host, Hosts } from '../harness/hosts.ts';
 import { startServer } from '../harness/servers.ts';

@@ -5,9 +5,9 @@ import {
   ownInPlaceOfFound,
   quorumOf,
   readsUnfinished,
-} from '../../test/simulation/controls/mistakes.ts';
-import { copyOf } from '../../test/simulation/disk.ts';
-import type { Mistake } from '../../test/simulation/world.ts';
+} from '../../test/faults/simulation/controls/mistakes.ts';
+import { copyOf } from '../../test/faults/simulation/disk.ts';
+import type { Mistake } from '../../test/faults/simulation/world.ts';
 
 /** One rule that is wrong on purpose, and the scenario in which clients are told what cannot be. */
 export interface PlantedMistake extends Mistake {

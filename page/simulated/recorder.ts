@@ -2,9 +2,9 @@ import type { MemberState } from '../../src/events.ts';
 import { ballotText, recordedRegisters } from '../../src/observe/trace-words.ts';
 import type { Received } from '../../src/ports.ts';
 import type { Change } from '../../src/protocol/register.ts';
-import type { Call, Violation } from '../../test/simulation/history/history.ts';
-import type { Votes } from '../../test/simulation/votes.ts';
-import type { Passage, Witness } from '../../test/simulation/witness.ts';
+import type { Call, Violation } from '../../test/faults/simulation/history/history.ts';
+import type { Votes } from '../../test/faults/simulation/votes.ts';
+import type { Passage, Witness } from '../../test/faults/simulation/witness.ts';
 import type { MemberStage, RecordedEvent } from '../recording.ts';
 import { Wording } from './messages.ts';
 

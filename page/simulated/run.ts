@@ -1,7 +1,7 @@
-import { checkHistory } from '../../test/simulation/history/check.ts';
-import type { Call } from '../../test/simulation/history/history.ts';
-import { Timeline } from '../../test/simulation/timeline.ts';
-import type { NewWitness } from '../../test/simulation/witness.ts';
+import { checkHistory } from '../../test/faults/simulation/history/check.ts';
+import type { Call } from '../../test/faults/simulation/history/history.ts';
+import { Timeline } from '../../test/faults/simulation/timeline.ts';
+import type { NewWitness } from '../../test/faults/simulation/witness.ts';
 import type { RecordedEvent, Recording } from '../recording.ts';
 import { MISTAKES, type PlantedMistake } from './mistakes.ts';
 import { RunRecorder } from './recorder.ts';

@@ -1,12 +1,12 @@
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
-import { type Assembled, assemble } from '../../test/simulation/assemble.ts';
-import { Client } from '../../test/simulation/client.ts';
-import type { Call } from '../../test/simulation/history/history.ts';
-import type { Host } from '../../test/simulation/host.ts';
-import { NO_FAULTS, type Options } from '../../test/simulation/options.ts';
-import type { Timeline } from '../../test/simulation/timeline.ts';
-import type { NewWitness } from '../../test/simulation/witness.ts';
-import type { Mistake } from '../../test/simulation/world.ts';
+import { type Assembled, assemble } from '../../test/faults/simulation/assemble.ts';
+import { Client } from '../../test/faults/simulation/client.ts';
+import type { Call } from '../../test/faults/simulation/history/history.ts';
+import type { Host } from '../../test/faults/simulation/host.ts';
+import { NO_FAULTS, type Options } from '../../test/faults/simulation/options.ts';
+import type { Timeline } from '../../test/faults/simulation/timeline.ts';
+import type { NewWitness } from '../../test/faults/simulation/witness.ts';
+import type { Mistake } from '../../test/faults/simulation/world.ts';
 import { SteadyDice } from './steady-dice.ts';
 import type { StageAction } from './steps.ts';
 

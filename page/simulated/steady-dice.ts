@@ -1,4 +1,4 @@
-import { Dice } from '../../test/simulation/dice.ts';
+import { Dice } from '../../test/faults/simulation/dice.ts';
 
 /**
  * Draws nothing extreme, so that a run can be followed by eye: what happens at least every other time happens always, the

@@ -1,5 +1,5 @@
 /*
- * Types that exist only so that programs of earlier releases keep compiling. The programs in `test/releases/` need each
+ * Types that exist only so that programs of earlier releases keep compiling. The programs in `test/compatibility/releases/` need each
  * of them.
  */
 

@@ -9,7 +9,7 @@ import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
 import { succession } from '../protocol/round-zero.ts';
 import { isErasable } from './erasable.ts';
 
-/** The store of a member, in memory. A save completes at once. `test/doubles/` compares it with the one on SQLite. */
+/** The store of a member, in memory. A save completes at once. `test/faults/doubles/` compares it with the one on SQLite. */
 export class MemoryStore implements Store {
   identity: Store['identity'];
   peers = new Map<string, PeerRecord>();

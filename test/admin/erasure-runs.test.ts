@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ALL_SEEDS_MS, seedsOf } from '../doubles/seeds.ts';
-import { Dice } from '../simulation/dice.ts';
+import { ALL_SEEDS_MS, seedsOf } from '../faults/doubles/seeds.ts';
+import { Dice } from '../faults/simulation/dice.ts';
 import { ErasureWorld, MEMBERS, type Reach } from './erasure-world.ts';
 
 const STEPS = 30;

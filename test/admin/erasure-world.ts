@@ -17,7 +17,7 @@ import { Broker } from '../../src/testing/nats/broker.ts';
 import { MemoryConnection } from '../../src/testing/nats/connection.ts';
 import { MemoryStream } from '../../src/testing/nats/stream.ts';
 import { Lifetime } from '../../src/timing/lifetime.ts';
-import { STREAM_SETTINGS, serveMembers } from '../simulation/service/nats/members-api.ts';
+import { STREAM_SETTINGS, serveMembers } from '../faults/simulation/service/nats/members-api.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { offer } from '../../bench/arrivals.ts';
 import { measure } from '../../bench/load.ts';
-import { onVirtualTime } from '../simulation/latency/calm-cluster.ts';
-import { sleep } from '../simulation/service/clients/sleep.ts';
+import { onVirtualTime } from '../faults/simulation/latency/calm-cluster.ts';
+import { sleep } from '../faults/simulation/service/clients/sleep.ts';
 
 const nothing = async () => undefined;
 

@@ -86,7 +86,7 @@ const ABOUT_FLOORS: readonly PeerMessage[] = [
 
 test('messages about floors are in version 6, also where the members otherwise use version 5', async () => {
   const golden = ABOUT_FLOORS.map((message) => shown(message.type, payloadOf(message))).join('\n');
-  await expect(golden).toMatchFileSnapshot('../recorded/wire-6/messages.txt');
+  await expect(golden).toMatchFileSnapshot('../compatibility/recorded/wire-6/messages.txt');
   for (const message of ABOUT_FLOORS) {
     expect(payloadOf(message)[0]).toBe(0xd6);
     expect(decode(payloadOf(message))).toEqual(message);
@@ -109,7 +109,7 @@ const ABOUT_REGIONS: readonly PeerMessage[] = [
 
 test('messages about regions are in version 6 too', async () => {
   const golden = ABOUT_REGIONS.map((message) => shown(message.type, payloadOf(message))).join('\n');
-  await expect(golden).toMatchFileSnapshot('../recorded/wire-6/regions.txt');
+  await expect(golden).toMatchFileSnapshot('../compatibility/recorded/wire-6/regions.txt');
   for (const message of ABOUT_REGIONS) {
     expect(payloadOf(message)[0]).toBe(0xd6);
     expect(decode(payloadOf(message))).toEqual(message);
@@ -120,7 +120,7 @@ test('messages about regions are in version 6 too', async () => {
 const PRESENCE = /^presence\n {2}([\da-f]+)$/m;
 
 test('members of every version read the presence of the first one, to recognize another cluster on their prefix', () => {
-  const recorded = readFileSync(new URL('../recorded/wire-4/messages.txt', import.meta.url), 'utf8');
+  const recorded = readFileSync(new URL('../compatibility/recorded/wire-4/messages.txt', import.meta.url), 'utf8');
   const bytes = Buffer.from(PRESENCE.exec(recorded)?.[1] ?? '', 'hex');
   expect(new PeerCodec().decode(bytes)).toEqual(MESSAGES.at(-1));
 });

@@ -9,7 +9,7 @@ import { currentTerm } from '../../src/recipes/index.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { initStore } from '../../src/store/init.ts';
 import { run } from '../cli/support.ts';
-import { campaign } from '../lead/candidacy.ts';
+import { campaign } from '../recipes/lead/candidacy.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';
 import { Gateways, REGIONS, type Region, SHIPPED_LAYOUT } from '../support/gateways.ts';
 import { temporaryDirectory } from '../support/host.ts';

@@ -7,7 +7,7 @@ import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 
 /** What the service of n2 answered in each release, with the first of its endpoints. */
 const STATISTICS: Readonly<Record<string, unknown>> = JSON.parse(
-  readFileSync(new URL('../recorded/statistics.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../compatibility/recorded/statistics.json', import.meta.url), 'utf8'),
 );
 const EARLIER = ['38a8a40', '52e306d', '1f05689'];
 

@@ -15,7 +15,7 @@ const BUILT_FROM = [
   'src',
   'page',
   'scripts',
-  'test/simulation',
+  'test/faults/simulation',
 ];
 
 test('a checkout builds without the optional packages, and makes a store with node:sqlite', {

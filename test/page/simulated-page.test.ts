@@ -8,10 +8,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { hashOf } from '../../page/simulated/hash.ts';
 import { runScenario } from '../../page/simulated/run.ts';
 import { buildPage } from '../../scripts/build-page.ts';
-import { quorumOf } from '../simulation/controls/mistakes.ts';
-import { writeFailure } from '../simulation/failure-recording.ts';
-import { drawOptions } from '../simulation/options.ts';
-import { simulate } from '../simulation/simulate.ts';
+import { quorumOf } from '../faults/simulation/controls/mistakes.ts';
+import { writeFailure } from '../faults/simulation/failure-recording.ts';
+import { drawOptions } from '../faults/simulation/options.ts';
+import { simulate } from '../faults/simulation/simulate.ts';
 import { launchChromium } from './browser.ts';
 
 const RUNS = [

@@ -10,7 +10,7 @@ import { createMemoryRegisters, type TestRegisters } from '../../src/testing/ind
 import { listen, listenerOf } from './frameworks.ts';
 import { clientOf, formOf, LONG } from './http-client.ts';
 
-// Handlers and parsers that the generated services of test/middleware/ do not have.
+// Handlers and parsers that the generated services of test/recipes/middleware/ do not have.
 
 let registers: TestRegisters;
 beforeEach(() => {

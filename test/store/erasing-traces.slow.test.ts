@@ -7,7 +7,7 @@ import type { Store } from '../../src/ports.ts';
 import { nextIncarnation } from '../../src/protocol/ballot.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { readIdentity, writeIdentity } from '../../src/store/sqlite/identity.ts';
-import { Dice } from '../simulation/dice.ts';
+import { Dice } from '../faults/simulation/dice.ts';
 import { filesWith } from '../support/files-with.ts';
 import { listOf, pagesWithRemains, retire, whole } from './retiring.ts';
 import { eraseWithoutPauses } from './unpaced.ts';

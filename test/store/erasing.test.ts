@@ -14,7 +14,7 @@ import { NameHash } from '../../src/store/index/name-hash.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf, verifyStore } from '../../src/store/verify.ts';
-import { Dice } from '../simulation/dice.ts';
+import { Dice } from '../faults/simulation/dice.ts';
 import { filesWith } from '../support/files-with.ts';
 import { state } from '../support/paxos.ts';
 import { codeOf } from './code-of.ts';

@@ -10,7 +10,7 @@ import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
 import { edit, freshDirectory, indexOf, peek, withStore } from './world.ts';
 
-const RECORDED = join(import.meta.dirname, '../recorded/schema-2');
+const RECORDED = join(import.meta.dirname, '../compatibility/recorded/schema-2');
 const REGISTERS = 79;
 const COMMITS = 6;
 const isRoot = process.platform === 'linux' && process.getuid?.() === 0;

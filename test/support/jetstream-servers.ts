@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { expect } from 'vitest';
-import { NatsServers } from '../torture/nats.ts';
+import { NatsServers } from '../faults/torture/nats.ts';
 import { askJetStream } from './decisions-stream.ts';
 import type { Undo } from './undo.ts';
 

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
 import type { openStore } from '../../src/store/open.ts';
 import { run } from '../cli/support.ts';
+import { builtRelease } from '../compatibility/upgrade/releases.ts';
 import { BALLAST, damageOldBlock, OLD_VALUE } from '../store/old-damage.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
-import { builtRelease } from '../upgrade/releases.ts';
 
 const AT_ONCE = 20;
 

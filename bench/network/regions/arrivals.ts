@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { startChild } from '../../../test/torture/children.ts';
+import { startChild } from '../../../test/faults/torture/children.ts';
 import { type Arrivals, quantile } from '../../arrivals.ts';
 import type { Where } from '../../harness/gather.ts';
 import { hostOf } from '../../harness/hosts.ts';

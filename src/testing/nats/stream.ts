@@ -13,7 +13,7 @@ type MessageRequest = { readonly seq: number; readonly next_by_subj?: string } |
 
 /**
  * A JetStream stream that keeps the first message of each subject, as the stream of decisions does. It answers the
- * requests that the client sends. `test/doubles/` compares it with JetStream.
+ * requests that the client sends. `test/faults/doubles/` compares it with JetStream.
  */
 export class MemoryStream {
   readonly #broker: Broker;

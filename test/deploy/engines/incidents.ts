@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { commandsBelow } from '../../docs/commands.ts';
+import { readPage } from '../../docs/page.ts';
+import { type Deployed, type Id, MEMBERS, RUNBOOK, step } from './deployed.ts';
+import { after, until } from './shell.ts';
+
+const OPERATIONS = 'docs/OPERATIONS.md';
+
+/** Gives a cluster faults, and follows the runbook after each. It rejects if a command fails, or a register is lost. */
+export async function goThroughIncidents(deployed: Deployed): Promise<void> {
+  const { name, runFor, crash, loseDisk, damage, untilRefused } = deployed;
+  const { operate, follow, control, write, untilWhole, unfollowed } = operatorOf(deployed);
+  await step('First', async () => {
+    await write();
+    await untilWhole();
+    assert.match(await follow(RUNBOOK, 'First'), /quorum: yes/);
+    assert.match(await runFor(['n3'], control('log')), /serving/);
+  });
+  if (crash !== undefined) {
+    await step('a killed member is restarted', async () => {
+      await crash('n1');
+      await write();
+      await untilWhole();
+    });
+  }
+  await step('One member is down', async () => {
+    await runFor(['n3'], control('stop'));
+    await write();
+    await runFor(['n3'], control('start'));
+    await untilWhole();
+    assert.match(await follow(RUNBOOK, 'One member is down'), /^n2 +serving, the home/m);
+  });
+  await step('Back up and restore', () => follow(OPERATIONS, 'Back up and restore'));
+  const replaceStore = async () => {
+    await untilRefused('n3');
+    await write();
+    await follow(RUNBOOK, 'A disk is lost', ['n3']);
+    await untilWhole();
+  };
+  await step('A disk is lost: on a new disk', async () => {
+    await loseDisk('n3');
+    await replaceStore();
+  });
+  await step('A disk is lost: beside a damaged store', async () => {
+    await runFor(['n3'], control('stop'));
+    await damage('n3');
+    await runFor(['n3'], control('start'));
+    await replaceStore();
+  });
+  await step('A mark is stuck', async () => {
+    await operate('stele retire pay --keep 7d --yes');
+    await follow(RUNBOOK, 'A mark is stuck');
+  });
+  await step('The stream is behind, lost or short', async () => {
+    await operate('stele stream create');
+    assert.match(await follow(RUNBOOK, 'The stream is behind, lost or short'), /is complete/);
+  });
+  await step('Most members are lost: only the stream has the last write', async () => {
+    await runFor(['n3'], control('stop'));
+    await write();
+    await operate('stele stream repair');
+    for (const id of ['n1', 'n2'] as const) await runFor([id], control('stop').replace('n3', id));
+    for (const id of ['n1', 'n2'] as const) await loseDisk(id);
+    await runFor(['n3'], control('start'));
+    await until(operate, 'stele status || true', /^n3 +(joining|serving)/m);
+    assert.match(await follow(RUNBOOK, 'Most members are lost', MEMBERS), /^whole: /m);
+    await untilWhole();
+  });
+  for (const [title, run] of Object.entries(deployed.ownSteps({ write, untilWhole }))) await step(title, run);
+  await step('Compare the members', () => follow(OPERATIONS, 'Compare the members'));
+  assert.deepEqual(unfollowed(), [], `No step follows these entries of the runbook with ${name}.`);
+}
+
+function operatorOf({ name, operator, writer, runFor }: Deployed) {
+  const blocksOf = (page: string, heading: string) =>
+    commandsBelow(page, heading).filter(({ of }) => of === undefined || of === name);
+  const operate = after(blocksOf(RUNBOOK, 'First')[0]?.text ?? '', operator);
+  const written: string[] = [];
+  // Only the operator of systemd reaches the directories of members, so that entry is one of its own steps.
+  const followed = new Set(['From directories']);
+  return {
+    operate,
+
+    /** Runs the blocks below a heading. Those for this deployment run for the given members, if any. */
+    async follow(page: string, heading: string, ids?: readonly Id[]): Promise<string> {
+      followed.add(heading);
+      let said = '';
+      for (const { of, text } of blocksOf(page, heading)) said += await (of && ids ? runFor(ids, text) : operate(text));
+      return said;
+    },
+
+    /** Returns a command of the runbook's first table, which is for n3. */
+    control(row: 'log' | 'start' | 'stop'): string {
+      const cells = new RegExp(`^\\| ${row} \\| \`(.+?)\` \\| \`(.+?)\``, 'm').exec(readPage(RUNBOOK));
+      return cells?.[name === 'systemd' ? 1 : 2] ?? assert.fail(`${RUNBOOK} has no row "${row}"`);
+    },
+
+    async write(): Promise<void> {
+      const register = `orders.step-${written.length}`;
+      await until(writer, `stele write ${register} '"${register}"' --op-id first`, /^won: /m);
+      written.push(register);
+    },
+
+    async untilWhole(): Promise<void> {
+      await until(operate, 'stele status', /quorum: yes, 3 of 3 members up/);
+      const said = await operate("stele export 'orders.*'");
+      for (const register of written)
+        assert(said.includes(`"value":"${register}","opId":"first"`), `${register} is lost:\n${said}`);
+    },
+
+    unfollowed: () =>
+      Array.from(readPage(RUNBOOK).matchAll(/^#+ (.*)$/gm), ([, heading = '']) => heading).filter(
+        (heading) => !followed.has(heading) && blocksOf(RUNBOOK, heading).length > 0,
+      ),
+  };
+}

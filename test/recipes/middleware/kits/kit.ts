@@ -1,0 +1,77 @@
+import { AsyncResource } from 'node:async_hooks';
+import type { RequestListener } from 'node:http';
+import type { RegisterClient } from '../../../../src/index.ts';
+import type * as recipes from '../../../../src/recipes/index.ts';
+import type { Scenario } from '../scenario.ts';
+
+/** The recipes of a release, with a client of that release. */
+export interface Release {
+  readonly recipes: typeof recipes;
+  readonly registers: RegisterClient;
+}
+
+/** One copy of the service of a scenario. */
+export interface Copy {
+  readonly scenario: Scenario;
+  /** Undefined for the application without stele. */
+  readonly stele: (Release & { readonly options: recipes.HttpIdempotencyOptions<unknown[]> }) | undefined;
+  readonly hasTimeout: boolean;
+  readonly path: string;
+  /** Does the handler's work on the body that it sees, and returns the receipt. */
+  work(body: unknown): Promise<string>;
+  /** Does more work after the response. */
+  linger(): Promise<void>;
+}
+
+/** Middleware of other people. Its name begins with its purpose, and a stack has one for each purpose at most. */
+export interface Part<Mount = unknown> {
+  /** Before stele, it puts the word `visitor` into all that it makes for one request. After it, it makes constants. */
+  readonly make: (isEarlier: boolean) => Mount;
+  readonly isAlwaysEarlier?: boolean;
+  /** Whether it reads bodies without leaving all of them where stele looks. */
+  readonly hidesBody?: boolean;
+}
+
+/** A way in which a handler ends. */
+export interface Ending<End = unknown> {
+  readonly end: End;
+  /** The status by which `releaseOn` judges it, if it is an error. */
+  readonly error?: number;
+  /** Whether it responds from a callback that has lost its async context. */
+  readonly usesPool?: boolean;
+  /** The function of adapters.ts that takes the whole request. That file is slow to load. */
+  readonly adapter?: 'serveTrpc' | 'serveYoga';
+  /** Whether it calls `linger`. */
+  readonly lingers?: boolean;
+}
+
+/** What the scenarios of one framework are drawn from. */
+export interface Kit {
+  readonly parts: Record<string, Part>;
+  readonly endings: Record<string, Ending>;
+  readonly mounts: readonly string[];
+  readonly hasHttp2: boolean;
+  build(copy: Copy): RequestListener | Promise<RequestListener>;
+}
+
+/** Makes the middleware of a copy that comes before stele, and that after it. */
+export function stackOf<Mount>(parts: Record<string, Part<Mount>>, { scenario, hasTimeout }: Copy): [Mount[], Mount[]] {
+  const made = (names: readonly string[], isEarlier: boolean) =>
+    names.filter((name) => hasTimeout || !name.startsWith('timeout')).map((name) => named(parts, name).make(isEarlier));
+  return [made(scenario.before, true), made(scenario.after, false)];
+}
+
+/** Calls back in a context of its own, as a pool of connections does. */
+export const fromPool = AsyncResource.bind((callback: () => unknown) => void setImmediate(callback));
+
+/** Calls back from a pool, and waits for that. */
+export const awaitPool = (callback: () => unknown) =>
+  new Promise<void>((resolve) => fromPool(() => resolve(void callback())));
+
+export function named<Item>(items: Record<string, Item>, name: string): Item {
+  return items[name] ?? fail(new Error(`There is no "${name}".`));
+}
+
+export function fail(error: unknown = new Error('declined')): never {
+  throw error;
+}

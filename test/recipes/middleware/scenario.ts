@@ -1,0 +1,94 @@
+import { Dice } from '../../faults/simulation/dice.ts';
+import { express4Kit, express5Kit } from './kits/express.ts';
+import { fastifyKit } from './kits/fastify.ts';
+import { honoKit } from './kits/hono.ts';
+import { named } from './kits/kit.ts';
+import { nodeKit } from './kits/node.ts';
+
+export const KITS = {
+  'Express 4': express4Kit,
+  'Express 5': express5Kit,
+  Fastify: fastifyKit,
+  Hono: honoKit,
+  'node:http': nodeKit,
+};
+const STORIES = ['retries', 'overlaps', 'leaves', 'times out', 'breaks off', 'finds no route'] as const;
+const BODIES = ['json', 'form', 'upload', 'xml', 'none'] as const;
+
+/** A service, and what happens to the first request of its client. */
+export interface Scenario {
+  readonly framework: keyof typeof KITS;
+  readonly isHttp2: boolean;
+  readonly before: readonly string[];
+  readonly mount: string;
+  readonly after: readonly string[];
+  readonly ending: string;
+  /** Whether the handler returns no promise, where the framework allows that. */
+  readonly usesCallbacks: boolean;
+  readonly hasErrorHandler: boolean;
+  readonly releases: 'never' | 'on errors' | 'on 5xx';
+  readonly story: (typeof STORIES)[number];
+  readonly body: (typeof BODIES)[number];
+  readonly isChunked: boolean;
+}
+
+export function scenarioOf(seed: number): Scenario {
+  const dice = new Dice(seed);
+  const framework = dice.pick(Object.keys(KITS) as Scenario['framework'][]);
+  for (;;) {
+    const scenario = draw(dice, framework);
+    if (!Object.values(LEFT_OUT).some((applies) => applies(scenario))) return scenario;
+  }
+}
+
+function draw(dice: Dice, framework: Scenario['framework']): Scenario {
+  const { parts, endings, mounts, hasHttp2 } = KITS[framework];
+  const story = dice.pick([...STORIES, 'times out'] as const);
+  const byPurpose = new Map(dice.shuffle(Object.keys(parts)).map((name) => [name.split(':')[0], name]));
+  const density = dice.between(0.1, 0.9);
+  const stack = [...byPurpose].flatMap(([purpose, name]) =>
+    (purpose === 'timeout' ? story === 'times out' : dice.chance(density)) ? name : [],
+  );
+  const before = stack.filter((name) => named(parts, name).isAlwaysEarlier || dice.chance(0.65));
+  return {
+    framework,
+    isHttp2: hasHttp2 && dice.chance(0.4),
+    before,
+    mount: dice.pick(mounts),
+    after: stack.filter((name) => !before.includes(name)),
+    ending: dice.pick(Object.keys(endings)),
+    usesCallbacks: dice.chance(0.3),
+    hasErrorHandler: dice.chance(0.5),
+    releases: dice.pick(['never', 'on errors', 'on 5xx'] as const),
+    story,
+    body: dice.pick(BODIES),
+    isChunked: dice.chance(0.3),
+  };
+}
+
+export const endingOf = ({ framework, ending }: Scenario) => named(KITS[framework].endings, ending);
+export const has = (names: readonly string[], start: string) => names.some((name) => name.startsWith(start));
+export const uses = ({ before, after }: Scenario, start: string) => has([...before, ...after], start);
+
+/** The scenarios that make no sense, that fail without stele too, or that IDEMPOTENCY.md names as limits. */
+const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
+  'no body can break off': ({ story, body }) => story === 'breaks off' && body === 'none',
+  'node:http has no routes': ({ story, framework }) => story === 'finds no route' && framework === 'node:http',
+  'handlerTimeout ends once a body is read': (one) => uses(one, 'timeout: handlerTimeout') && one.body !== 'none',
+  'express-session needs HTTP/1': (one) => one.isHttp2 && uses(one, 'session: express-session'),
+  'compression drops the callback of write': (one) => uses(one, 'compression') && one.ending === 'writeHead and write',
+  'an inner listener answers its errors, and returns no promise': (one) =>
+    one.framework === 'node:http' && one.mount === 'twice' && Boolean(endingOf(one).error ?? endingOf(one).lingers),
+  'a flowing body is lost between two routers': (one) =>
+    one.framework.startsWith('Express') && one.mount === 'twice' && uses(one, 'meter'),
+  'middleware between stele and a timeout works on the response of that': (one) =>
+    one.framework === 'Hono' && has(one.after.slice(1), 'timeout'),
+  'Hono takes the result of next for the missing response': (one) =>
+    one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
+  'tRPC takes only JSON': (one) => one.ending === 'tRPC' && one.body !== 'json',
+  'a flowing body is gone before an adapter starts': (one) =>
+    ['Yoga', 'tRPC'].includes(one.ending) && uses(one, 'meter'),
+  'only a hook commits': (one) => one.ending === 'a commit that fails' && !uses(one, 'commit'),
+  'a handler without a promise ends with its response': (one) => Boolean(endingOf(one).lingers) && one.usesCallbacks,
+  'a timeout inside a listener is a part of it': (one) => one.framework === 'node:http' && has(one.after, 'timeout'),
+};
