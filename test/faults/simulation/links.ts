@@ -20,6 +20,7 @@ export class Links {
   readonly #links = new Map<string, { readonly up: Lane; readonly down: Lane }>();
   /** When each message has left its sender. One that is published to several members passes that link once. */
   readonly #leftAtMs = new WeakMap<object, number | undefined>();
+  readonly #delaysMs = new Map<string, number>();
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline;
@@ -30,6 +31,11 @@ export class Links {
     const lane = () => ({ bytesPerMs: megabitsPerSecond * 125, freeAtMs: 0 });
     if (Number.isFinite(megabitsPerSecond)) this.#links.set(address, { up: lane(), down: lane() });
     else this.#links.delete(address);
+  }
+
+  /** Sets the time that each message of a host takes in each direction, whatever its size. */
+  delay(address: string, oneWayMs: number): void {
+    this.#delaysMs.set(address, oneWayMs);
   }
 
   /** Returns the time that some bytes take on the link of a host. */
@@ -48,7 +54,9 @@ export class Links {
       else if (endMs <= this.#timeline.nowMs) run();
       else this.#timeline.plan(endMs - this.#timeline.nowMs, run);
     };
-    const receive = () => after(this.#enqueue(this.#links.get(to)?.down, message), next);
+    const delayMs = (this.#delaysMs.get(from) ?? 0) + (this.#delaysMs.get(to) ?? 0);
+    const travel = () => after(this.#timeline.nowMs + delayMs, next);
+    const receive = () => after(this.#enqueue(this.#links.get(to)?.down, message), travel);
     const up = this.#links.get(from)?.up;
     if (up !== undefined && !this.#leftAtMs.has(message)) this.#leftAtMs.set(message, this.#enqueue(up, message));
     after(up === undefined ? 0 : this.#leftAtMs.get(message), receive);

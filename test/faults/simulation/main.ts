@@ -9,6 +9,7 @@ import { explain, Tally } from './report.ts';
 import { runServiceMistakes, ServiceRuns } from './service/command.ts';
 import { shrink } from './shrink.ts';
 import { type Run, simulate } from './simulate.ts';
+import { simulateSlowness } from './slow/run.ts';
 import { runTools } from './tools/command.ts';
 
 /** The number of seeds for each planted mistake. */
@@ -22,6 +23,7 @@ interface Flags {
   readonly controls: boolean | string;
   readonly shrink: boolean;
   readonly minority: boolean;
+  readonly slow: boolean;
   readonly regions: boolean;
   readonly tools: boolean;
   readonly oneFault: boolean | string;
@@ -38,6 +40,7 @@ const flags = new Command('simulate')
   .option('--minutes <number>', 'for how long to go on', Number)
   .option('--trace', 'print everything that happened in the first run', false)
   .option('--minority', 'let a minority fail without end, and check that the majority serves', false)
+  .option('--slow', 'keep disks, links and event loops slow, and check that each operation ends in time', false)
   .option('--regions', 'spread the members over regions with every seed, and not only with every fifth', false)
   .option('--service', 'only runs of the library against the service, over a simulated NATS')
   .option(
@@ -72,11 +75,11 @@ function* seedsOf({ seed, runs, minutes, oneFault }: Flags): Generator<number> {
 }
 
 async function runSeeds(flags: Flags): Promise<boolean> {
-  const { trace, minority, service, oneFault } = flags;
+  const { trace, minority, slow, service, oneFault } = flags;
   const tally = new Tally(Date.now());
   const failed: Run[] = [];
   const withLibrary = new ServiceRuns();
-  const [runsLibrary, runsMembers] = [service ?? !minority, !service && !oneFault];
+  const [runsLibrary, runsMembers] = [service ?? !(minority || slow), !service && !oneFault];
   for (const seed of seedsOf(flags)) {
     if (runsLibrary) await runService(seed, flags, withLibrary, trace && !runsMembers && seed === flags.seed);
     if (runsMembers) await runMembers(seed, flags, tally, failed);
@@ -100,17 +103,16 @@ async function runService(seed: number, flags: Flags, runs: ServiceRuns, isTrace
 }
 
 async function runMembers(seed: number, flags: Flags, tally: Tally, failed: Run[]): Promise<void> {
-  const { trace, shrink: shrinks, minority } = flags;
+  const { trace, shrink: shrinks, minority, slow } = flags;
   const isSpread = hasRegions(seed, flags);
   const options = isSpread ? inRegions(drawOptions(seed)) : drawOptions(seed);
-  const run = minority
-    ? await simulateMinority(seed, isSpread)
-    : await simulate({ ...options, hasObserver: seed % 3 === 0 });
+  const ofMode = slow ? simulateSlowness : minority && simulateMinority;
+  const run = ofMode ? await ofMode(seed, isSpread) : await simulate({ ...options, hasObserver: seed % 3 === 0 });
   tally.add(run);
   if (trace && tally.runs === 1) print(run.trace.text());
   if (run.violations.length === 0) return;
   print(explain(run));
-  if (failed.length === 0 && !minority) await show(run, shrinks);
+  if (failed.length === 0 && !ofMode) await show(run, shrinks);
   failed.push(run);
 }
 

@@ -1,0 +1,83 @@
+import { Client } from '../client.ts';
+import type { Dice } from '../dice.ts';
+import type { Call } from '../history/history.ts';
+import type { Host } from '../host.ts';
+import type { World } from '../world.ts';
+import { type Conditions, roundTripMsOf, stepMsOf } from './slowness.ts';
+
+/** The time for what does not depend on the slowness: a stand-in that takes over, and one attempt in vain. */
+const BASE_MS = 2_000;
+/** Two phases, each behind the commit of other writes, after waiting as long for an earlier batch, and a retry. */
+const STEPS_MAX = 10;
+/** Rounds of several members beat each other for a random number of times. */
+const CONTESTED_FACTOR = 3;
+const OPERATIONS = 40;
+const RETRY_PAUSE_MS = 50;
+
+/** Judges that slow members make operations slow and nothing more: each ends within some steps, if it is retried. */
+export class PaceJudge {
+  readonly #world: World;
+  readonly #dice: Dice;
+  readonly #client: Client;
+  readonly #conditions: Conditions;
+  readonly #stepMs: number;
+  readonly #roundTripMs: number;
+
+  constructor(world: World, dice: Dice, conditions: Conditions) {
+    const wayMs = 2 * Math.max(...world.options.wayMs);
+    this.#world = world;
+    this.#dice = dice;
+    this.#client = new Client(world, 'judge', dice.fork());
+    this.#conditions = conditions;
+    this.#stepMs = stepMsOf(conditions) + wayMs;
+    this.#roundTripMs = roundTripMsOf(conditions) + wayMs;
+  }
+
+  /** Begins operations at random times, whether or not earlier ones have ended, and waits for all of them. */
+  async expectPace(): Promise<void> {
+    const { timeline } = this.#world;
+    let left = OPERATIONS;
+    for (let at = 0; at < OPERATIONS; at += 1) {
+      void this.#use(`paced.${at}`).then(() => {
+        left -= 1;
+      });
+      await timeline.pass(timeline.nowMs + this.#dice.wait(Math.max(200, this.#stepMs / 4)));
+    }
+    await timeline.pass(Number.MAX_SAFE_INTEGER, () => left === 0);
+  }
+
+  /** Reads a register while it is empty, writes it, sometimes at two members at once, and reads it again. */
+  async #use(name: string): Promise<void> {
+    const { hosts, options } = this.#world;
+    const { operationTimeoutMs } = options.settings;
+    const patienceMs = operationTimeoutMs + 2 * this.#roundTripMs + 500;
+    const running = hosts.filter(({ life }) => life?.isAlive);
+    const reader = this.#dice.pick(running);
+    const read = () => this.#client.read(reader, name, patienceMs);
+    const writeAt = (host: Host | undefined, opId: string) => () =>
+      this.#client.write(host, name, { opId, value: 'v' }, patienceMs);
+    // "Empty" needs answers that are newer than the attempt, so no retry helps if they take longer than one.
+    if (this.#dice.chance(0.3) && 2 * this.#roundTripMs < operationTimeoutMs) await this.#retry(read);
+    const takers = hosts.filter(({ getsWrites }) => getsWrites);
+    const write = writeAt(this.#dice.pick(takers.length > 0 ? takers : running), 'first');
+    const writes = this.#dice.chance(0.15) ? [write, writeAt(reader, 'rival')] : [write];
+    const factor = writes.length > 1 ? CONTESTED_FACTOR : 1;
+    await Promise.all(writes.map((attempt) => this.#retry(attempt, factor)));
+    await this.#retry(read);
+  }
+
+  async #retry(attempt: () => Promise<Call>, factor = 1): Promise<void> {
+    const { timeline, flag } = this.#world;
+    const allowedMs = BASE_MS + factor * STEPS_MAX * this.#stepMs;
+    const endMs = timeline.nowMs + allowedMs;
+    for (;;) {
+      const { kind, member, register, outcome = '' } = await attempt();
+      if (timeline.nowMs > endMs) {
+        const detail = `a ${kind} at ${member} took over ${allowedMs} ms, with ${JSON.stringify(this.#conditions)}`;
+        return flag({ property: 'slow members only slow an operation down', register, detail });
+      }
+      if (['won', 'lost', 'decided', 'empty'].includes(outcome)) return;
+      await new Promise<void>((resolve) => timeline.plan(RETRY_PAUSE_MS, resolve));
+    }
+  }
+}

@@ -1,0 +1,26 @@
+import { describe, expect, it } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
+import { explain } from '../report.ts';
+import { play } from '../scene.ts';
+import { simulateSlowness, underSlowness } from './run.ts';
+import type { Conditions, Slowness } from './slowness.ts';
+
+const all = (slowness: Slowness): Conditions => [slowness, slowness, slowness];
+
+describe('each operation ends within a few steps of its majority', () => {
+  it.each<[string, Conditions]>([
+    ['all syncs take 450 ms', all({ diskMs: 450 })],
+    ['all syncs take longer than an operation may', all({ diskMs: 2_000 })],
+    ['one member is dead, and the syncs of another take 450 ms', [{}, { diskMs: 450 }, 'dead']],
+    ['the home is dead, and all syncs take a second', ['dead', { diskMs: 1_000 }, { diskMs: 1_000 }]],
+    ['only the syncs of the home take two seconds', [{ diskMs: 2_000 }, {}, {}]],
+    ['a round trip takes two seconds', all({ linkMs: 1_000 })],
+    ['a turn of the event loop takes 700 ms', all({ loopMs: 700 })],
+  ])('when %s', async (_, conditions) => {
+    expect([...explain(await play(underSlowness(conditions), { settings: DEFAULT_SETTINGS }))]).toEqual([]);
+  });
+
+  it.each([1, 2, 3, 4])('under random slowness, seed %i', async (seed) => {
+    expect([...explain(await simulateSlowness(seed, seed % 2 === 0))]).toEqual([]);
+  });
+});
