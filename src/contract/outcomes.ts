@@ -30,6 +30,10 @@ export type ReadResult =
   | { readonly outcome: 'unavailable'; readonly heldBytes?: number }
   | Refused;
 
+/** The outcomes of operations that ran out of time at a member that hears a majority. Their errors say so. */
+export const SLOW_WRITE: WriteResult = { outcome: 'unknown' };
+export const SLOW_READ: ReadResult = { outcome: 'unavailable' };
+
 /** A request for one page of the registers that match a pattern. */
 export interface ListRequest {
   readonly pattern: string;

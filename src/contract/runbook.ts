@@ -30,6 +30,8 @@ export const RUNBOOK = {
   'peer-down': 'RUNBOOK.md#one-member-is-down',
   'cut-off': 'RUNBOOK.md#nats-is-cut-in-two',
   'disk-hangs': 'RUNBOOK.md#a-disk-does-not-answer',
+  'disk-slow': 'RUNBOOK.md#a-disk-is-slow',
+  overload: 'OPERATIONS.md#overload',
   'old-observer': 'RUNBOOK.md#most-members-are-lost',
   'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',
   'members-differ': 'RUNBOOK.md#members-hold-different-decisions',

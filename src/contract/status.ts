@@ -90,6 +90,8 @@ export interface MemberStatus {
   readonly behindMs: number | null;
   /** The time for which it has been waiting for its disk. 0 if it is not. */
   readonly savingMs?: number;
+  /** The time of a commit, if its latest ones were all slow. */
+  readonly slowDiskMs?: number | undefined;
   /** The checks of `/readyz` that fail, such as `disk` or `quorum`. Absent if it can serve. */
   readonly notReady?: readonly string[] | undefined;
   /** Set if it has found damage in its store, which must then be replaced. Its log has the details. */

@@ -1,7 +1,9 @@
 import type { Clock, Store } from '../ports.ts';
+import { DiskSpeed } from './disk-speed.ts';
 
 /** Times the calls of a store that wait for its disk. A read can hang while nothing is being saved. */
 export class DiskWatch {
+  readonly speed = new DiskSpeed();
   readonly #clock: Pick<Clock, 'now'>;
   /** The calls without an answer. */
   readonly #calls = new Set<{ sinceMs: number; readonly takesTurns: boolean }>();

@@ -1,63 +1,50 @@
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
-import { majority } from '../protocol/quorum.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
 import { askPeer, askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
-import { LateAnswers, valueBytesIn } from './flow/late-answers.ts';
 import { batchBytesMaxOf, fittingOpened } from './message-limits.ts';
+import { Probes } from './probes.ts';
+
+type OnReplies = (from: MemberId, replies: readonly Reply[]) => void;
 
 /** Sends requests to all other members, and to this member's own acceptor in memory. */
 export class Messenger {
+  readonly probes = new Probes((probe, onAnswer) => this.#send([probe], onAnswer));
   readonly #context: MemberContext;
-  readonly #peers: Pick<Hearing, 'trusts'>;
+  readonly #peers: Hearing;
   readonly #acceptor: Acceptor;
-  readonly #late: LateAnswers;
   /** The members that wait for writes that they have passed to this one, with the number of those messages. */
   readonly #passers = new Map<MemberId, number>();
 
-  constructor(context: MemberContext, peers: Pick<Hearing, 'trusts'>, acceptor: Acceptor) {
+  constructor(context: MemberContext, peers: Hearing, acceptor: Acceptor) {
     this.#context = context;
     this.#peers = peers;
     this.#acceptor = acceptor;
-    this.#late = new LateAnswers(context.clock);
   }
 
-  /** The time to wait for the replies to `ask`. */
-  get phaseTimeoutMs(): number {
-    return Math.max(this.#context.settings.phaseTimeoutMs, this.#late.phaseMs);
-  }
-
-  /** Whether large values have recently taken a majority longer than a phase. */
-  get isLinkSlow(): boolean {
-    return this.#late.phaseMs > this.#context.settings.phaseTimeoutMs;
+  get hearsMajority(): boolean {
+    return this.#peers.hearsMajority;
   }
 
   /**
    * Asks all members.
    * @returns a function that stops listening for replies.
    */
-  ask(requests: readonly Request[], onReplies: (from: MemberId, replies: readonly Reply[]) => void): () => void {
-    const { self, emit, clock, settings, members, transport, credentials } = this.#context;
-    emit({ type: 'asked', requests });
-    const askedMs = clock.now();
-    const answered = new Set([self]);
-    // A phase that has ended may be listened to for long, and must not keep its values in memory.
-    const sentBytes = valueBytesIn(requests);
-    let listener: typeof onReplies | undefined = onReplies;
+  ask(requests: readonly Request[], onReplies: OnReplies): () => void {
+    this.#context.emit({ type: 'asked', requests });
+    return this.#send(requests, onReplies);
+  }
+
+  #send(requests: readonly Request[], onReplies: OnReplies): () => void {
+    const { self, transport, credentials } = this.#context;
     const question = { type: 'requests', sender: credentials(), requests } as const;
-    const stop = askPeers(transport, this.#peers, question, ({ sender, replies }) => {
-      const isNeeded = answered.size < majority(members);
-      answered.add(sender.member);
-      if (listener !== undefined) listener(sender.member, replies);
-      else if (isNeeded) this.#late.note(sentBytes + valueBytesIn(replies), clock.now() - askedMs);
-    });
-    this.#acceptor.ask({ from: self, requests, respond: (replies) => listener?.(self, replies) });
+    const stop = askPeers(transport, this.#peers, question, ({ sender, replies }) => onReplies(sender.member, replies));
+    let listening = true;
+    this.#acceptor.ask({ from: self, requests, respond: (replies) => listening && onReplies(self, replies) });
     return () => {
-      listener = undefined;
-      const isOverdue = answered.size < majority(members) && clock.now() - askedMs > settings.phaseTimeoutMs / 2;
-      if (isOverdue) this.#late.listenOn(stop);
-      else stop();
+      listening = false;
+      stop();
     };
   }
 

@@ -12,7 +12,7 @@ export interface PassedWritesParts {
 /**
  * Carries out the writes that another member has passed to this one: see `Passer`. All openings name that member as a
  * passer meanwhile.
- * @param respond gets the decisions that the sender may have missed, once all writes are over. If some are undecided it
+ * @param respond gets the decisions that the sender may have missed, once all writes are over. If some were refused it
  * also gets an empty list, which tells the sender to propose them itself.
  */
 export function takePassedWrites(
@@ -36,7 +36,8 @@ export function takePassedWrites(
   };
   for (const { name, proposal } of writes) {
     requests.writePassed(name, proposal, (result) => {
-      if (result === undefined || !('decision' in result)) isDeclined = true;
+      // After `unknown` the opening goes on, and its votes still reach the sender.
+      if (result === undefined || !('decision' in result)) isDeclined ||= result?.outcome !== 'unknown';
       // If this member has just got that very proposal chosen, it tells all members, and the value need not travel again.
       else if (result.decision.proposal !== proposal)
         decided.push({ type: 'decided', name, decision: result.decision });

@@ -1,4 +1,11 @@
-import { type ReadResult, type Refused, refused, type WriteResult } from '../contract/outcomes.ts';
+import {
+  type ReadResult,
+  type Refused,
+  refused,
+  SLOW_READ,
+  SLOW_WRITE,
+  type WriteResult,
+} from '../contract/outcomes.ts';
 import { refusedAsRetired } from '../contract/retirement.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { Hearing, MemberContext } from './context.ts';
@@ -50,8 +57,10 @@ export class Requests {
     this.#tasks = tasks;
     this.#reader = reader;
     this.#decisions = decisions;
-    this.#writes = new Backlog(context.clock, operationTimeoutMs / 2);
-    this.#reads = new Backlog(context.clock, operationTimeoutMs / 2);
+    // On a slow disk a write takes a few commits however short the queue is, so refusing others would not help it.
+    const waitMs = () => Math.max(operationTimeoutMs / 2, 3 * context.disk.speed.slowMs);
+    this.#writes = new Backlog(context.clock, waitMs);
+    this.#reads = new Backlog(context.clock, waitMs);
   }
 
   /**
@@ -112,7 +121,9 @@ export class Requests {
       this.#reads.end(result?.outcome === 'decided' || result?.outcome === 'empty');
       this.#finish(0);
       if (result?.outcome === 'decided') this.#decisions.add(name, result.decision);
-      done(result);
+      const isSlow =
+        result?.outcome === 'unavailable' && result.heldBytes === undefined && this.#around.peers.hearsMajority;
+      done(isSlow ? SLOW_READ : result);
     });
   }
 
@@ -185,11 +196,13 @@ export class Requests {
 
   /** Returns the outcome of a write that timed out, or met a rule of retirement. */
   #resultWithoutDecision(name: string, result: Exclude<TaskResult, { type: 'decided' | 'moved' }>): WriteResult {
-    const { self, rules } = this.#context;
-    if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return { outcome: 'unknown' };
+    const { self, rules, settings } = this.#context;
+    const { hearsMajority } = this.#around.peers;
+    const unknown: WriteResult = hearsMajority ? SLOW_WRITE : { outcome: 'unknown' };
+    if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return unknown;
     if (result.type === 'retired') return refusedAsRetired(name);
-    // The write waited behind others that found no majority. The cause is the same, and is not overload.
-    if (!this.#around.peers.hearsMajority) return { outcome: 'unknown' };
+    // The write waited behind others that got no votes. The cause is the same, and is not overload.
+    if (!hearsMajority || this.#writes.stalledMs >= settings.operationTimeoutMs) return unknown;
     return refused(
       429,
       `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,

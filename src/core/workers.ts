@@ -1,6 +1,9 @@
 import type { AnyActorLogic, EventObject } from 'xstate';
+import type { MemberId } from '../protocol/ballot.ts';
+import { majority } from '../protocol/quorum.ts';
 import { Child } from './child.ts';
 import type { MemberContext } from './context.ts';
+import type { Messenger } from './messenger.ts';
 
 /** A machine that drives one batch at a time. See `proposerMachine` and `readerMachine`. */
 export class Worker<Work> {
@@ -53,27 +56,58 @@ export function workerPool<Work>({ life }: MemberContext, role: string, logic: A
   return () => free.pop() ?? start();
 }
 
+/** How a machine waits for the answers of a phase, however long they take: see `Probes`. */
+export interface PhaseWait {
+  /** The silence after which the machine checks `isInVain`, and otherwise probes. */
+  readonly pauseMs: number;
+  /** Whether the missing answers are lost, and not merely late. */
+  readonly isInVain: boolean;
+  probe(): void;
+}
+
 /** A batch that a worker drives. It sends requests, counts replies, and notifies the machine at the end of a phase. */
-export abstract class WorkerBatch {
-  readonly phaseTimeoutMs: number;
+export abstract class WorkerBatch implements PhaseWait {
+  readonly pauseMs: number;
   protected readonly context: MemberContext;
+  protected readonly messenger: Messenger;
   readonly #worker: Pick<Worker<unknown>, 'notify' | 'release'>;
   /** Functions that each stop listening for the replies to one message. */
   readonly #stops: (() => void)[] = [];
+  /** The number of the member's latest probe when the phase began, and after the phase's last pause. */
+  #probeAtStart = 0;
+  #probeAtPause = 0;
 
-  constructor(
-    context: MemberContext,
-    worker: Pick<Worker<unknown>, 'notify' | 'release'>,
-    phaseTimeoutMs = context.settings.phaseTimeoutMs,
-  ) {
+  constructor(context: MemberContext, messenger: Messenger, worker: Pick<Worker<unknown>, 'notify' | 'release'>) {
     this.context = context;
+    this.messenger = messenger;
     this.#worker = worker;
-    this.phaseTimeoutMs = phaseTimeoutMs;
+    // A lost message takes two pauses to notice: one before the probe, and one for its answers.
+    this.pauseMs = context.settings.phaseTimeoutMs / 2;
   }
 
-  /** Listens for replies until the batch is over. `stop` is the result of `Messenger.ask`. */
+  get isInVain(): boolean {
+    const { probes, hearsMajority } = this.messenger;
+    if (this.#probeAtPause === this.#probeAtStart) return false;
+    return this.context.rules.isInVain(this.isOvertakenBy(probes.answeredAfter(this.#probeAtStart)), hearsMajority);
+  }
+
+  /** Sends a probe, unless another phase has sent one during this pause. */
+  probe(): void {
+    const { probes } = this.messenger;
+    if (probes.sent === this.#probeAtPause) probes.send();
+    this.#probeAtPause = probes.sent;
+  }
+
+  /** Returns whether a new attempt would be quicker than waiting, given the members that will send nothing more. */
+  protected isOvertakenBy(members: readonly MemberId[]): boolean {
+    return members.length >= majority(this.context.members);
+  }
+
+  /** Begins a phase, and listens for its replies until the batch is over. `stop` is the result of `Messenger.ask`. */
   protected listenUntilDone(stop: () => void): void {
     this.#stops.push(stop);
+    this.#probeAtStart = this.messenger.probes.sent;
+    this.#probeAtPause = this.#probeAtStart;
   }
 
   /** Sends the machine an event, unless its worker has moved on to another batch. */

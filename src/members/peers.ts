@@ -205,9 +205,11 @@ export class Peers extends KnownPeers {
    * heartbeat.
    */
   #flush(): void {
-    const { store, fail } = this.#context;
+    const { store, disk, fail } = this.#context;
     const { commits } = store;
-    if (commits === this.#commitsAtBeat) store.flushPeers().catch(fail);
+    // A commit that outlasts a heartbeat does not make the store idle, and a further sync would delay the next votes.
+    const isSaving = disk.speed.slowMs > 0 && disk.waitingMs > 0;
+    if (commits === this.#commitsAtBeat && !isSaving) store.flushPeers().catch(fail);
     this.#commitsAtBeat = commits;
   }
 

@@ -33,6 +33,7 @@ import type { SteleNode } from './stele-node.ts';
 import { reportDamage, reportHungDisk } from './wiring/disk.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
+import { reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
 import { END_MS, type Endings, endAll, type Wiring, within } from './wiring/wiring.ts';
 
@@ -162,6 +163,8 @@ export async function assemble(
   if (onRule !== undefined) endings.push(reportRules(member, store, clock, onRule));
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   reportHungDisk(wiring);
+  reportSlowDisk(wiring);
+  reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   const service = await wireService(wiring, { tracer, metrics, queueCheck });
   const { subscriptions } = service;

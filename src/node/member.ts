@@ -207,6 +207,7 @@ export class Member {
 
   status(): MemberStatus {
     const notReady = this.readiness.failing;
+    const slowDiskMs = Math.round(this.#context.disk.speed.slowMs);
     return statusOf(this.#context.store, {
       state: this.readiness.state,
       takesWrites: this.#inCharge.takesWrites,
@@ -216,6 +217,7 @@ export class Member {
       clash: this.#presence.clash,
       behindMs: this.#journals.catchUp.behindMs,
       savingMs: Math.round(this.#context.disk.waitingMs),
+      ...(slowDiskMs > 0 && { slowDiskMs }),
       ...(notReady.length > 0 && { notReady }),
       ...(this.#context.store.damage !== undefined && { storeDamaged: true }),
       peers: this.#peers.statuses(),
@@ -260,10 +262,17 @@ export class Member {
   /** Returns the amount of work that is queued in this member. */
   load(): Load {
     const { waiting } = this.#acceptor;
-    const savingMs = this.#context.disk.waitingMs;
+    const { waitingMs: savingMs, speed } = this.#context.disk;
     const { pending, recalls } = this.requests;
     const { behind } = this.#journals.catchUp;
-    return { pendingBytes: pending.bytes, acceptorWaiting: waiting, savingMs, recalls, behind };
+    return {
+      pendingBytes: pending.bytes,
+      acceptorWaiting: waiting,
+      savingMs,
+      slowDiskMs: speed.slowMs,
+      recalls,
+      behind,
+    };
   }
 
   /**

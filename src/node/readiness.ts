@@ -63,8 +63,11 @@ export class Readiness {
   /**
    * Whether it should keep the requests of clients. Answers can be missing merely because a link is slow, which must not
    * move the writes. So a voter that hears a majority keeps them, unless NATS has said that it denies its messages.
+   * A home whose disk is outpaced leaves them too, since round 0 waits for it. It still votes, and stays ready.
    */
   get canServe(): boolean {
+    const { self, store, rules, disk } = this.#context;
+    if (disk.speed.isOutpaced && rules.isHome(self, store.identity.members)) return false;
     const mayBeSlow = () =>
       this.#ownVotes > 0 && this.#peers.hearsMajority && this.#context.transport.isDenied !== true;
     return this.failing.every((check) => check === 'quorum' && mayBeSlow());

@@ -175,6 +175,11 @@ export class RequestCounts {
     };
   };
 
+  /** The number of operations that were refused for overload. */
+  get refusedAsBusy(): number {
+    return this.#refused.busy ?? 0;
+  }
+
   /** Returns the number of answered operations of a kind, whatever their outcome. */
   answered(verb: CountedOperation): number {
     let sum = 0;

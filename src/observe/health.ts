@@ -13,6 +13,8 @@ export interface Load {
   readonly acceptorWaiting: number;
   /** The time for which the member has waited for the disk. 0 if it does not. */
   readonly savingMs: number;
+  /** See `DiskSpeed.slowMs`. */
+  readonly slowDiskMs: number;
   /** The number of requests whose decision was in memory, and of those whose was not. */
   readonly recalls: { readonly hit: number; readonly miss: number };
   /** The distance of the member behind each peer that it hears. */

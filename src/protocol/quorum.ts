@@ -27,3 +27,13 @@ export function tally(yes: number, no: number, members: number): Tally {
   if (yes >= majority(members)) return 'won';
   return yes + no >= majority(members) ? 'lost' : 'pending';
 }
+
+/**
+ * Returns whether a phase gives up the answers that it lacks. Time alone is no reason, because Paxos lets messages take
+ * arbitrarily long (Paxos Made Simple §2.1). It affects progress only.
+ * @param isOvertaken whether a quorum has answered a request that was sent later.
+ * @param hearsMajority false if most members send nothing at all, not even heartbeats.
+ */
+export function isInVain(isOvertaken: boolean, hearsMajority: boolean): boolean {
+  return isOvertaken || !hearsMajority;
+}

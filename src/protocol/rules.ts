@@ -42,6 +42,7 @@ import {
 } from './membership.ts';
 import { awaitedFor, sharesVote, takesRegion } from './passing.ts';
 import { acceptOf, onReply, prepareOf, startRound } from './proposer.ts';
+import { isInVain } from './quorum.ts';
 import { findingOf, mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from './reader.ts';
 import { outcomeInVain, outcomeOf } from './register.ts';
 import { isClosed, mustTakeRules, onRetiredRequest } from './retirement.ts';
@@ -65,7 +66,7 @@ import {
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches
  * these functions, the simulation runs them, and a planted mistake replaces one of them.
  *
- * `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
+ * `isInVain`, `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
  * They are here so that the simulation can replace them.
  */
 export const RULES = Object.freeze({
@@ -79,6 +80,7 @@ export const RULES = Object.freeze({
   prepareOf,
   acceptOf,
   onReply,
+  isInVain,
   /** Home, in round 0. */
   isHome,
   mayOpen,

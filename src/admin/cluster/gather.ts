@@ -43,6 +43,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   settings: z.record(z.string(), WHOLE).default({}),
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
+  slowDiskMs: WHOLE.optional(),
   notReady: z.array(z.string()).optional(),
   storeDamaged: z.boolean().optional(),
   streamMissing: z.boolean().optional(),

@@ -147,11 +147,12 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
   };
 }
 
-function faultNotes({ savingMs = 0, storeDamaged, peers }: ServiceStatus): string[] {
+function faultNotes({ savingMs = 0, slowDiskMs, storeDamaged, peers }: ServiceStatus): string[] {
   const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
   const unanswering = peers.filter(({ oneWay }) => oneWay).map((peer) => peer.member);
   return [
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
+    ...(slowDiskMs === undefined ? [] : [`its disk is slow: a commit took ${showDuration(slowDiskMs)}`]),
     ...(storeDamaged ? ['its store is damaged'] : []),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
     ...(unanswering.length === 0 ? [] : [`gets no answers from ${unanswering.join(', ')}`]),

@@ -33,8 +33,8 @@ export interface Failure {
   readonly cause?: unknown;
 }
 
-/** By default an attempt ends before a member gives up on a majority and says so, so this sentence names that cause. */
-export const NO_ANSWER = 'There was no answer in time, as when no majority of the members is up.';
+/** By default an attempt ends before a member gives up and says why, so the client cannot know the cause. */
+export const NO_ANSWER = 'There was no answer in time. "stele status" shows whether members are slow or down.';
 
 export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Attempt {
   return { type: 'in-doubt', failure: { reason, isTransient, cause } };

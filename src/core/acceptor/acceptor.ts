@@ -4,7 +4,7 @@ import type { Adopt } from '../../protocol/epochs.ts';
 import { type FloorReport, isFloor, type Raise, type Reserve } from '../../protocol/floor.ts';
 import { extended, type JournalEnd } from '../../protocol/learner.ts';
 import type { Decide, Opened, Opening, Reply } from '../../protocol/messages.ts';
-import { floorRegisterOf, type RegisterState } from '../../protocol/register.ts';
+import { floorRegisterOf, isOfEpochs, type RegisterState, UNTOUCHED } from '../../protocol/register.ts';
 import { Child } from '../child.ts';
 import type { MemberContext } from '../context.ts';
 import type { Learner } from '../learner.ts';
@@ -51,6 +51,7 @@ export class Acceptor implements AcceptorWork {
 
   /** @returns false if the message was dropped, because too many wait. */
   ask(job: Job): boolean {
+    if (this.#context.disk.speed.slowMs > 0 && this.#answerUntouched(job)) return true;
     const { hasJobs: hadJobs, hasUrgentJobs: hadUrgentJobs } = this;
     if (!this.#inbox.push(job)) {
       this.#context.emit({ type: 'overloaded', requests: job.requests.length });
@@ -59,6 +60,25 @@ export class Acceptor implements AcceptorWork {
     // A step of the machine is costly, so it is notified only of the first urgent and the first deferrable message.
     if (this.hasUrgentJobs && !hadUrgentJobs) this.child.send({ type: 'URGENT' });
     else if (!hadJobs) this.child.send({ type: 'DEFERRABLE' });
+    return true;
+  }
+
+  /**
+   * Answers queries for registers that the store has never seen, without waiting for the commit of others. A retry of
+   * such a read cannot use the answers to an earlier attempt, so behind slow commits it would never end.
+   * @returns whether it did.
+   */
+  #answerUntouched(job: Job): boolean {
+    const { store, life } = this.#context;
+    const { requests } = job;
+    // Probes ask for a register of epochs, and must keep their place in the queue.
+    if (requests.length === 0 || requests.some(({ type, name }) => type !== 'query' || isOfEpochs(name))) return false;
+    if (this.#isSealed || this.#hasStoppedVoting || life.hasEnded || store.find(namesIn([job]))?.size !== 0)
+      return false;
+    this.#respond(
+      job,
+      requests.flatMap((request) => this.#apply(UNTOUCHED, request).reply ?? []),
+    );
     return true;
   }
 
@@ -159,7 +179,7 @@ export class Acceptor implements AcceptorWork {
   }
 
   #save(batch: Batch): void {
-    const { store, clock, emit } = this.#context;
+    const { store, clock, emit, disk } = this.#context;
     const startedMs = clock.now();
     const { entries } = store.retired;
     store.save(batch.ready.save).then(() => {
@@ -167,6 +187,7 @@ export class Acceptor implements AcceptorWork {
       // What a sealed store adopts can look like a vote on an opening in the same batch.
       const openings = this.#isSealed ? [] : batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
+      disk.speed.noteSave(startedMs, clock.now());
       emit({ type: 'committed', registers: batch.ready.save.length, tookMs: clock.now() - startedMs });
       if (store.retired.entries > entries) this.#onRetired();
       this.child.send({ type: 'SAVED' });

@@ -19,7 +19,7 @@ const LIMIT_MIN = 128;
 /** Limits the pending operations of one kind to those that the member can finish in time. */
 export class Backlog {
   readonly #clock: Clock;
-  readonly #waitMs: number;
+  readonly #waitMs: () => number;
   #count = 0;
   #limit = Number.POSITIVE_INFINITY;
   /** The last time at which the limit was lowered or refused an operation. */
@@ -28,14 +28,15 @@ export class Backlog {
   #sinceMs = 0;
   /** The last time at which an operation ended. */
   #endedMs = 0;
+  #finishedMs = Number.NEGATIVE_INFINITY;
   /** The operations that finished in this window, and the shortest queue during it. */
   #finished = 0;
   #lowest = 0;
   /** Whether a queue persisted through the previous window. A single such window may be a pause of the disk. */
   #stoodBefore = false;
 
-  /** @param waitMs the time in which all pending operations should finish. */
-  constructor(clock: Clock, waitMs: number) {
+  /** @param waitMs returns the time in which all pending operations should finish. */
+  constructor(clock: Clock, waitMs: () => number) {
     this.#clock = clock;
     this.#waitMs = waitMs;
   }
@@ -62,13 +63,20 @@ export class Backlog {
   end(isFinished: boolean): void {
     this.#count -= 1;
     if (this.#count < this.#lowest) this.#lowest = this.#count;
-    if (isFinished) this.#finished += 1;
     this.#endedMs = this.#clock.now();
+    if (!isFinished) return;
+    this.#finished += 1;
+    this.#finishedMs = this.#endedMs;
+  }
+
+  /** The time since an operation last finished. */
+  get stalledMs(): number {
+    return this.#clock.now() - this.#finishedMs;
   }
 
   /** Adapts the limit, and begins a new window. A window ends when an operation does, so it counts whole batches. */
   #adapt(nowMs: number): void {
-    const finishable = (this.#finished / (this.#endedMs - this.#sinceMs)) * this.#waitMs;
+    const finishable = (this.#finished / (this.#endedMs - this.#sinceMs)) * this.#waitMs();
     const isStanding = this.#lowest > finishable;
     const isTooMuch = isStanding && (this.#stoodBefore || this.#limit !== Number.POSITIVE_INFINITY);
     if (isTooMuch) this.#neededMs = nowMs;

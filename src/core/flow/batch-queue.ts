@@ -32,8 +32,11 @@ const GATHER_ITEMS_MIN = 5;
 /** The next batch waits for new items until they amount to this share of the last batch. */
 const GATHER_SHARE = 0.75;
 
+/** The shortest queue from which items that are done are removed. */
+const SWEEP_ITEMS_MIN = 1_024;
+
 /** Gathers items into batches, and runs these. */
-export class BatchQueue<Item> {
+export class BatchQueue<Item extends { readonly isDone: boolean }> {
   readonly #limits: BatchLimits;
   readonly #bytesOf: (item: Item) => number;
   readonly #run: (batch: readonly Item[]) => Promise<void>;
@@ -42,6 +45,7 @@ export class BatchQueue<Item> {
   readonly #gatherDelayMs: number;
   #waiting: Item[] = [];
   #waitingBytes = 0;
+  #sweepAt = SWEEP_ITEMS_MIN;
   #inFlight = 0;
   #scheduled = false;
   /** When the latest batch was sent, and the duration of the latest finished one. */
@@ -74,7 +78,15 @@ export class BatchQueue<Item> {
   add(item: Item): void {
     this.#waiting.push(item);
     this.#waitingBytes += this.#bytesOf(item);
+    if (this.#waiting.length >= this.#sweepAt) this.#sweep();
     this.#schedule();
+  }
+
+  /** Removes the items that are done, each time the queue has doubled. They pile up behind a batch that does not end. */
+  #sweep(): void {
+    this.#waiting = this.#waiting.filter(({ isDone }) => !isDone);
+    this.#waitingBytes = this.#waiting.reduce((sum, item) => sum + this.#bytesOf(item), 0);
+    this.#sweepAt = Math.max(SWEEP_ITEMS_MIN, 2 * this.#waiting.length);
   }
 
   /** Items that are added in the same turn of the microtask queue share a batch. */

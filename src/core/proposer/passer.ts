@@ -1,3 +1,4 @@
+import { DISK_SILENT_MS } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Decide, Reply, Write } from '../../protocol/messages.ts';
 import { isOfSystem } from '../../protocol/register.ts';
@@ -79,7 +80,7 @@ export class Passer implements Proposing {
         this.#parts.learner.learn([{ type: 'decide', name, decision: state.accepted }]);
       } else if (opener === undefined || proposal === null || store.isSealed) this.propose(task);
       else {
-        task.isProposed = true;
+        task.beginAttempt();
         passed.push(task);
         writes.push({ name, proposal });
       }
@@ -88,7 +89,19 @@ export class Passer implements Proposing {
     const end = await this.#pass(opener, passed, writes);
     if (end === 'decided') return;
     if (end === 'declined' || !this.#isOpenerWorking) this.#parts.openers.giveUp(opener);
-    for (const task of passed) this.propose(task);
+    for (const task of passed) {
+      task.endAttempt();
+      this.propose(task);
+    }
+  }
+
+  /**
+   * The time that a pass may take because this member's disk is slow. Its own rounds would be no quicker. The pass waits
+   * for one opening and then travels in the next, and either may wait for another commit.
+   */
+  get #savingMs(): number {
+    const { disk } = this.#context;
+    return 4 * Math.max(disk.speed.slowMs, Math.min(disk.waitingMs, DISK_SILENT_MS));
   }
 
   get #isOpenerWorking(): boolean {
@@ -96,7 +109,7 @@ export class Passer implements Proposing {
     return clock.now() - this.#progress.atMs < Math.min(settings.phaseTimeoutMs, settings.operationTimeoutMs);
   }
 
-  /** Passes writes, and waits for at most `operationTimeoutMs`, however many retries keep their tasks alive. */
+  /** Passes writes, and waits for at most `operationTimeoutMs` unless the disk is slow, however many retries keep their tasks alive. */
   #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<PassEnd> {
     const { clock, settings, lifetime } = this.#context;
     const pass = lifetime.child();
@@ -118,14 +131,14 @@ export class Passer implements Proposing {
     for (const task of tasks) task.onDone = onDone;
     // An opener that still decides earlier passes is only busy, and rounds with both phases would add to its load. If it
     // decides later ones, this pass or its answer was lost.
-    const wait = (leftMs: number) => {
-      const stepMs = Math.min(settings.phaseTimeoutMs, leftMs);
-      pass.after(stepMs, () => {
-        if (stepMs < leftMs && this.#isOpenerWorking && this.#progress.pass <= number) wait(leftMs - stepMs);
-        else pass.end();
-      });
+    const wait = (waitedMs: number) => {
+      const isBusy = waitedMs === 0 || (this.#isOpenerWorking && this.#progress.pass <= number);
+      const leftMs = Math.max(isBusy ? settings.operationTimeoutMs : 0, this.#savingMs) - waitedMs;
+      const stepMs = Math.min(settings.phaseTimeoutMs, Math.ceil(leftMs));
+      if (stepMs > 0) pass.after(stepMs, () => wait(waitedMs + stepMs));
+      else pass.end();
     };
-    wait(settings.operationTimeoutMs);
+    wait(0);
     const onReplies = (replies: readonly Reply[]) => {
       if (replies.length > 0) return this.#learn(replies);
       end = 'declined';

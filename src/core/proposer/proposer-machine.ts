@@ -1,8 +1,8 @@
 import { setup } from 'xstate';
+import type { PhaseWait } from '../workers.ts';
 
 /** The work behind a worker of the proposer: one batch of proposals. The machine decides the order. */
-export interface ProposerWork {
-  readonly phaseTimeoutMs: number;
+export interface ProposerWork extends PhaseWait {
   /** Whether the batch is an opening, which needs no phase 1: in round 0, or at a floor. */
   readonly isOpening: boolean;
   /** Sends the prepares. `PROMISED` follows once phase 1 is over. */
@@ -26,9 +26,9 @@ export type ProposerEvent =
  * One worker of the proposer. It drives one batch at a time through the phases of Paxos Made Simple §2.2. An
  * opening starts in `accepting`.
  *
- * A round without a majority in time ends undecided; the proposer starts a new one. The batch counts the
- * votes itself, so a phase takes one step instead of one for each member. The rounds of one proposal are the second
- * chart of docs/internals/STATE-CHARTS.md.
+ * A phase waits for as long as its votes may still come. If they are lost, its rounds end undecided, and the proposer
+ * starts new ones. The batch counts the votes itself, so a phase takes one step instead of one for each member. The
+ * rounds of one proposal are the second chart of docs/internals/STATE-CHARTS.md.
  */
 export const proposerMachine = setup({
   types: {
@@ -39,13 +39,15 @@ export const proposerMachine = setup({
   guards: {
     isOpening: ({ context }) => context.worker.work.isOpening,
     isBound: ({ context }) => context.worker.work.isBound,
+    mayBeLate: ({ context }) => !context.worker.work.isInVain,
   },
   actions: {
     prepare: ({ context }) => context.worker.work.prepare(),
     accept: ({ context }) => context.worker.work.accept(),
+    probe: ({ context }) => context.worker.work.probe(),
     report: ({ context }) => context.worker.work.report(),
   },
-  delays: { phaseTimeout: ({ context }) => context.worker.work.phaseTimeoutMs },
+  delays: { pause: ({ context }) => context.worker.work.pauseMs },
 }).createMachine({
   id: 'proposer',
   context: ({ input }) => input,
@@ -53,30 +55,37 @@ export const proposerMachine = setup({
   states: {
     idle: {
       on: {
-        PROPOSE: [{ guard: 'isOpening', target: 'accepting' }, { target: 'preparing' }],
+        PROPOSE: [
+          { guard: 'isOpening', target: 'accepting', actions: 'accept' },
+          { target: 'preparing', actions: 'prepare' },
+        ],
       },
     },
     preparing: {
       description: 'Phase 1: collects promises from a majority.',
-      entry: 'prepare',
       on: {
         PROMISED: [
-          { guard: 'isBound', target: 'accepting' },
+          { guard: 'isBound', target: 'accepting', actions: 'accept' },
           { target: 'idle', actions: 'report' },
         ],
       },
       after: {
-        phaseTimeout: [
-          { guard: 'isBound', target: 'accepting' },
+        pause: [
+          { guard: 'mayBeLate', target: 'preparing', reenter: true, actions: 'probe' },
+          { guard: 'isBound', target: 'accepting', actions: 'accept' },
           { target: 'idle', actions: 'report' },
         ],
       },
     },
     accepting: {
       description: 'Phase 2: collects accepts from a majority, in round 0 one that contains the home.',
-      entry: 'accept',
       on: { ACCEPTED: { target: 'idle', actions: 'report' } },
-      after: { phaseTimeout: { target: 'idle', actions: 'report' } },
+      after: {
+        pause: [
+          { guard: 'mayBeLate', target: 'accepting', reenter: true, actions: 'probe' },
+          { target: 'idle', actions: 'report' },
+        ],
+      },
     },
   },
 });

@@ -194,7 +194,7 @@ export class Proposer {
     const worker = this.#freeWorker();
     const opening = series.next(writes);
     this.#unsavedOpenings.add(opening);
-    for (const task of tasks.values()) task.isProposed = true;
+    for (const task of tasks.values()) task.beginAttempt();
     const batch = new OpeningBatch(this.#context, this.#messenger, worker, opening, series, {
       onSaved: () => this.#unsavedOpenings.onSaved(opening),
       onDone: (outcomes, isWhole) => {
@@ -212,11 +212,13 @@ export class Proposer {
   #proposeBatch(all: readonly Task[]): Promise<void> {
     const tasks = new Map(all.filter(({ isDone }) => !isDone).map((task) => [task.name, task]));
     if (tasks.size === 0 || this.#lifetime.hasEnded) return Promise.resolve();
-    const { rules } = this.#context;
+    const { rules, clock } = this.#context;
+    const nowMs = clock.now();
     const { floor } = this;
     const starts = Array.from(tasks.values(), (task) => {
       task.rounds += 1;
-      task.isProposed = true;
+      task.roundStartedMs = nowMs;
+      task.beginAttempt();
       const ballot = this.#ballots.next(task.name, higherBallot(task.highestBallot, floor));
       return rules.startRound(task.name, ballot, task.proposal);
     });
@@ -233,8 +235,12 @@ export class Proposer {
    * Handles the outcomes of a batch, one for each task.
    * @param isWhole whether the other members learn of the chosen writes by the number of their opening.
    */
-  #onOutcomes(tasks: ReadonlyMap<string, Task>, outcomes: readonly Round[], isWhole: boolean): void {
-    const { emit, announcer } = this.#context;
+  #onOutcomes(tasks: ReadonlyMap<string, Task>, all: readonly Round[], isWhole: boolean): void {
+    const { emit, announcer, rules, store } = this.#context;
+    // Votes may arrive after their name was retired and erased. Its value must not be published then.
+    const outcomes = all.map(
+      (one): Round => (rules.isClosed(store.retired, one.name) ? { phase: 'retired', name: one.name } : one),
+    );
     const chosen: Decide[] = [];
     const found: Decide[] = [];
     for (const outcome of outcomes) {

@@ -8,12 +8,11 @@ import type { ProposerWork } from './proposer-machine.ts';
 
 /**
  * A batch of rounds, one for each register, that go through both phases together. A round that is settled
- * early leaves the batch. A round without a majority in time stays as it was, and is never resumed: the
+ * early leaves the batch. A round whose answers are lost stays as it was, and is never resumed: the
  * proposer starts a new one at a higher ballot. So a ballot that has carried a value never carries another.
  */
 export class RoundBatch extends WorkerBatch implements ProposerWork {
   readonly isOpening = false;
-  readonly #messenger: Messenger;
   readonly #rounds: Map<string, Round>;
   readonly #onDone: (outcomes: readonly Round[]) => void;
   #phase: 'preparing' | 'accepting' = 'preparing';
@@ -25,8 +24,7 @@ export class RoundBatch extends WorkerBatch implements ProposerWork {
     starts: readonly Preparing[],
     onDone: (outcomes: readonly Round[]) => void,
   ) {
-    super(context, worker, messenger.phaseTimeoutMs);
-    this.#messenger = messenger;
+    super(context, messenger, worker);
     this.#rounds = new Map(starts.map((round) => [round.name, round]));
     this.#onDone = onDone;
   }
@@ -56,7 +54,7 @@ export class RoundBatch extends WorkerBatch implements ProposerWork {
         if (this.#inPhase(this.#phase).length > 0) return;
         this.notify({ type: this.#phase === 'preparing' ? 'PROMISED' : 'ACCEPTED' });
       });
-    this.listenUntilDone(this.#messenger.ask(requests, onReplies));
+    this.listenUntilDone(this.messenger.ask(requests, onReplies));
   }
 
   #count(from: MemberId, replies: readonly Reply[]): void {
@@ -68,7 +66,7 @@ export class RoundBatch extends WorkerBatch implements ProposerWork {
     }
   }
 
-  /** Returns whether a round still takes votes. One that did not finish phase 1 in time takes no part in phase 2. */
+  /** Returns whether a round still takes votes. One that has not finished phase 1 takes no part in phase 2. */
   #takesVotes(round: Round): boolean {
     return this.#phase === 'accepting' ? round.phase === 'accepting' : !isSettled(round);
   }

@@ -29,6 +29,13 @@ export interface Waiter {
 /** The outcome of a round that left its register undecided. */
 export type Undecided = Exclude<Round, Chosen>;
 
+/** Keeps the tasks of a member: see `Tasks`. */
+export interface TaskOwner {
+  /** Continues a task after a round that left it undecided. */
+  onUndecided(task: Task, outcome: Undecided): void;
+  onDone(task: Task): void;
+}
+
 /** The work of this member on one undecided register. */
 export class Task {
   readonly name: string;
@@ -37,20 +44,39 @@ export class Task {
   highestBallot: Ballot = NO_BALLOT;
   /** The number of rounds that have begun. */
   rounds = 0;
-  /** Set when the register is decided or nobody waits any more. Queues and batches then skip the task. */
+  /** When the latest round began. */
+  roundStartedMs = 0;
+  /** Set when the register is decided, or nobody waits and nothing is in flight. Queues and batches then skip the task. */
   isDone = false;
   /** Set before the first proposal is sent. */
   isProposed = false;
-  /** Set while its rounds take turns: see `PacedRounds`. This waiter keeps the task going after its readers have given up. */
-  keeper: Waiter | undefined;
   /** Called when the task is done: see `Passer`. */
   onDone: ((isDecided: boolean) => void) | undefined;
-  readonly #onUndecided: (task: Task, outcome: Undecided) => void;
+  readonly #owner: TaskOwner;
+  #isInFlight = false;
 
-  /** @param onUndecided continues the task after a round that left it undecided. */
-  constructor(name: string, onUndecided: (task: Task, outcome: Undecided) => void) {
+  constructor(name: string, owner: TaskOwner) {
     this.name = name;
-    this.#onUndecided = onUndecided;
+    this.#owner = owner;
+  }
+
+  /** Records that a proposal is sent. The task now outlasts its waiters, so that a retry joins it instead of outbidding it. */
+  beginAttempt(): void {
+    this.isProposed = true;
+    this.#isInFlight = true;
+  }
+
+  /** Records that no answer is awaited any more. */
+  endAttempt(isDecided = false): void {
+    this.#isInFlight = false;
+    this.endIfUnused(isDecided);
+  }
+
+  endIfUnused(isDecided: boolean): void {
+    if (this.isDone || this.#isInFlight || this.waiters.size > 0) return;
+    this.isDone = true;
+    this.#owner.onDone(this);
+    this.onDone?.(isDecided);
   }
 
   /** The proposal of the writer that has waited longest; null if only readers wait. */
@@ -67,6 +93,6 @@ export class Task {
 
   /** Called after a round that left the register undecided. */
   onUndecided(outcome: Undecided): void {
-    if (!this.isDone) this.#onUndecided(this, outcome);
+    if (!this.isDone) this.#owner.onUndecided(this, outcome);
   }
 }

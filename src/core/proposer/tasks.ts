@@ -2,11 +2,11 @@ import { higherBallot } from '../../protocol/ballot.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { Deadlines } from '../flow/deadlines.ts';
-import { PacedRounds } from './paced-rounds.ts';
-import { Task, type TaskResult, type Undecided, type Waiter } from './task.ts';
+import { Task, type TaskOwner, type TaskResult, type Undecided, type Waiter } from './task.ts';
 
-/** How long a task is paced. It goes on without readers meanwhile, so that the next ones find its register decided. */
-const PACED_TASK_MS = 60_000;
+/** The longest pause after a slow round that was beaten: as a multiple of that round, and in all. */
+const BACKOFF_ROUNDS_MAX = 4;
+const SLOW_BACKOFF_MS_MAX = 5_000;
 
 /** Gets the registers of tasks decided: see `Proposer`. */
 export interface Proposing {
@@ -23,12 +23,14 @@ export class Tasks {
   readonly #proposer: Proposing;
   readonly #tasks = new Map<string, Task>();
   readonly #deadlines: Deadlines<Waiter>;
-  readonly #paced: PacedRounds;
+  readonly #owner: TaskOwner = {
+    onUndecided: (task, outcome) => this.#onUndecided(task, outcome),
+    onDone: ({ name }) => this.#tasks.delete(name),
+  };
 
   constructor(context: MemberContext, proposer: Proposing) {
     this.#context = context;
     this.#proposer = proposer;
-    this.#paced = new PacedRounds(context, (task) => proposer.propose(task));
     this.#deadlines = new Deadlines(context.clock, context.settings.operationTimeoutMs, (waiter) => {
       this.#settle(waiter, { type: 'timeout', isProposed: waiter.task.isProposed });
     });
@@ -41,8 +43,6 @@ export class Tasks {
   write(name: string, proposal: Proposal, settle: (result: TaskResult) => void): void {
     const task = this.#join(name, proposal, settle);
     if (task !== undefined) this.#proposer.open(task);
-    // A writer does not wait for a turn.
-    else this.#stopPacing(this.#tasks.get(name));
   }
 
   /** Runs a round for a register about which a read got conflicting answers. It proposes no value of its own. */
@@ -51,44 +51,15 @@ export class Tasks {
     if (task !== undefined) this.#proposer.propose(task);
   }
 
-  /** Like `finish`, but the rounds take turns with those of other registers, and outlast the reader. */
-  finishInTurn(name: string, settle: (result: TaskResult) => void): void {
-    const task = this.#join(name, null, settle);
-    if (task === undefined) return;
-    const { clock } = this.#context;
-    const timer = clock.setTimeout(() => this.#stopPacing(task), PACED_TASK_MS);
-    task.keeper = { task, proposal: null, joinedAt: task.rounds, settle: () => clock.clearTimeout(timer) };
-    task.waiters.add(task.keeper);
-    this.#paced.add(task);
-  }
-
-  isPaced(name: string): boolean {
-    return this.#tasks.get(name)?.keeper !== undefined;
-  }
-
-  /** Makes a task an ordinary one, which ends with its last waiter. */
-  #stopPacing(task: Task | undefined): void {
-    if (task?.keeper === undefined) return;
-    const { keeper } = task;
-    task.keeper = undefined;
-    const wasWaiting = this.#paced.remove(task);
-    this.#settle(keeper, { type: 'timeout', isProposed: task.isProposed });
-    if (wasWaiting) this.#proposer.propose(task);
-  }
-
   /** Returns all waiters to their callers without an outcome, because the epoch or the member ends. */
   handBack(): void {
-    for (const { waiters } of [...this.#tasks.values()]) {
-      for (const waiter of waiters) this.#settle(waiter, { type: 'moved' });
-    }
-    this.#paced.reset();
+    for (const task of [...this.#tasks.values()]) this.#settleAll(task, { type: 'moved' });
   }
 
   /** Answers everybody who waits for this register. */
   onDecided(name: string, decision: Decision): void {
     const task = this.#tasks.get(name);
-    if (task === undefined) return;
-    for (const waiter of task.waiters) this.#settle(waiter, { type: 'decided', decision });
+    if (task !== undefined) this.#settleAll(task, { type: 'decided', decision });
   }
 
   /**
@@ -97,7 +68,7 @@ export class Tasks {
    */
   #join(name: string, proposal: Proposal | null, settle: (result: TaskResult) => void): Task | undefined {
     const existing = this.#tasks.get(name);
-    const task = existing ?? new Task(name, this.#onUndecided);
+    const task = existing ?? new Task(name, this.#owner);
     const waiter: Waiter = { task, proposal, joinedAt: task.rounds, settle };
     task.waiters.add(waiter);
     waiter.deadline = this.#deadlines.add(waiter);
@@ -110,30 +81,26 @@ export class Tasks {
     const { task } = waiter;
     if (!task.waiters.delete(waiter)) return;
     if (waiter.deadline !== undefined) this.#deadlines.remove(waiter.deadline);
-    if (task.waiters.size === 0) {
-      task.isDone = true;
-      this.#tasks.delete(task.name);
-      if (task.keeper !== undefined) this.#paced.remove(task);
-      task.onDone?.(result.type === 'decided');
-    }
+    task.endIfUnused(result.type === 'decided');
     waiter.settle(result);
   }
 
-  readonly #onUndecided = (task: Task, outcome: Undecided): void => {
-    if (outcome.phase === 'retired') {
-      for (const waiter of task.waiters) this.#settle(waiter, { type: 'retired', isProposed: task.isProposed });
-    } else if (outcome.phase === 'empty') {
+  #settleAll(task: Task, result: TaskResult): void {
+    task.endAttempt(result.type === 'decided');
+    for (const waiter of task.waiters) this.#settle(waiter, result);
+  }
+
+  #onUndecided(task: Task, outcome: Undecided): void {
+    if (outcome.phase === 'retired') this.#settleAll(task, { type: 'retired', isProposed: task.isProposed });
+    else if (outcome.phase === 'empty') {
       this.#answerEmpty(task);
-      this.#proposer.propose(task);
+      this.#retry(task);
     } else {
-      task.highestBallot = higherBallot(
-        task.highestBallot,
-        outcome.phase === 'beaten' ? outcome.highest : outcome.ballot,
-      );
-      if (task.keeper === undefined) this.#retryAfterPause(task);
-      else this.#paced.add(task);
+      const isBeaten = outcome.phase === 'beaten';
+      task.highestBallot = higherBallot(task.highestBallot, isBeaten ? outcome.highest : outcome.ballot);
+      this.#retryAfterPause(task, isBeaten);
     }
-  };
+  }
 
   /** Answers "empty" to the readers that joined before the last round began. Writers never get this answer. */
   #answerEmpty(task: Task): void {
@@ -147,11 +114,18 @@ export class Tasks {
 
   /**
    * Waits for a random time before the next round. Paxos Made Simple §2.4: proposers that keep beating
-   * each other make no progress.
+   * each other make no progress. A rival needs about as long as the beaten round took, so slow rounds get long pauses.
    */
-  #retryAfterPause(task: Task): void {
+  #retryAfterPause(task: Task, isBeaten: boolean): void {
     const { clock, random, settings } = this.#context;
-    const longestMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** Math.max(0, task.rounds - 1));
-    clock.setTimeout(() => this.#proposer.propose(task), random() * longestMs);
+    const usualMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** Math.max(0, task.rounds - 1));
+    const rivalMs = isBeaten ? Math.min(task.rounds, BACKOFF_ROUNDS_MAX) * (clock.now() - task.roundStartedMs) : 0;
+    const longestMs = Math.max(usualMs, Math.min(SLOW_BACKOFF_MS_MAX, rivalMs));
+    clock.setTimeout(() => this.#retry(task), random() * longestMs);
+  }
+
+  #retry(task: Task): void {
+    task.endAttempt();
+    this.#proposer.propose(task);
   }
 }

@@ -2,7 +2,6 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import type { Query, Reply } from '../../protocol/messages.ts';
 import type { Finding, Inquiry } from '../../protocol/reader.ts';
 import type { MemberContext } from '../context.ts';
-import { isLarge } from '../flow/late-answers.ts';
 import type { Messenger } from '../messenger.ts';
 import { type Worker, WorkerBatch } from '../workers.ts';
 import type { ReaderWork } from './reader-machine.ts';
@@ -10,7 +9,6 @@ import type { ReaderWork } from './reader-machine.ts';
 /** A batch of inquiries, one for each register, sent as one message. */
 export class InquiryBatch extends WorkerBatch implements ReaderWork {
   readonly readGraceMs: number;
-  readonly #messenger: Messenger;
   readonly #inquiries: Map<string, Inquiry>;
   readonly #onDone: (findings: ReadonlyMap<string, Finding>) => void;
 
@@ -21,8 +19,7 @@ export class InquiryBatch extends WorkerBatch implements ReaderWork {
     names: readonly string[],
     onDone: (findings: ReadonlyMap<string, Finding>) => void,
   ) {
-    super(context, worker, messenger.phaseTimeoutMs);
-    this.#messenger = messenger;
+    super(context, messenger, worker);
     this.#inquiries = new Map(names.map((name) => [name, context.rules.startInquiry(name)]));
     this.#onDone = onDone;
     this.readGraceMs = context.settings.readGraceMs;
@@ -39,13 +36,7 @@ export class InquiryBatch extends WorkerBatch implements ReaderWork {
         }
         this.#notifyOfProgress();
       });
-    this.listenUntilDone(this.#messenger.ask(queries, onReplies));
-  }
-
-  /** Returns whether some member has reported a vote with a large value for a register. */
-  hasLargeVote(name: string): boolean {
-    const answers = this.#inquiries.get(name)?.answers ?? [];
-    return answers.some(({ accepted }) => isLarge(accepted?.proposal.value.length ?? 0));
+    this.listenUntilDone(this.messenger.ask(queries, onReplies));
   }
 
   report(): void {

@@ -1,8 +1,8 @@
 import { setup } from 'xstate';
+import type { PhaseWait } from '../workers.ts';
 
 /** The work behind a worker of the reader: one batch of inquiries. The machine decides the order. */
-export interface ReaderWork {
-  readonly phaseTimeoutMs: number;
+export interface ReaderWork extends PhaseWait {
   readonly readGraceMs: number;
   /** Sends the queries. `DIVIDED` or `SETTLED` follows. */
   ask(): void;
@@ -27,12 +27,14 @@ export const readerMachine = setup({
     events: {} as ReaderEvent,
     input: {} as { readonly worker: { readonly work: ReaderWork } },
   },
+  guards: { mayBeLate: ({ context }) => !context.worker.work.isInVain },
   actions: {
     ask: ({ context }) => context.worker.work.ask(),
+    probe: ({ context }) => context.worker.work.probe(),
     report: ({ context }) => context.worker.work.report(),
   },
   delays: {
-    phaseTimeout: ({ context }) => context.worker.work.phaseTimeoutMs,
+    pause: ({ context }) => context.worker.work.pauseMs,
     readGrace: ({ context }) => context.worker.work.readGraceMs,
   },
 }).createMachine({
@@ -40,12 +42,16 @@ export const readerMachine = setup({
   context: ({ input }) => input,
   initial: 'idle',
   states: {
-    idle: { on: { READ: 'asking' } },
+    idle: { on: { READ: { target: 'asking', actions: 'ask' } } },
     asking: {
       description: 'Waits for a majority to answer.',
-      entry: 'ask',
       on: { SETTLED: { target: 'idle', actions: 'report' }, DIVIDED: 'lingering' },
-      after: { phaseTimeout: { target: 'idle', actions: 'report' } },
+      after: {
+        pause: [
+          { guard: 'mayBeLate', target: 'asking', reenter: true, actions: 'probe' },
+          { target: 'idle', actions: 'report' },
+        ],
+      },
     },
     lingering: {
       description: 'A majority answered and disagrees. The other members may settle it.',

@@ -1,14 +1,12 @@
 import type { ReadResult } from '../../contract/outcomes.ts';
 import { refusedAsRetired } from '../../contract/retirement.ts';
 import type { PassOn } from '../../ports.ts';
-import { NO_EPOCH } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import type { Finding } from '../../protocol/reader.ts';
-import { type Decision, isOfSystem, type RegisterState, registerOfEpoch } from '../../protocol/register.ts';
+import { type Decision, isOfSystem, type RegisterState } from '../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { type Deadline, Deadlines } from '../flow/deadlines.ts';
-import { isLarge } from '../flow/late-answers.ts';
 import type { Learner } from '../learner.ts';
 import { fitsMessage } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
@@ -17,16 +15,6 @@ import type { Tasks } from '../proposer/tasks.ts';
 import { type Worker, workerPool } from '../workers.ts';
 import { InquiryBatch } from './inquiry-batch.ts';
 import { type ReaderWork, readerMachine } from './reader-machine.ts';
-
-/*
- * A reader cannot know the size of the answers that it asks for. If they are still queued on a slow link when the phase
- * times out, asking again would queue them a second time. So after a timeout, the reader sends probes instead: queries
- * with a tiny answer, which waits in the same queue. Once a majority answers one, the reads go on. If a message was
- * merely lost, that costs one more round trip.
- */
-
-/** The register that a probe asks for. Nobody writes it. */
-const PROBED_NAME = registerOfEpoch(NO_EPOCH);
 
 interface Caller {
   readonly read: SharedRead;
@@ -40,8 +28,8 @@ interface SharedRead {
   readonly name: string;
   readonly callers: Set<Caller>;
   isSent: boolean;
-  /** Whether some member is known to have a vote with a large value. */
-  isLarge: boolean;
+  /** Set when its last caller has an answer, or has given up. */
+  isDone: boolean;
   /** See `ReadResult`. */
   heldBytes?: number;
 }
@@ -59,26 +47,23 @@ export class QuorumReader {
   /** The reads that a new caller may still join, by register. */
   readonly #joinable = new Map<string, SharedRead>();
   readonly #callers = new Set<Caller>();
-  readonly #queue: BatchQueue<SharedRead>;
+  readonly #lookups: BatchQueue<SharedRead>;
+  /** A queue of its own, so that reads which the store can answer never wait for a slow majority. */
+  readonly #inquiries: BatchQueue<SharedRead>;
   readonly #freeWorker: () => Worker<ReaderWork>;
   readonly #deadlines: Deadlines<Caller>;
   #isLeftBehind = false;
-  /** Whether a batch has timed out, and no probe has been answered since. */
-  #mustProbe = false;
 
   constructor(context: MemberContext, messenger: Messenger, learner: Learner, tasks: Tasks) {
-    const { settings, clock } = context;
+    const { settings, clock, fail } = context;
     this.#context = context;
     this.#messenger = messenger;
     this.#learner = learner;
     this.#tasks = tasks;
     this.#freeWorker = workerPool(context, 'reader', readerMachine);
-    this.#queue = new BatchQueue(
-      settings,
-      ({ name }) => name.length,
-      (reads) => this.#runBatch(reads),
-      context,
-    );
+    const bytesOf = ({ name }: SharedRead) => name.length;
+    this.#lookups = new BatchQueue(settings, bytesOf, (reads) => this.#lookUp(reads).catch(fail), context);
+    this.#inquiries = new BatchQueue(settings, bytesOf, (reads) => this.#inquire(reads).catch(fail), context);
     this.#deadlines = new Deadlines(clock, settings.operationTimeoutMs, (caller) => {
       this.#settle(caller, unavailable(caller.read));
     });
@@ -94,9 +79,9 @@ export class QuorumReader {
   }
 
   #startRead(name: string): SharedRead {
-    const read: SharedRead = { name, callers: new Set(), isSent: false, isLarge: false };
+    const read: SharedRead = { name, callers: new Set(), isSent: false, isDone: false };
     this.#joinable.set(name, read);
-    this.#queue.add(read);
+    this.#lookups.add(read);
     return read;
   }
 
@@ -117,7 +102,10 @@ export class QuorumReader {
   }
 
   #settle(caller: Caller, result: ReadResult | undefined): void {
-    if (!caller.read.callers.delete(caller)) return;
+    const { read } = caller;
+    if (!read.callers.delete(caller)) return;
+    read.isDone = read.callers.size === 0;
+    if (read.isDone && this.#joinable.get(read.name) === read) this.#joinable.delete(read.name);
     this.#callers.delete(caller);
     if (caller.deadline !== undefined) this.#deadlines.remove(caller.deadline);
     caller.settle(result);
@@ -128,19 +116,13 @@ export class QuorumReader {
     for (const caller of read.callers) this.#settle(caller, result);
   }
 
-  async #runBatch(all: readonly SharedRead[]): Promise<void> {
-    const { store, fail } = this.#context;
-    const reads = all.filter(({ callers }) => callers.size > 0);
-    for (const read of all) read.isSent = true;
-    for (const read of all) if (read.callers.size === 0) this.#answer(read, unavailable(read));
-    try {
-      const names = reads.map(({ name }) => name);
-      const states = store.find(names) ?? (await store.load(names));
-      const undecided = reads.filter((read) => !this.#answerFromStore(states.get(read.name), read));
-      const asked = undecided.filter((read) => !this.#passOn(read) && !this.#finishInTurn(read));
-      if (asked.length > 0) await this.#askMembers(asked);
-    } catch (cause) {
-      fail(cause);
+  async #lookUp(all: readonly SharedRead[]): Promise<void> {
+    const { store } = this.#context;
+    const reads = all.filter(({ isDone }) => !isDone);
+    const names = reads.map(({ name }) => name);
+    const states = store.find(names) ?? (await store.load(names));
+    for (const read of reads) {
+      if (!this.#answerFromStore(states.get(read.name), read) && !this.#passOn(read)) this.#inquiries.add(read);
     }
   }
 
@@ -154,37 +136,20 @@ export class QuorumReader {
       return true;
     }
     const heldBytes = state?.accepted?.proposal.value.length ?? 0;
-    read.isLarge ||= isLarge(heldBytes);
     if (!fitsMessage(heldBytes, this.#context.transport)) read.heldBytes = heldBytes;
     if (!state?.decided || state.accepted === null) return false;
     this.#answer(read, decided(state.accepted));
     return true;
   }
 
-  /**
-   * Leaves a read to a paced round if its value is large and a link seems slow: see `PacedRounds`. A query would only carry
-   * the value once more.
-   * @returns whether it did.
-   */
-  #finishInTurn(read: SharedRead, hasTimedOut = false): boolean {
-    const { name } = read;
-    const isPaced = this.#tasks.isPaced(name) || (read.isLarge && (hasTimedOut || this.#messenger.isLinkSlow));
-    if (!isPaced || isOfSystem(name)) return false;
-    this.#tasks.finishInTurn(name, (result) => this.#answer(read, resultOf(result, read)));
-    return true;
-  }
-
-  #askMembers(reads: readonly SharedRead[]): Promise<void> {
+  async #inquire(all: readonly SharedRead[]): Promise<void> {
+    const reads = all.filter(({ isDone }) => !isDone);
+    if (reads.length === 0) return;
+    for (const read of reads) read.isSent = true;
     const worker = this.#freeWorker();
-    const isProbe = this.#mustProbe;
-    const names = isProbe ? [PROBED_NAME] : reads.map(({ name }) => name);
-    const batch = new InquiryBatch(this.#context, this.#messenger, worker, names, (findings) => {
-      const hasTimedOut = names.some((name) => findings.get(name)?.type === 'pending');
-      if (hasTimedOut || isProbe) this.#mustProbe = hasTimedOut;
-      for (const read of reads) read.isLarge ||= batch.hasLargeVote(read.name);
-      this.#onFindings(reads, findings);
-    });
-    return worker.run(batch, { type: 'READ' });
+    const names = reads.map(({ name }) => name);
+    const onDone = (findings: ReadonlyMap<string, Finding>) => this.#onFindings(reads, findings);
+    await worker.run(new InquiryBatch(this.#context, this.#messenger, worker, names, onDone), { type: 'READ' });
   }
 
   /**
@@ -193,11 +158,13 @@ export class QuorumReader {
    */
   #passOn(read: SharedRead): boolean {
     const passOn = this.#passOnFor(read.name);
-    passOn?.(read.name, (result) => {
+    if (passOn === undefined) return false;
+    read.isSent = true;
+    passOn(read.name, (result) => {
       if (result.outcome === 'decided') this.#learn([{ type: 'decide', name: read.name, decision: result.decision }]);
       this.#answer(read, result);
     });
-    return passOn !== undefined;
+    return true;
   }
 
   /** The service of other members answers for the registers of clients only. */
@@ -234,14 +201,11 @@ export class QuorumReader {
         this.#answer(read, refusedAsRetired(read.name));
         return;
       case 'divided':
-        if (!this.#finishInTurn(read))
-          this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
+        this.#tasks.finish(read.name, (result) => this.#answer(read, resultOf(result, read)));
         return;
       case 'pending':
-        if (this.#finishInTurn(read, this.#mustProbe)) return;
-        // No majority answered in time, or only a probe was sent. Ask again if anybody still waits.
-        if (read.callers.size > 0) this.#queue.add(read);
-        else this.#answer(read, unavailable(read));
+        // The answers were lost. Ask again if anybody still waits.
+        if (!read.isDone) this.#lookups.add(read);
         return;
     }
   }

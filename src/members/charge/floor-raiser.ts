@@ -10,8 +10,11 @@ import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts'
 import { type FloorReport, isFloor, speaksVersion6 } from '../../protocol/floor.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
+import type { Cancel } from '../../timing/lifetime.ts';
+import { OpenRequests } from '../../timing/open-requests.ts';
 import { type FloorRaiserEvent, type FloorRaiserWork, floorRaiserMachine } from './floor-raiser-machine.ts';
+
+const REQUESTS_MAX = 16;
 
 export interface FloorRaiserParts {
   readonly peers: Pick<Hearing, 'trusts'>;
@@ -39,8 +42,9 @@ export class FloorRaiser implements FloorRaiserWork {
   #attempt: Attempt | undefined;
   #inChargeSinceMs = 0;
   #hasReportedEarlier = false;
-  /** The time in which answers to the latest request count. The next request ends it. */
-  #request: Lifetime | undefined;
+  /** The requests whose answers count. A slow disk answers several heartbeats later. */
+  readonly #requests = new OpenRequests(REQUESTS_MAX);
+  #cancelNextRequest: Cancel | undefined;
 
   constructor(context: MemberContext, parts: FloorRaiserParts) {
     this.#context = context;
@@ -52,7 +56,8 @@ export class FloorRaiser implements FloorRaiserWork {
   /** Called when this member starts or stops taking the clients' writes. */
   onCharge(takesWrites: boolean): void {
     if (!takesWrites) {
-      this.#request?.end();
+      this.#cancelNextRequest?.();
+      this.#requests.clear();
       this.abandon();
     }
     this.child.send({ type: takesWrites ? 'IN_CHARGE' : 'RELIEVED' });
@@ -88,11 +93,11 @@ export class FloorRaiser implements FloorRaiserWork {
   #ask(): void {
     const { transport, lifetime, settings, credentials, store } = this.#context;
     const { peers, acceptor } = this.#parts;
-    this.#request?.end();
-    const request = lifetime.child();
-    this.#request = request;
-    request.after(settings.heartbeatMs, () => this.#ask());
+    this.#cancelNextRequest?.();
+    this.#cancelNextRequest = lifetime.after(settings.heartbeatMs, () => this.#ask());
     if (store.isSealed || this.#hasEarlierRelease()) return;
+    const request = lifetime.child();
+    this.#requests.add(() => request.end());
     const ballot = this.#attempt?.ballot ?? NO_BALLOT;
     const answered = new Set<MemberId>();
     const onReport = (sender: Credentials, report: FloorReport) => {

@@ -1,4 +1,4 @@
-import type { ReadResult, WriteResult } from '../../contract/outcomes.ts';
+import { type ReadResult, SLOW_READ, SLOW_WRITE, type WriteResult } from '../../contract/outcomes.ts';
 import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
 
 /** A problem: a code as in HTTP, and a sentence that says what happened and what to do. */
@@ -22,14 +22,12 @@ export function problemOf(result: WriteResult | ReadResult, opId: string | undef
     case 'unknown':
       return { code: 504, error: unknownSentence(result, opId) };
     case 'unavailable':
-      return { code: 504, error: result.heldBytes === undefined ? UNAVAILABLE : heldSentence(result.heldBytes) };
+      if (result.heldBytes !== undefined) return { code: 504, error: heldSentence(result.heldBytes) };
+      return { code: 504, error: `${causeOf(result)}, so the register could not be read. Reading again is safe.` };
     case 'refused':
       return { code: result.code, error: result.error };
   }
 }
-
-const UNAVAILABLE =
-  'No majority of the members answered in time, so the register could not be read. Reading again is safe.';
 
 const LOST: Problem = {
   code: 409,
@@ -61,11 +59,15 @@ function heldSentence(bytes: number): string {
   return `The register could not be read. A member has a value of ${bytes} bytes for it, which is more than NATS now carries (max_payload), so the members cannot find out whether it is decided. Nothing is lost. Raise max_payload of the NATS servers, then read again.`;
 }
 
+function causeOf(result: WriteResult | ReadResult): string {
+  if (result === REFUSAL_IN_DOUBT)
+    return 'This member cannot take the write now, but NATS may have given it to another one too';
+  return result === SLOW_WRITE || result === SLOW_READ
+    ? 'The members took too long to answer, as with a slow disk or link'
+    : 'No majority of the members answered in time';
+}
+
 function unknownSentence(result: WriteResult, opId: string | undefined): string {
   const retry = opId === undefined ? 'the same operation id' : `the operation id ${opId}`;
-  const cause =
-    result === REFUSAL_IN_DOUBT
-      ? 'This member cannot take the write now, but NATS may have given it to another one too'
-      : 'No majority of the members answered in time';
-  return `${cause}, so the write may or may not take effect. Send the same write with ${retry} to settle it.`;
+  return `${causeOf(result)}, so the write may or may not take effect. Send the same write with ${retry} to settle it.`;
 }

@@ -1,7 +1,7 @@
 import type { Assembled } from './assemble.ts';
 import type { Charges } from './charges.ts';
 import { Client } from './client.ts';
-import type { Dice } from './dice.ts';
+import { Dice } from './dice.ts';
 import { formatCall, isSame, type Seen } from './history/history.ts';
 import { expectErasure } from './retirement/progress.ts';
 import { seenOf } from './votes.ts';
@@ -12,6 +12,7 @@ import { seenOf } from './votes.ts';
 
 /** Once the faults have stopped, everything must be well within this: some operation timeouts, and what clocks jumped. */
 const RECOVERY_MAX_MS = 20_000;
+const WRITE_PAUSE_MS = 500;
 /** The time that members have to catch up. */
 const CATCH_UP_MAX_MS = 60_000;
 /** The time to read every register at every member. */
@@ -28,6 +29,7 @@ export async function expectRecovery(
 ): Promise<boolean> {
   const { timeline, roster, flag } = world;
   const isServing = () => hosts.every(({ isHealthy, state }) => isHealthy && state === 'serving') && roster.isSettled;
+  await writeWhileHomeSeemsSlow(world);
   const recovered = await timeline.pass(
     timeline.nowMs + RECOVERY_MAX_MS,
     () => working() === 0 && isServing() && stuck().length === 0 && charges.isHomeInCharge,
@@ -41,6 +43,18 @@ export async function expectRecovery(
   const detail = `${states.join(', ')}; ${roster.wanted}; ${charges.takers} in charge; ${working()} clients at work; waiting: ${waiting}`;
   flag({ property: 'once faults stop, all recover and every operation settles', register: null, detail });
   return false;
+}
+
+/** Gives a home the commits by which it notices that its disk is quick again. */
+async function writeWhileHomeSeemsSlow(world: Assembled['world']): Promise<void> {
+  const { timeline, roster, hosts } = world;
+  const client = new Client(world, 'after', new Dice(0));
+  const endMs = timeline.nowMs + RECOVERY_MAX_MS;
+  for (let at = 0; roster.home?.process?.load().slowDiskMs && timeline.nowMs < endMs; at += 1) {
+    const taker = hosts.find(({ takesWrites }) => takesWrites);
+    void client.write(taker, `after.${at}`, { opId: 'after', value: 'v' }, WRITE_PAUSE_MS);
+    await timeline.pass(timeline.nowMs + WRITE_PAUSE_MS);
+  }
 }
 
 /** Waits until every member holds what was chosen and is not retired, although no client asks for it. */

@@ -1,0 +1,39 @@
+import { runbookOf } from '../../contract/runbook.ts';
+import type { RequestCounts } from '../../observe/counts.ts';
+import { every } from '../../timing/timers.ts';
+import type { Wiring } from './wiring.ts';
+
+const LOOK_MS = 1_000;
+/** The shortest time between two reports of a slow disk, and between two of overload. */
+const DISK_AGAIN_MS = 60_000;
+const OVERLOAD_AGAIN_MS = 10_000;
+
+/** Reports a slow disk for as long as it saves slowly, and when it is quick again. */
+export function reportSlowDisk({ member, store, clock, endings, onFailure }: Wiring): void {
+  let told = { atMs: Number.NEGATIVE_INFINITY, commits: 0, isSlow: false };
+  const look = () => {
+    const { slowDiskMs } = member.load();
+    if (slowDiskMs === 0) {
+      if (told.isSlow) member.report('The disk of this member no longer counts as slow.');
+      told.isSlow = false;
+    } else if (clock.now() - told.atMs >= DISK_AGAIN_MS && store.commits > told.commits) {
+      told = { atMs: clock.now(), commits: store.commits, isSlow: true };
+      const what = `The disk of this member is slow, or its processor is overloaded: a commit takes ${Math.round(slowDiskMs)} ms. Writes that need its vote wait for it. Nothing is lost.`;
+      member.report(what, runbookOf('disk-slow'));
+    }
+  };
+  endings.push(every(LOOK_MS, look, onFailure));
+}
+
+/** Reports how many operations were refused for overload since the last report. */
+export function reportOverload({ member, clock, endings, onFailure }: Wiring, counts: RequestCounts): void {
+  let told = { atMs: Number.NEGATIVE_INFINITY, total: 0 };
+  const look = () => {
+    const total = counts.refusedAsBusy;
+    if (total === told.total || clock.now() - told.atMs < OVERLOAD_AGAIN_MS) return;
+    const what = `This member is overloaded. Requests refused with 429: ${total - told.total} (${total} since its start). They started nothing, and their clients may send them again.`;
+    told = { atMs: clock.now(), total };
+    member.report(what, runbookOf('overload'));
+  };
+  endings.push(every(LOOK_MS, look, onFailure));
+}
