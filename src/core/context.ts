@@ -26,7 +26,7 @@ export interface MemberContext extends Ports {
   /** The settings, with timeouts adapted to the distance of the other members. */
   readonly settings: Settings;
   readonly distance: Distance;
-  readonly disk: Pick<DiskWatch, 'waitingMs' | 'speed'>;
+  readonly disk: Pick<DiskWatch, 'waitingMs' | 'isSaving' | 'speed'>;
   readonly wallClock: () => number;
   /** Whether this is an observer: see `PassOn`. It never votes, and takes no writes. */
   readonly isObserver: boolean;

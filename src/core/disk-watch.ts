@@ -1,12 +1,15 @@
 import type { Clock, Store } from '../ports.ts';
 import { DiskSpeed } from './disk-speed.ts';
 
+/** Saves queue behind saves, and lists behind lists, which says nothing about the disk. */
+type Kind = 'save' | 'list' | 'other';
+
 /** Times the calls of a store that wait for its disk. A read can hang while nothing is being saved. */
 export class DiskWatch {
   readonly speed = new DiskSpeed();
   readonly #clock: Pick<Clock, 'now'>;
   /** The calls without an answer. */
-  readonly #calls = new Set<{ sinceMs: number; readonly takesTurns: boolean }>();
+  readonly #calls = new Set<{ sinceMs: number; readonly kind: Kind }>();
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock;
@@ -16,6 +19,11 @@ export class DiskWatch {
   get waitingMs(): number {
     const nowMs = this.#clock.now();
     return [...this.#calls].reduce((longestMs, { sinceMs }) => Math.max(longestMs, nowMs - sinceMs), 0);
+  }
+
+  /** Whether registers or the notes about peers are being saved. */
+  get isSaving(): boolean {
+    return [...this.#calls].some(({ kind }) => kind === 'save');
   }
 
   /** Returns a view of a store whose calls are timed. */
@@ -62,22 +70,21 @@ export class DiskWatch {
       load: (names) => this.#time(store.load(names)),
       loadForCopy: (names) => this.#time(store.loadForCopy(names)),
       savedAfter: (commit, last) => this.#time(store.savedAfter(commit, last)),
-      namesAfter: (range) => this.#time(store.namesAfter(range), true),
-      save: (changes) => this.#time(store.save(changes)),
+      namesAfter: (range) => this.#time(store.namesAfter(range), 'list'),
+      save: (changes) => this.#time(store.save(changes), 'save'),
       savePeer: (member, record) => this.#time(store.savePeer(member, record)),
-      flushPeers: () => this.#time(store.flushPeers()),
+      flushPeers: () => this.#time(store.flushPeers(), 'save'),
       enrol: () => this.#time(store.enrol()),
       seal: () => this.#time(store.seal()),
       enter: (epoch) => this.#time(store.enter(epoch)),
     };
   }
 
-  /** @param takesTurns whether it queues behind others of its kind, which says nothing about the disk. */
-  #time<Result>(answer: Promise<Result>, takesTurns = false): Promise<Result> {
-    const call = { sinceMs: this.#clock.now(), takesTurns };
+  #time<Result>(answer: Promise<Result>, kind: Kind = 'other'): Promise<Result> {
+    const call = { sinceMs: this.#clock.now(), kind };
     const end = () => {
       this.#calls.delete(call);
-      if (takesTurns) for (const next of this.#calls) if (next.takesTurns) next.sinceMs = this.#clock.now();
+      if (kind !== 'other') for (const next of this.#calls) if (next.kind === kind) next.sinceMs = this.#clock.now();
     };
     this.#calls.add(call);
     answer.then(end, end);

@@ -1,5 +1,6 @@
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decide, Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
+import { majority } from '../protocol/quorum.ts';
 import type { Acceptor } from './acceptor/acceptor.ts';
 import { askPeer, askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
@@ -21,6 +22,12 @@ export class Messenger {
     this.#context = context;
     this.#peers = peers;
     this.#acceptor = acceptor;
+  }
+
+  /** Whether no majority has answered either of the last two probes. */
+  get isStalled(): boolean {
+    const { sent } = this.probes;
+    return sent >= 2 && this.probes.answeredAfter(sent - 2).length < majority(this.#context.members);
   }
 
   get hearsMajority(): boolean {

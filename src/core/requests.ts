@@ -8,9 +8,10 @@ import {
 } from '../contract/outcomes.ts';
 import { refusedAsRetired } from '../contract/retirement.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
-import type { Hearing, MemberContext } from './context.ts';
+import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';
 import { Backlog } from './flow/backlog.ts';
+import type { Messenger } from './messenger.ts';
 import type { TaskResult } from './proposer/task.ts';
 import type { Tasks } from './proposer/tasks.ts';
 import type { QuorumReader } from './reader/reader.ts';
@@ -19,7 +20,7 @@ import type { QuorumReader } from './reader/reader.ts';
 interface Surroundings {
   /** `clash` is the reason to refuse all requests while another cluster serves on the prefix; null otherwise. */
   readonly prefix: { readonly clash: string | null };
-  readonly peers: Pick<Hearing, 'hearsMajority'>;
+  readonly peers: Pick<Messenger, 'hearsMajority' | 'isStalled'>;
 }
 
 type OnWritten = (result: WriteResult | undefined) => void;
@@ -94,7 +95,7 @@ export class Requests {
       this.#writes.end(result.type === 'decided');
       this.#finish(bytes);
       if (result.type === 'moved') return done(undefined);
-      if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result));
+      if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result, room === ALWAYS_ROOM));
       const answer = this.#outcomeOf(name, proposal, result.decision);
       if (answer.outcome === 'lost') this.#decisions.add(name, result.decision);
       done(answer);
@@ -195,14 +196,19 @@ export class Requests {
   }
 
   /** Returns the outcome of a write that timed out, or met a rule of retirement. */
-  #resultWithoutDecision(name: string, result: Exclude<TaskResult, { type: 'decided' | 'moved' }>): WriteResult {
-    const { self, rules, settings } = this.#context;
-    const { hearsMajority } = this.#around.peers;
+  #resultWithoutDecision(
+    name: string,
+    result: Exclude<TaskResult, { type: 'decided' | 'moved' }>,
+    isPassed: boolean,
+  ): WriteResult {
+    const { self, rules } = this.#context;
+    const { hearsMajority, isStalled } = this.#around.peers;
     const unknown: WriteResult = hearsMajority ? SLOW_WRITE : { outcome: 'unknown' };
     if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return unknown;
     if (result.type === 'retired') return refusedAsRetired(name);
-    // The write waited behind others that got no votes. The cause is the same, and is not overload.
-    if (!hearsMajority || this.#writes.stalledMs >= settings.operationTimeoutMs) return unknown;
+    // The write waited behind others that got no votes. The cause is the same, and is not overload. A passer,
+    // however, must be told that nothing is in flight.
+    if (!isPassed && (!hearsMajority || isStalled)) return unknown;
     return refused(
       429,
       `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,

@@ -208,8 +208,7 @@ export class Peers extends KnownPeers {
     const { store, disk, fail } = this.#context;
     const { commits } = store;
     // A commit that outlasts a heartbeat does not make the store idle, and a further sync would delay the next votes.
-    const isSaving = disk.speed.slowMs > 0 && disk.waitingMs > 0;
-    if (commits === this.#commitsAtBeat && !isSaving) store.flushPeers().catch(fail);
+    if (commits === this.#commitsAtBeat && !disk.isSaving) store.flushPeers().catch(fail);
     this.#commitsAtBeat = commits;
   }
 

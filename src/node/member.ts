@@ -110,7 +110,7 @@ export class Member {
     const regions = new Regions(context, { peers, inCharge, proposer });
     const tasks = new Tasks(context, new Passer(context, { proposer, messenger, learner, openers: regions }));
     const reader = new QuorumReader(context, messenger, learner, tasks);
-    this.requests = new Requests(context, { prefix: presence, peers }, tasks, reader, decisions);
+    this.requests = new Requests(context, { prefix: presence, peers: messenger }, tasks, reader, decisions);
 
     const journals = new Journals(context, { peers, presence, acceptor, learner, reader });
     const { catchUp, sourceOf, linkTo, own: journal } = journals;

@@ -28,7 +28,6 @@ export class Backlog {
   #sinceMs = 0;
   /** The last time at which an operation ended. */
   #endedMs = 0;
-  #finishedMs = Number.NEGATIVE_INFINITY;
   /** The operations that finished in this window, and the shortest queue during it. */
   #finished = 0;
   #lowest = 0;
@@ -63,15 +62,8 @@ export class Backlog {
   end(isFinished: boolean): void {
     this.#count -= 1;
     if (this.#count < this.#lowest) this.#lowest = this.#count;
+    if (isFinished) this.#finished += 1;
     this.#endedMs = this.#clock.now();
-    if (!isFinished) return;
-    this.#finished += 1;
-    this.#finishedMs = this.#endedMs;
-  }
-
-  /** The time since an operation last finished. */
-  get stalledMs(): number {
-    return this.#clock.now() - this.#finishedMs;
   }
 
   /** Adapts the limit, and begins a new window. A window ends when an operation does, so it counts whole batches. */

@@ -8,9 +8,9 @@ import type { Settings } from '../../settings.ts';
  *
  * - The minimum round-trip time of each member is the distance without any load. That of the nearest majority decides
  *   whether batches overlap, and how closely.
- * - The quickest of the recent round trips follows a change within seconds. Timeouts and backoffs grow with it.
+ * - The quickest of the recent round trips follows a change within seconds. Timeouts grow with it.
  *
- * An estimate that is too low makes rounds time out and repeat. One that is too high sends more and smaller batches,
+ * An estimate that is too low makes a passer run rounds of its own, and repeats pages of journals. One that is too high sends more and smaller batches,
  * and notices a lost message later. Neither affects safety.
  */
 
@@ -33,11 +33,11 @@ const PHASE_TRIPS = 8;
 /** A phase may also take this many recent round trips to the farthest member, since nearer ones may be down. */
 const LATE_TRIPS = 3;
 
-type Timeouts = Pick<Settings, 'phaseTimeoutMs' | 'readGraceMs' | 'backoffMinMs' | 'backoffMaxMs'>;
+type Timeouts = Pick<Settings, 'phaseTimeoutMs' | 'readGraceMs'>;
 
 /** The distance to the other members, and the timeouts that follow from it. */
 export class Distance {
-  /** The settings for this distance. Timeouts and backoffs change with it, so read them at each use. */
+  /** The settings for this distance. Timeouts change with it, so read them at each use. */
   readonly settings: Settings;
   readonly #members: number;
   readonly #isFar: (roundTripMs: number) => boolean;
@@ -58,12 +58,6 @@ export class Distance {
       },
       get readGraceMs() {
         return timeouts().readGraceMs;
-      },
-      get backoffMinMs() {
-        return timeouts().backoffMinMs;
-      },
-      get backoffMaxMs() {
-        return timeouts().backoffMaxMs;
       },
     };
     this.#timeouts = settings;
@@ -91,17 +85,15 @@ export class Distance {
     const slowestFirst = this.#recent.toSorted((a, b) => b.tookMs - a.tookMs);
     const quickestMs = new Map(slowestFirst.map(({ member, tookMs }) => [member, tookMs]));
     this.#toMajorityMs = this.#quorumRttMs(Array.from(quickestMs.keys(), (member) => this.#minRttMs.get(member) ?? 0));
-    this.#adapt(this.#quorumRttMs([...quickestMs.values()]), Math.max(0, ...quickestMs.values()));
+    this.#adapt(Math.max(0, ...quickestMs.values()));
   }
 
-  #adapt(recentToMajorityMs: number, recentToFarthestMs: number): void {
-    const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs } = this.#given;
+  #adapt(recentToFarthestMs: number): void {
+    const { phaseTimeoutMs, readGraceMs } = this.#given;
     const tripsMs = PHASE_TRIPS * this.#toMajorityMs;
     const far = {
       phaseTimeoutMs: Math.max(phaseTimeoutMs, tripsMs, LATE_TRIPS * recentToFarthestMs),
       readGraceMs: Math.max(readGraceMs, recentToFarthestMs),
-      backoffMinMs: Math.max(backoffMinMs, recentToMajorityMs),
-      backoffMaxMs: Math.max(backoffMaxMs, tripsMs),
     };
     this.#timeouts = this.#isFar(recentToFarthestMs) ? far : this.#given;
   }

@@ -6,9 +6,8 @@ import { OpenedNames } from '../../protocol/round-zero.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
-import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
-import { batchBytesMaxOf, openingLimits, roundLimits } from '../message-limits.ts';
+import { batchBytesMaxOf, openingLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
 import { type Worker, workerPool } from '../workers.ts';
 import { OpeningBatch } from './opening-batch.ts';
@@ -49,19 +48,17 @@ export class Proposer {
     if (rules.isHome(self, store.identity.members)) this.openAt(rules.openingBallot(self, store.identity.incarnation));
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
     this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
-    const batchWindow = new BatchWindow(context);
     this.#openings = new BatchQueue(
-      openingLimits(settings, transport, batchWindow),
+      openingLimits(settings, transport),
       (task) => task.bytes,
-      (tasks) => batchWindow.run(tasks.length, () => this.#openBatch(tasks)),
+      (tasks) => this.#openBatch(tasks),
       context,
       settings.gatherDelayMs,
     );
-    const roundWindow = new BatchWindow(context);
     this.#proposals = new BatchQueue(
-      roundLimits(settings, roundWindow),
+      settings,
       (task) => task.bytes,
-      (tasks) => roundWindow.run(tasks.length, () => this.#proposeBatch(tasks)),
+      (tasks) => this.#proposeBatch(tasks),
       context,
     );
   }

@@ -118,8 +118,9 @@ export class Tasks {
    */
   #retryAfterPause(task: Task, isBeaten: boolean): void {
     const { clock, random, settings } = this.#context;
-    const usualMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** Math.max(0, task.rounds - 1));
-    const rivalMs = isBeaten ? Math.min(task.rounds, BACKOFF_ROUNDS_MAX) * (clock.now() - task.roundStartedMs) : 0;
+    const retries = Math.max(0, task.rounds - 1);
+    const usualMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** retries);
+    const rivalMs = isBeaten ? Math.min(retries, BACKOFF_ROUNDS_MAX) * (clock.now() - task.roundStartedMs) : 0;
     const longestMs = Math.max(usualMs, Math.min(SLOW_BACKOFF_MS_MAX, rivalMs));
     clock.setTimeout(() => this.#retry(task), random() * longestMs);
   }

@@ -48,8 +48,11 @@ export class QuorumReader {
   readonly #joinable = new Map<string, SharedRead>();
   readonly #callers = new Set<Caller>();
   readonly #lookups: BatchQueue<SharedRead>;
-  /** A queue of its own, so that reads which the store can answer never wait for a slow majority. */
-  readonly #inquiries: BatchQueue<SharedRead>;
+  /**
+   * Reads that the store can answer must not wait for a slow majority, nor reads of new registers for those whose votes
+   * are being saved. So each kind has its queue.
+   */
+  readonly #inquiries: Record<'untouched' | 'undecided', BatchQueue<SharedRead>>;
   readonly #freeWorker: () => Worker<ReaderWork>;
   readonly #deadlines: Deadlines<Caller>;
   #isLeftBehind = false;
@@ -63,7 +66,8 @@ export class QuorumReader {
     this.#freeWorker = workerPool(context, 'reader', readerMachine);
     const bytesOf = ({ name }: SharedRead) => name.length;
     this.#lookups = new BatchQueue(settings, bytesOf, (reads) => this.#lookUp(reads).catch(fail), context);
-    this.#inquiries = new BatchQueue(settings, bytesOf, (reads) => this.#inquire(reads).catch(fail), context);
+    const inquiries = () => new BatchQueue(settings, bytesOf, (reads) => this.#inquire(reads).catch(fail), context);
+    this.#inquiries = { untouched: inquiries(), undecided: inquiries() };
     this.#deadlines = new Deadlines(clock, settings.operationTimeoutMs, (caller) => {
       this.#settle(caller, unavailable(caller.read));
     });
@@ -87,6 +91,9 @@ export class QuorumReader {
 
   /** Leaves reads to the members of a later epoch, or takes them again. They ignore the queries of this member. */
   setLeftBehind(isLeftBehind: boolean): void {
+    if (isLeftBehind && !this.#isLeftBehind) {
+      for (const read of new Set(Array.from(this.#callers, (caller) => caller.read))) this.#lookups.add(read);
+    }
     this.#isLeftBehind = isLeftBehind;
     this.#context.readRouting?.takeReads(!isLeftBehind);
   }
@@ -122,7 +129,9 @@ export class QuorumReader {
     const names = reads.map(({ name }) => name);
     const states = store.find(names) ?? (await store.load(names));
     for (const read of reads) {
-      if (!this.#answerFromStore(states.get(read.name), read) && !this.#passOn(read)) this.#inquiries.add(read);
+      const state = states.get(read.name);
+      if (this.#answerFromStore(state, read) || this.#passOn(read)) continue;
+      this.#inquiries[state === undefined ? 'untouched' : 'undecided'].add(read);
     }
   }
 

@@ -26,9 +26,7 @@ interface Ahead {
   readonly probes: OpenRequests;
 }
 
-/** How long a member waits for the answer to a probe, even if it sends further probes meanwhile. */
-const PROBE_LISTEN_MS = 1_200;
-/** The least number of probes whose answers it waits for. */
+/** The least number of probes whose answers a member waits for. It waits for each until a peer would count as down. */
 const PROBES_MIN = 8;
 /** After this time a slow answer earns a member half as much patience. */
 const PATIENCE_HALF_LIFE_MS = 10_000;
@@ -79,7 +77,7 @@ export class InCharge {
     this.#context = context;
     this.#peers = peers;
     this.#readiness = readiness;
-    const openMax = Math.max(PROBES_MIN, Math.ceil(PROBE_LISTEN_MS / context.settings.probeDelayMs));
+    const openMax = Math.max(PROBES_MIN, Math.ceil(context.settings.peerSilentMs / context.settings.probeDelayMs));
     this.#questions = new OpenRequests(openMax);
     const place = succession.indexOf(context.self);
     this.#ahead = succession

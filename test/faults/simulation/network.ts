@@ -293,6 +293,7 @@ export class Network {
   #delayMs(isNear: boolean): number {
     const { options, faults, count, timeline } = this.#world;
     const wayMs = isNear ? 0 : options.wayMs[timeline.nowMs < WAY_CHANGES_MS ? 0 : 1];
+    if (options.jitterMs === 0 && faults.lateShare === 0) return wayMs + 0.2;
     if (!this.#dice.chance(faults.lateShare)) return wayMs + this.#dice.between(0.1, 0.2 + options.jitterMs);
     count('late message');
     return this.#lateMs();

@@ -93,7 +93,7 @@ export interface Options {
   readonly hasObserver?: boolean;
   /** The longest pause of a client before its next operation. */
   readonly pauseMaxMs: number;
-  /** How unlike the times are that messages take: what reorders them. */
+  /** How unlike the times are that messages take: what reorders them. With 0 they keep their order, as over NATS. */
   readonly jitterMs: number;
   /** How long the way to another member is: at first, and from `WAY_CHANGES_MS` on. */
   readonly wayMs: readonly [number, number];

@@ -125,7 +125,9 @@ export class SimulatedStore implements Store {
 
   /** Now and then it knows at once that it holds nothing of them. */
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined {
-    if (this.#isClosed || this.#failure !== undefined || this.#dice.chance(0.5)) return undefined;
+    if (this.#isClosed || this.#failure !== undefined) return undefined;
+    // The real store is seldom in doubt. Doubt exercises `load`, but behind slow commits it would distort the times.
+    if (this.#dice.chance(this.#disk.commitDelayMs > 0 ? 0.01 : 0.5)) return undefined;
     if (names.some((name) => this.#disk.registers.has(name))) return undefined;
     this.#world.conduct.onLoad(this.#life, this.#disk, names)();
     return new Map();

@@ -7,12 +7,16 @@ import { type Conditions, roundTripMsOf, stepMsOf } from './slowness.ts';
 
 /** The time for what does not depend on the slowness: a stand-in that takes over, and one attempt in vain. */
 const BASE_MS = 2_000;
-/** Two phases, each behind the commit of other writes, after waiting as long for an earlier batch, and a retry. */
-const STEPS_MAX = 10;
+/**
+ * A round has two phases, each behind the commit of other writes, and waits as long for an earlier batch. A new floor
+ * or a reader may beat it once.
+ */
+const STEPS_MAX = 16;
 /** Rounds of several members beat each other for a random number of times. */
 const CONTESTED_FACTOR = 3;
 const OPERATIONS = 40;
-const RETRY_PAUSE_MS = 50;
+/** A client repeats an operation as often as the library does. */
+const RETRY_MS = 1_000;
 
 /** Judges that slow members make operations slow and nothing more: each ends within some steps, if it is retried. */
 export class PaceJudge {
@@ -66,18 +70,26 @@ export class PaceJudge {
     await this.#retry(read);
   }
 
-  async #retry(attempt: () => Promise<Call>, factor = 1): Promise<void> {
+  #retry(attempt: () => Promise<Call>, factor = 1): Promise<void> {
     const { timeline, flag } = this.#world;
     const allowedMs = BASE_MS + factor * STEPS_MAX * this.#stepMs;
     const endMs = timeline.nowMs + allowedMs;
-    for (;;) {
-      const { kind, member, register, outcome = '' } = await attempt();
-      if (timeline.nowMs > endMs) {
+    return new Promise((resolve) => {
+      let isOver = false;
+      const judge = ({ kind, member, register, outcome = '' }: Call) => {
+        const isLate = timeline.nowMs > endMs;
+        if (isOver || !(isLate || ['won', 'lost', 'decided', 'empty'].includes(outcome))) return;
         const detail = `a ${kind} at ${member} took over ${allowedMs} ms, with ${JSON.stringify(this.#conditions)}`;
-        return flag({ property: 'slow members only slow an operation down', register, detail });
-      }
-      if (['won', 'lost', 'decided', 'empty'].includes(outcome)) return;
-      await new Promise<void>((resolve) => timeline.plan(RETRY_PAUSE_MS, resolve));
-    }
+        if (isLate) flag({ property: 'slow members only slow an operation down', register, detail });
+        isOver = true;
+        resolve();
+      };
+      const repeat = () => {
+        if (isOver) return;
+        void attempt().then(judge);
+        timeline.plan(RETRY_MS, repeat);
+      };
+      repeat();
+    });
   }
 }

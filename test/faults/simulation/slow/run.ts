@@ -5,11 +5,14 @@ import type { Run } from '../simulate.ts';
 import { PaceJudge } from './pace-judge.ts';
 import { type Conditions, drawConditions, slowDown } from './slowness.ts';
 
-/** Runs a cluster with the default settings, whose members stay slow. Equal seeds give equal runs. */
+/** The default settings, and messages that keep their order. */
+export const AS_SHIPPED = { settings: DEFAULT_SETTINGS, jitterMs: 0 };
+
+/** Runs a cluster whose members stay slow. Equal seeds give equal runs. */
 export function simulateSlowness(seed: number, hasRegions = false): Promise<Run> {
   const dice = new Dice(seed ^ 0x510e);
   const conditions = drawConditions(dice);
-  const world = { seed, members: conditions.length, settings: DEFAULT_SETTINGS };
+  const world = { seed, members: conditions.length, ...AS_SHIPPED };
   const spread = hasRegions ? { ...world, regions: 3, wayMs: [30, 30] as const } : world;
   return play(underSlowness(conditions), spread, {}, dice.fork());
 }

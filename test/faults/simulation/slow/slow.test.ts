@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
 import { explain } from '../report.ts';
 import { play } from '../scene.ts';
-import { simulateSlowness, underSlowness } from './run.ts';
+import { AS_SHIPPED, simulateSlowness, underSlowness } from './run.ts';
 import type { Conditions, Slowness } from './slowness.ts';
 
 const all = (slowness: Slowness): Conditions => [slowness, slowness, slowness];
@@ -17,7 +16,7 @@ describe('each operation ends within a few steps of its majority', () => {
     ['a round trip takes two seconds', all({ linkMs: 1_000 })],
     ['a turn of the event loop takes 700 ms', all({ loopMs: 700 })],
   ])('when %s', async (_, conditions) => {
-    expect([...explain(await play(underSlowness(conditions), { settings: DEFAULT_SETTINGS }))]).toEqual([]);
+    expect([...explain(await play(underSlowness(conditions), AS_SHIPPED))]).toEqual([]);
   });
 
   it.each([1, 2, 3, 4])('under random slowness, seed %i', async (seed) => {

@@ -14,8 +14,8 @@ export interface Slowness {
 /** The condition of each member, the home first. */
 export type Conditions = readonly (Slowness | 'dead')[];
 
-/** Beyond these, a member counts as down, or its disk as hung. */
-const LONGEST_MS: Required<Slowness> = { diskMs: 2_500, linkMs: 2_000, loopMs: 2_000 };
+/** A disk counts as hung after 3 s, and a member as down if a round trip takes 3.5 s. */
+const LONGEST_MS: Required<Slowness> = { diskMs: 2_500, linkMs: 1_500, loopMs: 1_500 };
 const SHORTEST_MS = 5;
 /** The part of a turn in which a member runs. */
 const RUNNING_MS = 2;
