@@ -33,11 +33,13 @@ describe('the member that opens', () => {
     expect(answers).toEqual([]);
   });
 
-  test('declines those that it has not decided', () => {
+  test('declines those that it has refused, and not those whose votes may still come', () => {
     const { receive, passed, answers } = world({ self: 'n1' });
     receive(passOf('n3', 'a', 'b'));
     passed.get('a')?.(WON);
-    passed.get('b')?.({ outcome: 'unknown' });
+    passed.get('b')?.({ outcome: 'refused', code: 429, error: 'Busy.' });
+    receive(passOf('n3', 'slow'));
+    passed.get('slow')?.({ outcome: 'unknown' });
     receive(passOf('n3', 'c'));
     passed.get('c')?.(undefined);
     receive(passOf('n3'));

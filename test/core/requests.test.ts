@@ -1,10 +1,12 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { WriteResult } from '../../src/contract/outcomes.ts';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
 import { Backlog } from '../../src/core/flow/backlog.ts';
 import type { TaskResult } from '../../src/core/proposer/task.ts';
 import type { Tasks } from '../../src/core/proposer/tasks.ts';
 import type { QuorumReader } from '../../src/core/reader/reader.ts';
 import { Requests } from '../../src/core/requests.ts';
+import { problemOf } from '../../src/nats/service/problems.ts';
 import { contextOf } from '../support/member/context.ts';
 import { accepted, proposal } from '../support/paxos.ts';
 
@@ -12,12 +14,12 @@ const DECISION = accepted('1/n1/1', 'v');
 const RETIRED = { outcome: 'refused', code: 410 };
 
 /** The requests of a member, whose tasks all end with one result. */
-function world(result: TaskResult, hearsMajority = true) {
+function world(result: TaskResult, hearsMajority = true, isStalled = false) {
   const { context, store } = contextOf();
   const tasks: Pick<Tasks, 'write'> = { write: (_, __, settle) => settle(result) };
-  const around = { prefix: { clash: null }, peers: { hearsMajority } };
+  const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
   const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
-  const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
+  const write = (opId = 'v') => new Promise<WriteResult>((done) => requests.write('a', proposal(opId), done));
   const read = () => new Promise((done) => requests.read('a', done));
   return { store, requests, write, read };
 }
@@ -54,6 +56,15 @@ describe('a write without a decision', () => {
     expect(await world({ type: 'retired', isProposed: false }).write()).toMatchObject(RETIRED);
     expect(await world({ type: 'timeout', isProposed: false }).write()).toMatchObject({ code: 429 });
     expect(await world({ type: 'timeout', isProposed: false }, false).write()).toEqual({ outcome: 'unknown' });
+  });
+
+  test('is not blamed on overload while it waits behind writes that get no votes', async () => {
+    expect(await world({ type: 'timeout', isProposed: false }, true, true).write()).toEqual({ outcome: 'unknown' });
+  });
+
+  test.each([true, false])('names a missing majority only if the member hears none: %s', async (hearsMajority) => {
+    const result = await world({ type: 'timeout', isProposed: true }, hearsMajority).write();
+    expect(problemOf(result, 'v')?.error).toMatch(hearsMajority ? /^The members took too long/ : /^No majority/);
   });
 
   test('is never told that its register is empty', async () => {

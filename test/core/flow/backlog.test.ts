@@ -10,7 +10,7 @@ const TIMEOUT_MS = 1_500;
 /** A member that carries out a number of operations in a millisecond. All that are carried out in `batchMs` end together. */
 function world(batchMs = 1) {
   const clock = new ManualClock();
-  const backlog = new Backlog(clock, WAIT_MS);
+  const backlog = new Backlog(clock, () => WAIT_MS);
   /** When each operation that is under way began. */
   const begunMs: number[] = [];
   let [carriedOut, nowMs] = [0, 0];
@@ -95,7 +95,7 @@ test('a second after the last refusal, a burst is taken whole again', () => {
 
 test('what was given up says nothing of the rate, and frees its place', () => {
   const clock = new ManualClock();
-  const backlog = new Backlog(clock, WAIT_MS);
+  const backlog = new Backlog(clock, () => WAIT_MS);
   for (let each = 0; each < 1_000; each += 1) backlog.begin();
   clock.step(1_500);
   expect(backlog.hasRoom()).toBe(true);

@@ -7,7 +7,11 @@ import { ManualClock, settled } from '../../support/member/manual-clock.ts';
 
 const DELAY_MS = 2;
 
-/** A queue of numbers, whose batches end when the test says so. */
+interface Item {
+  readonly isDone: boolean;
+}
+
+/** A queue whose batches end when the test says so. */
 function world({
   gathers = false,
   nextBatchAfterMs = undefined as number | undefined,
@@ -16,16 +20,16 @@ function world({
   distance = { nextBatchAfterMs: () => nextBatchAfterMs } as Pick<Distance, 'nextBatchAfterMs'>,
 } = {}) {
   const clock = new ManualClock();
-  const batches: (readonly number[])[] = [];
+  const batches: (readonly Item[])[] = [];
   const ends: (() => void)[] = [];
-  const run = (batch: readonly number[]) => {
+  const run = (batch: readonly Item[]) => {
     batches.push(batch);
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const limits = { batchRegistersMax, batchBytesMax, batchesInFlightMax: 1 };
-  const queue = new BatchQueue<number>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0);
+  const queue = new BatchQueue<Item>(limits, () => 10, run, { clock, distance }, gathers ? DELAY_MS : 0);
   const add = async (count: number) => {
-    for (let item = 0; item < count; item += 1) queue.add(item);
+    for (let item = 0; item < count; item += 1) queue.add({ isDone: false });
     await settled();
   };
   const end = async () => {
@@ -33,7 +37,7 @@ function world({
     await settled();
   };
   const sizes = () => batches.map(({ length }) => length);
-  return { clock, add, end, sizes };
+  return { queue, clock, add, end, sizes };
 }
 
 test('a lone item leaves at once, and what comes meanwhile leaves together', async () => {
@@ -179,15 +183,15 @@ function runningOn(batch: { batchRegistersMax: number; batchBytesMax: number }) 
   const sizes: number[] = [];
   const ends: (() => void)[] = [];
   let bytes = 10;
-  const run = ({ length }: readonly number[]) => {
+  const run = ({ length }: readonly Item[]) => {
     sizes.push(length);
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const limits = { ...batch, batchesInFlightMax: 1, fullBatchesInFlightMax: 3 };
   const around = { clock: new ManualClock(), distance: { nextBatchAfterMs: () => undefined } };
-  const queue = new BatchQueue<number>(limits, () => bytes, run, around, DELAY_MS);
+  const queue = new BatchQueue<Item>(limits, () => bytes, run, around, DELAY_MS);
   const add = async (count: number) => {
-    for (let item = 0; item < count; item += 1) queue.add(item);
+    for (let item = 0; item < count; item += 1) queue.add({ isDone: false });
     await settled();
   };
   const endOne = async () => {
@@ -219,4 +223,13 @@ test('a queue that gathers waits for no more where what has come fills a batch, 
     await end();
     expect(sizes()).toEqual([8, 8]);
   }
+});
+
+test('items that are done do not pile up behind a batch that takes long', async () => {
+  const { queue, add, end, sizes } = world({ batchRegistersMax: 100_000, batchBytesMax: 1_000_000 });
+  await add(1);
+  await add(5);
+  for (let at = 0; at < 10 * 1_019; at += 1) queue.add({ isDone: true });
+  await end();
+  expect(sizes()).toEqual([1, 5]);
 });

@@ -45,11 +45,10 @@ describe('the next batch', () => {
 });
 
 test('what waits for answers keeps its setting, and waits longer where the members are far', () => {
-  const { phaseTimeoutMs, readGraceMs, backoffMinMs, backoffMaxMs } = DEFAULT_SETTINGS;
+  const { phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
   expect(distanceOf(3, 30, 40).settings).toEqual({
     ...DEFAULT_SETTINGS,
     readGraceMs: 40,
-    backoffMinMs: 30,
   });
   const distance = distanceOf(3);
   const { settings } = distance;
@@ -57,10 +56,6 @@ test('what waits for answers keeps its setting, and waits longer where the membe
   for (const member of ['n2', 'n3']) distance.note(member, 150);
   expect(settings.phaseTimeoutMs).toBe(Math.max(phaseTimeoutMs, 1_200));
   expect(settings.readGraceMs).toBe(Math.max(readGraceMs, 150));
-  expect([settings.backoffMinMs, settings.backoffMaxMs]).toEqual([
-    Math.max(backoffMinMs, 150),
-    Math.max(backoffMaxMs, 1_200),
-  ]);
 });
 
 test('timeouts follow a longer way after three answers, and forget a member that no longer answers', () => {

@@ -47,3 +47,33 @@ test('a round ignores a reply about a register that is not in its batch, and rep
   expect([wentOn, failures]).toEqual([[{ phase: 'retired', name: 'a' }], []]);
   expect(events).toEqual([{ type: 'proposed', isOpening: false, outcomes: [] }]);
 });
+
+test('an opening counts its votes however late, while no quorum answers a probe', async () => {
+  const { task, open, choose, clock, answering, learned, wentOn } = world();
+  answering.delete('n1');
+  await open(task('a'));
+  await clock.pass(20_000);
+  await choose();
+  expect([learned, wentOn]).toEqual([['a'], []]);
+});
+
+test('a round waits for a majority that is slow, and not for one that is down', async () => {
+  const { proposer, task, clock, answering, messenger, wentOn } = world();
+  answering.clear();
+  proposer.propose(task('a'));
+  await clock.pass(20_000);
+  expect(wentOn).toEqual([]);
+  messenger.hearsMajority = false;
+  await clock.pass(200);
+  expect(wentOn).toMatchObject([{ phase: 'preparing' }]);
+});
+
+test('phases that wait together share their probes', async () => {
+  const { task, open, clock, answering, messenger } = world();
+  answering.clear();
+  await open(task('a'));
+  await clock.pass(50);
+  await open(task('b'));
+  await clock.pass(2_000);
+  expect(messenger.probes.sent).toBe(10);
+});

@@ -7,6 +7,7 @@ import type { Decide, Opened, Opening, Reply, Request } from '../../../src/proto
 import type { RegisterState } from '../../../src/protocol/register.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
+import { answeredProbes } from '../../support/member/probes.ts';
 import { proposal } from '../../support/paxos.ts';
 
 interface Asked {
@@ -49,7 +50,10 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     },
   });
   const namesOf = (decides: readonly Decide[]) => decides.map(({ name }) => name);
+  const { probes, answering } = answeredProbes();
   const messenger = {
+    probes,
+    hearsMajority: true as boolean,
     askOpening: (opening, awaited, onOpened, onSaved) => {
       const hear: Asked['hear'] = (from, refusals = [], number = opening.number) => {
         if (!one.isStopped) onOpened(from, { number, refusals });
@@ -70,7 +74,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     sendChosenNotice: (opening) => news.push(opening.chosen),
     broadcastDecided: (decides) => told.push(...namesOf(decides)),
     recordDecided: (decides) => noted.push(...namesOf(decides)),
-  } satisfies Pick<Messenger, 'askOpening' | 'ask' | 'sendChosenNotice' | 'broadcastDecided' | 'recordDecided'>;
+  } satisfies Partial<Messenger>;
   const learning = {
     learn: (decides: readonly Decide[]) => {
       learned.push(...namesOf(decides));
@@ -83,7 +87,7 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
   const tasks: Task[] = [];
   /** A task with writers of these values, the first of which is its own; or of one that is its name. */
   const task = (name: string, ...values: string[]) => {
-    const made = new Task(name, (_, outcome) => wentOn.push(outcome));
+    const made = new Task(name, { onUndecided: (_, outcome) => wentOn.push(outcome), onDone: () => undefined });
     for (const value of values.length > 0 ? values : [name]) {
       made.waiters.add({ task: made, proposal: proposal(value), joinedAt: 0, settle: () => undefined });
     }
@@ -125,6 +129,6 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
       events,
       failures,
     },
-    ...{ task, open, opened, choose, prepared },
+    ...{ task, open, opened, choose, prepared, messenger, answering },
   };
 }

@@ -26,7 +26,8 @@ function world({ isHome = false, random = 0.5 } = {}) {
   const begin = (task: Task | undefined) => {
     if (task === undefined) throw new Error('There is no such task');
     task.rounds += 1;
-    task.isProposed = true;
+    task.roundStartedMs = clock.now();
+    task.beginAttempt();
     return task;
   };
   const endings: Record<string, TaskResult[]> = {};
@@ -194,75 +195,49 @@ describe('a beaten proposer', () => {
   });
 });
 
-describe('paced tasks', () => {
-  /** Some paced tasks, of which the first has begun its turn. */
-  async function paced(names: readonly string[]) {
-    const made = world({ random: 0.5 });
-    for (const name of names) made.tasks.finishInTurn(name, made.settle(name));
-    await made.clock.pass(0);
-    const decide = (task: Task | undefined) => made.tasks.onDecided(made.begin(task).name, decisionOf('v'));
-    return { ...made, decide };
+describe('a round that outlasts its writer', () => {
+  async function outlasted() {
+    const made = world();
+    made.write('first');
+    const task = made.begin(made.inRounds[0]);
+    await made.clock.pass(2 * operationTimeoutMs);
+    return { ...made, task };
   }
 
-  test('run one round at a time, begin at a random register, and pause as long as a slow turn took', async () => {
-    const { inRounds, clock, decide } = await paced(['a', 'b', 'c', 'd']);
-    await clock.pass(1_000);
-    expect(inRounds.map(({ name }) => name)).toEqual(['c']);
-    decide(inRounds[0]);
-    await clock.pass(999);
-    expect(inRounds).toHaveLength(1);
-    await clock.pass(1);
-    expect(inRounds.map(({ name }) => name)).toEqual(['c', 'b']);
-  });
-
-  test('run twice as many rounds after each quick turn', async () => {
-    const { inRounds, clock, decide, endings } = await paced(Array.from({ length: 15 }, (_, at) => `r${at}`));
-    const turns: number[] = [];
-    while (inRounds.length > 0) {
-      turns.push(inRounds.length);
-      for (const task of inRounds.splice(0)) decide(task);
-      await clock.pass(0);
-    }
-    expect(turns).toEqual([1, 2, 4, 8]);
-    expect(Object.values(endings).map(([ending]) => ending?.type)).toEqual(Array(15).fill('decided'));
-  });
-
-  test('pause for longer after each round that was beaten', async () => {
-    const { inRounds, clock, begin } = await paced(['r']);
-    for (const pauseMs of [600, 1_200, 1_200]) {
-      await clock.pass(300);
-      begin(inRounds.pop()).onUndecided(beaten(ballotOf(9, 'n1')));
-      await clock.pass(pauseMs - 1);
-      expect(inRounds).toEqual([]);
-      await clock.pass(1);
-    }
-    expect(inRounds).toHaveLength(1);
-  });
-
-  test('go on for a minute, also without readers', async () => {
-    const { tasks, clock, endings } = await paced(['r']);
-    await clock.pass(59_999);
-    expect([endings.r, tasks.isPaced('r')]).toEqual([[{ type: 'timeout', isProposed: false }], true]);
-    await clock.pass(1);
-    expect(tasks.isPaced('r')).toBe(false);
-  });
-
-  test('never make a writer wait for a turn', async () => {
-    const { inRounds, write } = await paced(['a', 'b', 'c', 'd']);
-    write('writer', 'a');
-    expect(inRounds.map(({ name, proposal }) => [name, proposal?.opId])).toEqual([
-      ['c', undefined],
-      ['a', proposal('writer').opId],
+  test('is joined by a retry', async () => {
+    const { tasks, write, inRounds, endings } = await outlasted();
+    write('retry');
+    tasks.onDecided('r', decisionOf('first'));
+    expect([inRounds.length, endings]).toMatchObject([
+      1,
+      { first: [{ type: 'timeout' }], retry: [{ type: 'decided' }] },
     ]);
   });
 
-  test('are handed back, and leave no timer behind', async () => {
-    const { tasks, clock, endings } = await paced(['a', 'b']);
-    await clock.pass(operationTimeoutMs - 1);
-    tasks.handBack();
-    await clock.pass(1);
-    expect([endings, clock.timers]).toEqual([{ a: [{ type: 'moved' }], b: [{ type: 'moved' }] }, 0]);
+  test('is the last one, if nobody waits when it fails', async () => {
+    const { task, clock, inRounds } = await outlasted();
+    task.onUndecided(beaten(ballotOf(9)));
+    await clock.pass(backoffMaxMs);
+    expect([task.isDone, inRounds.length, clock.timers]).toEqual([true, 1, 0]);
   });
+
+  test('ends with the decision', async () => {
+    const { tasks, task } = await outlasted();
+    tasks.onDecided('r', decisionOf('other'));
+    expect(task.isDone).toBe(true);
+  });
+});
+
+test('slow rounds that keep being beaten pause for about as long as they take', async () => {
+  const { inRounds, begin, write, clock } = world({ random: 0.5 });
+  write('a');
+  const task = begin(begin(inRounds[0]));
+  await clock.pass(800);
+  task.onUndecided(beaten(ballotOf(9)));
+  await clock.pass(399);
+  expect(inRounds).toHaveLength(1);
+  await clock.pass(1);
+  expect(inRounds).toHaveLength(2);
 });
 
 test('a round that finds the name retired ends its task, and tells whether anything was proposed', () => {

@@ -17,7 +17,9 @@ function world() {
     const worker = free.pop();
     if (worker === undefined) throw new Error('no worker is free');
     const work: ReaderWork = {
-      phaseTimeoutMs: 400,
+      pauseMs: 400,
+      isInVain: true,
+      probe: () => log.push(`probe ${name}`),
       readGraceMs: 30,
       ask: () => log.push(`ask ${name}`),
       report: () => {

@@ -10,13 +10,14 @@ import type { RegisterState } from '../../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
+import { answeredProbes } from '../../support/member/probes.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 
 const { operationTimeoutMs, phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
 const ACCEPTED = { ballot: ballotOf(1, 'n2'), proposal: proposal('v') };
 
 /** The reader of one member of three, whose store, network and rounds are the test. */
-function world({ loadFails = undefined as Error | undefined, isLinkSlow = false } = {}) {
+function world({ loadFails = undefined as Error | undefined } = {}) {
   const stored = new Map<string, RegisterState>();
   const asked: { names: string[]; reply: (from: string, ...replies: Reply[]) => unknown; isStopped: boolean }[] = [];
   const finishing: { name: string; end: (ending: TaskResult) => void }[] = [];
@@ -31,8 +32,10 @@ function world({ loadFails = undefined as Error | undefined, isLinkSlow = false 
       },
     },
   });
-  const messenger: Pick<Messenger, 'ask' | 'recordDecided' | 'isLinkSlow'> = {
-    isLinkSlow,
+  const { probes, answering } = answeredProbes();
+  const messenger: Partial<Messenger> = {
+    probes,
+    hearsMajority: true,
     ask: (requests: readonly Request[], onReplies) => {
       const names = requests.map(({ name }) => name);
       const reply = (from: string, ...replies: Reply[]) => one.isStopped || onReplies(from, replies);
@@ -46,12 +49,7 @@ function world({ loadFails = undefined as Error | undefined, isLinkSlow = false 
   };
   const learned: string[] = [];
   const learning = { learn: (decides: readonly Decide[]) => learned.push(...decides.map(({ name }) => name)) };
-  const paced: string[] = [];
-  const tasks: Pick<Tasks, 'finish' | 'finishInTurn' | 'isPaced'> = {
-    finish: (name, end) => finishing.push({ name, end }),
-    finishInTurn: (name) => paced.push(name),
-    isPaced: (name) => paced.includes(name),
-  };
+  const tasks: Pick<Tasks, 'finish'> = { finish: (name, end) => finishing.push({ name, end }) };
   const reader = new QuorumReader(
     context,
     messenger as Messenger,
@@ -65,7 +63,7 @@ function world({ loadFails = undefined as Error | undefined, isLinkSlow = false 
     await settled();
     return answer;
   };
-  return { read, store, clock, stored, asked, finishing, paced, found, learned, failures };
+  return { read, store, clock, stored, asked, finishing, answering, found, learned, failures };
 }
 
 const nothing = (name = 'r'): Reply => ({ type: 'held', name, accepted: null });
@@ -242,53 +240,22 @@ describe('a read', () => {
   });
 });
 
-describe('after a timeout', () => {
-  const PROBED = '_epoch.-1';
-
-  test('nothing is asked again until a majority has answered a probe', async () => {
-    const { read, asked, clock } = world();
+describe('while no majority answers a probe', () => {
+  test('nothing is asked again, and late answers count', async () => {
+    const { read, asked, clock, answering } = world();
+    answering.clear();
     const answer = await read();
-    await clock.pass(2 * phaseTimeoutMs);
-    await read('other');
-    expect(asked.map(({ names }) => names)).toEqual([['r'], [PROBED], [PROBED], [PROBED]]);
-    for (const member of ['n1', 'n3']) asked[2]?.reply(member, nothing(PROBED));
-    await settled();
-    expect([answer.results, asked[4]?.names]).toEqual([[], ['r']]);
-    for (const member of ['n1', 'n3']) asked[4]?.reply(member, nothing());
-    await settled();
-    expect(answer.results).toEqual([{ outcome: 'empty' }]);
+    await clock.pass(3 * phaseTimeoutMs);
+    for (const member of ['n1', 'n3']) asked[0]?.reply(member, nothing());
+    expect([asked.length, answer.results]).toEqual([1, [{ outcome: 'empty' }]]);
   });
 
-  test('what the own store knows to be decided needs no probe', async () => {
-    const { read, stored, clock } = world();
-    await read();
-    await clock.pass(phaseTimeoutMs);
+  test('a decision in the own store waits for no inquiry', async () => {
+    const { read, stored, answering } = world();
+    answering.clear();
+    for (const name of ['a', 'b', 'c']) await read(name);
     stored.set('known', { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: true });
     expect((await read('known')).results).toEqual([{ outcome: 'decided', decision: ACCEPTED }]);
-  });
-});
-
-describe('a register with a large vote', () => {
-  const LARGE = { ballot: ballotOf(1, 'n2'), proposal: proposal('v'.repeat(4_096)) };
-
-  test('is finished in turn once its query has timed out, and later reads of it ask nobody', async () => {
-    const { read, asked, clock, paced } = world();
-    await Promise.all([read('large'), read('small')]);
-    asked[0]?.reply('n2', { type: 'held', name: 'large', accepted: LARGE }, held('small'));
-    await clock.pass(phaseTimeoutMs);
-    await read('large');
-    expect(paced).toEqual(['large', 'large']);
-    expect(asked).toHaveLength(2);
-  });
-
-  test.each([
-    [false, [], 1],
-    [true, ['r'], 0],
-  ])('in the own store is queried unless a link is slow: %s', async (isLinkSlow, inTurn, queries) => {
-    const { read, asked, stored, paced } = world({ isLinkSlow });
-    stored.set('r', { promised: LARGE.ballot, accepted: LARGE, decided: false });
-    await read();
-    expect([paced, asked.length]).toEqual([inTurn, queries]);
   });
 });
 

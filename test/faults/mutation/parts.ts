@@ -39,6 +39,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     without: ['core/flow/{backlog,batch-*,distance,deadlines}'],
     files: {
       'acceptor/acceptor.ts': [
+        'Acceptor.#answerUntouched',
         'Acceptor.askOpening',
         'Acceptor.raiseFloor',
         'Acceptor.floor',
@@ -86,7 +87,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'reader/reader.ts': [
         'QuorumReader.read',
         'QuorumReader.#startRead',
-        'QuorumReader.#runBatch',
+        'QuorumReader.#lookUp',
+        'QuorumReader.#inquire',
         'QuorumReader.#answerFromStore',
         'QuorumReader.#onFindings',
         'resultOf',

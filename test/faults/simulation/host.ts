@@ -118,6 +118,10 @@ export class Host {
     };
     const process = new Epochs(world.options.settings, ports, world.rules);
     process.subscribe((event) => this.#onEvent(life, disk, event));
+    process.listeners.on('decided', ({ name: register }) => {
+      if (life.isAlive && store.retired.covers(register))
+        world.flag({ property: 'a member publishes no value that it has retired', register, detail: `${life}` });
+    });
     this.life = life;
     this.process = process;
     world.trace.note(`${life} starts on ${disk.storeId}${disk.isGenuine ? '' : ', which is not its disk'}`);

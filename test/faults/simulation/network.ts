@@ -228,6 +228,7 @@ export class Network {
         const arrive = () => {
           if (life.isAlive) passageBack?.onArrived();
           else passageBack?.onLost();
+          this.#leakToNextLife(life, answer);
           life.enter(() => {
             onConductHeard(life);
             if (onAnswer(this.#tampered(answer))) world.onHeard(life, target.life, answer, true);
@@ -246,6 +247,12 @@ export class Network {
     const isLost = message.type === 'open' ? this.#isOpeningLost() : this.#isChargeLost(message);
     if (isLost) drop('lost');
     else this.#send(life.address, address, message, deliver, drop);
+  }
+
+  #leakToNextLife({ address, isAlive }: Life, answer: PeerMessage): void {
+    if (isAlive || !this.#world.tampering.keepsInbox || answer.type !== 'opened') return;
+    const next = this.#serving.get(address)?.life;
+    for (const listener of this.#listeners.get(`${next}`) ?? []) next?.enter(() => listener(answer));
   }
 
   #isOpeningLost(): boolean {

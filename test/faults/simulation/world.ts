@@ -32,6 +32,8 @@ export interface Tampering {
   readonly resolvesEarly?: boolean;
   /** Hands an answer to everyone who listens for one of that member. */
   readonly crossesAnswers?: boolean;
+  /** Hands the votes for a process that has ended to the next one of its member. */
+  readonly keepsInbox?: boolean;
   /** Closes a store without what was noted of peers. */
   readonly forgetsPeersAtClose?: boolean;
   /** Forgets, at a restart, the commit counts that were noted of peers. */

@@ -93,7 +93,7 @@ describe('a stand-in raises the floor', () => {
     expect(state()).toBe('watching');
     report(NO_BALLOT, 'n2');
     expect(asked.map(({ message, isStopped }) => [message, isStopped])).toMatchObject([
-      [{ type: 'raise', ballot: NO_BALLOT }, true],
+      [{ type: 'raise', ballot: NO_BALLOT }, false],
       [{ type: 'raise', ballot: ballotOf(5, 'n2') }, false],
     ]);
   });
@@ -150,10 +150,12 @@ describe('a stand-in opens at its floor', () => {
   });
 });
 
-test('the report of the own acceptor on an earlier request is ignored', async () => {
-  const { ownReports, state } = await raising();
+test('a late report on an earlier request promises nothing, but shows a rival', async () => {
+  const { ownReports, readings, state } = await raising();
+  ownReports[0]?.({ floor: NO_BALLOT, commit: 7 });
+  expect([state(), readings]).toEqual(['raising', []]);
   ownReports[0]?.({ floor: ballotOf(2, 'n1'), commit: 7 });
-  expect(state()).toBe('raising');
+  expect(state()).toBe('pausing');
 });
 
 test('a member that gives up the writes without an attempt leaves its openings alone', async () => {

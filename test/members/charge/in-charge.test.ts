@@ -362,7 +362,7 @@ test('answers are listened for to a bounded number of questions, whatever become
   inCharge.start();
   await clock.pass(100 * probeDelayMs);
   expect(asks.length).toBeGreaterThan(50);
-  expect(asks.filter(({ isStopped }) => !isStopped)).toHaveLength(8);
+  expect(asks.filter(({ isStopped }) => !isStopped)).toHaveLength(24);
 });
 
 describe('a member that leaves', () => {

@@ -1,6 +1,7 @@
 import { createActor } from 'xstate';
 import type { Child } from '../../../src/core/child.ts';
 import type { MemberContext } from '../../../src/core/context.ts';
+import { DiskSpeed } from '../../../src/core/disk-speed.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
 import { type MemberMachineEvent, memberMachine } from '../../../src/core/member-machine.ts';
 import type { MemberEvent, MemberState } from '../../../src/events.ts';
@@ -76,7 +77,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
     rules: { ...RULES, ...around.rules },
     settings: { ...DEFAULT_SETTINGS, ...around.settings },
     distance: new Distance(members.length, RULES.isFar, DEFAULT_SETTINGS),
-    disk: { waitingMs: 0 },
+    disk: { waitingMs: 0, isSaving: false, speed: new DiskSpeed() },
     transport,
     store: Object.assign(memory, around.store),
     clock: around.clock ?? clock,

@@ -16,6 +16,7 @@ import { type Control, CROWDED, SCATTERED } from './control.ts';
 import { DAMAGE_CONTROLS } from './damage-controls.ts';
 import { EPOCH_CONTROLS } from './epoch-controls.ts';
 import { FLOOR_CONTROLS } from './floor-controls.ts';
+import { LATE_CONTROLS } from './late-controls.ts';
 import {
   acceptsBelowPromise,
   acceptsWithoutPromising,
@@ -152,6 +153,7 @@ export const CONTROLS: readonly Control[] = [
   ...OPENING_CONTROLS,
   ...CHARGE_CONTROLS,
   ...FLOOR_CONTROLS,
+  ...LATE_CONTROLS,
   ...REGION_CONTROLS,
   ...CLUSTER_CONTROLS,
   ...EPOCH_CONTROLS,
