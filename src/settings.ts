@@ -14,8 +14,8 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   /** The time after which a write is `unknown` and a read `unavailable`. */
   readonly operationTimeoutMs: number;
   /**
-   * The time that one phase of a round waits for a majority. It is raised to eight round trips
-   * if the members are far apart.
+   * The time in which a phase notices a lost message. Slow answers count however long they take. It is raised to eight
+   * round trips if the members are far apart.
    */
   readonly phaseTimeoutMs: number;
   /** The interval at which a member asks the one before it in the list of members whether writes are taken. */
@@ -35,7 +35,7 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   readonly readGraceMs: number;
   /** The longest pause after the first beaten round. It doubles with every round, up to `backoffMaxMs`. */
   readonly backoffMinMs: number;
-  /** The longest pause after any beaten round. */
+  /** The longest pause after any beaten round, unless the rounds themselves are slow. */
   readonly backoffMaxMs: number;
   /** The most registers in one batch. */
   readonly batchRegistersMax: number;

@@ -40,17 +40,21 @@ export interface MemberContext extends Ports {
   readonly fail: (cause: unknown) => void;
 }
 
-/** Builds the context for one process of a member. */
+/**
+ * Builds the context for one process of a member.
+ * @param before the context of the previous epoch, which had the same disk.
+ */
 export function newContext(
   settings: Settings,
   ports: Ports,
   rules: Rules,
   { life, emit, fail }: Pick<MemberContext, 'emit' | 'fail'> & { readonly life: Life },
+  before?: MemberContext,
 ): MemberContext {
   const { member, members } = ports.store.identity;
   const isObserver = ports.passOn !== undefined;
   const distance = new Distance(members.length, rules.isFar, settings);
-  const disk = new DiskWatch(ports.clock);
+  const disk = new DiskWatch(ports.clock, before?.disk.speed);
   return {
     ...ports,
     store: disk.watch(ports.store),

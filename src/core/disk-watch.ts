@@ -6,12 +6,13 @@ type Kind = 'save' | 'list' | 'other';
 
 /** Times the calls of a store that wait for its disk. A read can hang while nothing is being saved. */
 export class DiskWatch {
-  readonly speed = new DiskSpeed();
+  readonly speed: DiskSpeed;
   readonly #clock: Pick<Clock, 'now'>;
   /** The calls without an answer. */
   readonly #calls = new Set<{ sinceMs: number; readonly kind: Kind }>();
 
-  constructor(clock: Pick<Clock, 'now'>) {
+  constructor(clock: Pick<Clock, 'now'>, speed = new DiskSpeed()) {
+    this.speed = speed;
     this.#clock = clock;
   }
 

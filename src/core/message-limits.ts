@@ -21,12 +21,18 @@ export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): 
 }
 
 /** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
-export function openingLimits(settings: Settings, room: Room): BatchLimits {
-  const { openingsInFlightMax, fullBatchesInFlightMax, batchRegistersMax } = settings;
+export function openingLimits(
+  settings: Settings,
+  room: Room,
+  size: Pick<BatchLimits, 'batchRegistersMax'> = settings,
+): BatchLimits {
+  const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
   return {
     batchesInFlightMax: openingsInFlightMax,
     fullBatchesInFlightMax,
-    batchRegistersMax,
+    get batchRegistersMax() {
+      return size.batchRegistersMax;
+    },
     get batchBytesMax() {
       return batchBytesMaxOf(settings, room);
     },

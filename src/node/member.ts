@@ -87,7 +87,13 @@ export class Member {
     const onChange = (event: MemberEvent) => this.#onChange(event);
     this.#life = new Life(ports, settings, onChange);
     const fail = (cause: unknown) => this.#fail(asSteleError(cause));
-    const context = newContext(settings, ports, rules, { life: this.#life, emit: listeners.emit, fail });
+    const context = newContext(
+      settings,
+      ports,
+      rules,
+      { life: this.#life, emit: listeners.emit, fail },
+      before && before.#context,
+    );
     this.#context = context;
 
     const inOrder = ports.store.identity.members;

@@ -4,6 +4,7 @@ import type { Decide, Reply, Write } from '../../protocol/messages.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
+import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
 import { openingLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
@@ -46,10 +47,11 @@ export class Passer implements Proposing {
     this.#context = context;
     this.#parts = parts;
     // Under overload, writes must wait here and not on the link, where they would delay the votes.
+    const batchWindow = new BatchWindow(context);
     this.#queue = new BatchQueue(
-      openingLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport),
+      openingLimits({ ...settings, fullBatchesInFlightMax: 1 }, transport, batchWindow),
       (task) => task.bytes,
-      (tasks) => this.#runBatch(tasks).catch(fail),
+      (tasks) => batchWindow.run(tasks.length, () => this.#runBatch(tasks).catch(fail)),
       { clock, distance: { nextBatchAfterMs: (tookMs) => distance.nextBatchAfterMs(tookMs, parts.openers.opener) } },
     );
   }

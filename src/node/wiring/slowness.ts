@@ -14,7 +14,7 @@ export function reportSlowDisk({ member, store, clock, endings, onFailure }: Wir
   const look = () => {
     const { slowDiskMs } = member.load();
     if (slowDiskMs === 0) {
-      if (told.isSlow) member.report('The disk of this member no longer counts as slow.');
+      if (told.isSlow) member.report('The disk of this member is quick again.');
       told.isSlow = false;
     } else if (clock.now() - told.atMs >= DISK_AGAIN_MS && store.commits > told.commits) {
       told = { atMs: clock.now(), commits: store.commits, isSlow: true };

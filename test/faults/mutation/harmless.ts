@@ -153,13 +153,10 @@ export const HARMLESS: Reasons = {
   'core/reader/reader.ts': {
     'QuorumReader.read': [[UNSHARED, 'current !== undefined && this.#context.rules.mayJoin(current.isSent) ⟶ false']],
     'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true']],
-    'QuorumReader.#runBatch': [
+    'QuorumReader.#lookUp': [
       [
-        'A read that nobody waits for any more would be sent, or kept in memory. No answer changes.',
-        'all.filter(({ callers }) => callers.size > 0) ⟶ all',
-        'callers.size > 0 ⟶ true',
-        'callers.size > 0 ⟶ callers.size >= 0',
-        'read.callers.size === 0 ⟶ false',
+        'A read that nobody waits for would be looked up. No answer changes.',
+        'all.filter(({ isDone }) => !isDone) ⟶ all',
       ],
     ],
     'QuorumReader.#answerFromStore': [[DECIDED_HOLDS, 'state.accepted === null ⟶ false']],

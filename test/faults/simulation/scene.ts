@@ -146,6 +146,13 @@ export class Scene {
     return this.finish(this.beginWrite(member, register, value, opId));
   }
 
+  /** Writes, and waits until the last round is over too, so that the next write does not join it. */
+  async writeAndGiveUp(member: string, register: string, value: string): Promise<void> {
+    const { phaseTimeoutMs, backoffMaxMs } = this.world.options.settings;
+    await this.write(member, register, value);
+    await this.pass(phaseTimeoutMs + backoffMaxMs);
+  }
+
   /** Writes registers whose values have some number of bytes, a few at a time. Ends early if nobody takes writes. */
   async fill(prefix: string, registers: number, bytes: number): Promise<void> {
     const taker = () => this.world.hosts.find(({ takesWrites }) => takesWrites)?.member;

@@ -67,6 +67,6 @@ export const homeBelowItsOwnFloor: Scenario = async (scene) => {
   await untilFloorRaised(scene);
   // The first round would give the register a state at the home, so its disk is slow.
   scene.host('n1').disk.commitDelayMs = 5_000;
-  await scene.write('n1', 'a', 'x');
+  await scene.writeAndGiveUp('n1', 'a', 'x');
   await scene.write('n1', 'a', 'y');
 };

@@ -12,6 +12,8 @@ export const slowDiskAtTheHome: Scenario = async (scene) => {
   const first = scene.beginWrite('n1', 'a', 'x');
   await scene.pass(50);
   await scene.finish(first, scene.beginRead('n2', 'a'));
+  // The next write must not join the last round.
+  await scene.pass(700);
   await scene.write('n1', 'a', 'y');
 };
 

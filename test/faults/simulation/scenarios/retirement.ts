@@ -89,8 +89,9 @@ export const erasureDuringATransfer: Scenario = async (scene) => {
 export const erasureBeforeAnOpening: Scenario = async (scene) => {
   await scene.start();
   scene.lose({ to: 'n1', kind: ['opened', 'decide'] });
-  scene.lose({ from: 'n1', kind: ['prepare', 'query', 'pull'] });
-  await scene.write('n1', 'a', 'x');
+  scene.lose({ from: 'n1', kind: ['prepare', 'pull'] });
+  scene.lose({ from: 'n1', kind: 'query', register: 'a' });
+  await scene.writeAndGiveUp('n1', 'a', 'x');
   const rule = scene.hold({ to: 'n1', kind: 'decide' });
   await scene.retire('n2', 'a');
   const first = scene.beginWrite('n1', 'b', 'x');

@@ -21,6 +21,8 @@ export const roundAfterAnUnannouncedChoice: Scenario = async (scene) => {
   await overruleLoneVote(scene);
   scene.isolate('n2');
   await scene.restart('n3');
+  // The next write must not join the first opening.
+  await scene.pass(1_000);
   await scene.write('n1', 'a', 'z');
 };
 
@@ -52,7 +54,7 @@ export const latePromise: Scenario = async (scene) => {
   const late = scene.hold({ to: 'n2', kind: 'promised' });
   const first = scene.beginWrite('n2', 'a', 'x');
   await scene.untilMatched(late);
-  scene.lose({ from: 'n2', kind: 'requests' });
+  scene.lose({ from: 'n2', kind: ['prepare', 'accept'] });
   await scene.write('n3', 'a', 'y');
   await scene.pass(1.25 * scene.world.options.settings.phaseTimeoutMs);
   late.end();
