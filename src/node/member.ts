@@ -92,7 +92,7 @@ export class Member {
       ports,
       rules,
       { life: this.#life, emit: listeners.emit, fail },
-      before && before.#context,
+      before === undefined ? undefined : before.#context,
     );
     this.#context = context;
 

@@ -1,20 +1,25 @@
 import type { Clock } from '../../ports.ts';
 import type { Settings } from '../../settings.ts';
 import { Window } from '../../timing/window.ts';
+import type { DiskSpeed } from '../disk-speed.ts';
 
 /*
- * Limits the writes in a pass by how long the last ones took. A pass is quick if it takes less than a quarter of the phase
- * timeout, and slow from half of it.
+ * Limits the writes in an opening or a pass by how long the last ones took. A batch is quick if it takes less than a
+ * quarter of the phase timeout, and slow from half of it. The syncs of a slow disk do not count, since a smaller batch needs
+ * them too.
  *
- * A passer that waits for too long runs rounds of its own, which add to the load of the very link that delayed it. A limit
- * that is too low only costs more messages.
+ * On a thin link, large batches delay everything behind them, until passers run rounds of their own and add to the load. A
+ * limit that is too low only costs more messages and commits.
  */
 
 /** The initial limit, and the lowest. */
 const REGISTERS_MIN = 128;
+/** A batch waits for the commit in progress, and then for its own. */
+const COMMITS_PER_BATCH = 2;
 
 interface BatchWindowContext {
   readonly clock: Pick<Clock, 'now'>;
+  readonly disk: { readonly speed: Pick<DiskSpeed, 'slowMs'> };
   readonly settings: Pick<Settings, 'batchRegistersMax' | 'phaseTimeoutMs'>;
 }
 
@@ -35,10 +40,10 @@ export class BatchWindow {
 
   /** Runs a batch, and learns from its duration. */
   async run(registers: number, batch: () => Promise<void>): Promise<void> {
-    const { clock, settings } = this.#context;
+    const { clock, disk, settings } = this.#context;
     const startedMs = clock.now();
     await batch();
-    const tookMs = clock.now() - startedMs;
+    const tookMs = clock.now() - startedMs - COMMITS_PER_BATCH * disk.speed.slowMs;
     if (tookMs >= settings.phaseTimeoutMs / 2) this.#window.onSlow(registers);
     else if (tookMs < settings.phaseTimeoutMs / 4) this.#window.onQuick(registers);
   }

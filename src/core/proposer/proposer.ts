@@ -6,6 +6,7 @@ import { OpenedNames } from '../../protocol/round-zero.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
+import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
 import { batchBytesMaxOf, openingLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
@@ -48,10 +49,11 @@ export class Proposer {
     if (rules.isHome(self, store.identity.members)) this.openAt(rules.openingBallot(self, store.identity.incarnation));
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
     this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
+    const batchWindow = new BatchWindow(context);
     this.#openings = new BatchQueue(
-      openingLimits(settings, transport),
+      openingLimits(settings, transport, batchWindow),
       (task) => task.bytes,
-      (tasks) => this.#openBatch(tasks),
+      (tasks) => batchWindow.run(tasks.length, () => this.#openBatch(tasks)),
       context,
       settings.gatherDelayMs,
     );

@@ -7,6 +7,7 @@ const SLOW_MS = 200;
 function world(registersMax = 2_048) {
   const clock = new ManualClock();
   const batchWindow = new BatchWindow({
+    disk: { speed: { slowMs: 0 } },
     clock,
     settings: { batchRegistersMax: registersMax, phaseTimeoutMs: 2 * SLOW_MS },
   });

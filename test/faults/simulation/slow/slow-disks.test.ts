@@ -105,3 +105,16 @@ test('a lost opening costs one phase timeout', () =>
     expect((await write).outcome).toBe('won');
     expect(timeline.nowMs - startedMs).toBeLessThan(options.settings.phaseTimeoutMs + 20);
   }));
+
+test('slow commits neither keep openings small nor count as overload', () =>
+  measure(AS_SHIPPED, async (scene) => {
+    setDisks(scene, 450, 450, 450);
+    await writeFor(scene, 5);
+    const writes: ReturnType<Scene['beginWrite']>[] = [];
+    for (let at = 0; at < 4_000; at += 1) {
+      writes.push(scene.beginWrite('n1', `b.${at}`, 'v'));
+      if (at % 100 === 99) await scene.pass(100);
+    }
+    await scene.finish(...writes);
+    expect((await Promise.all(writes)).filter(({ outcome }) => outcome !== 'won')).toHaveLength(0);
+  }));
