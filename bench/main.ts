@@ -8,6 +8,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   network: ['network/main.ts', 'the same over a network with a set round trip, or in three regions'],
   growth: ['growth/main.ts', 'large stores, membership changes, and the stream under --keep'],
   overload: ['overload/main.ts', 'more requests than the members can serve'],
+  slow: ['slow/main.ts', 'slow disks, and twice the capacity, beside JetStream KV and etcd'],
   list: ['list/main.ts', 'lists beside etcd, and the cost of the index of names'],
   lead: ['lead/main.ts', 'changes of leader with the recipe lead, beside the election of etcd3'],
   groups: ['groups.ts', 'writes to one group and to three'],

@@ -3,7 +3,7 @@ import { startChild } from '../../test/faults/torture/children.ts';
 
 const BIN = z.object({ operations: z.number(), maxMs: z.number() });
 const FIGURE = z.object({
-  operations: z.number().positive(),
+  operations: z.number(),
   seconds: z.number(),
   perSecond: z.number(),
   p50Ms: z.number(),
@@ -35,6 +35,8 @@ export interface Load {
   readonly count?: number;
   /** Operations that are begun each second, whether or not earlier ones are answered. */
   readonly rate?: number;
+  /** Whether to count only the right answers, and to go on after any other. The figure has no latencies then. */
+  readonly flood?: true;
   readonly prefix: string;
   readonly keys?: number;
   readonly atRandom?: true;
@@ -89,7 +91,9 @@ export async function drive(
   signal.removeEventListener('abort', abort);
   signal.throwIfAborted();
   if (exit !== 0) throw new Error(`${load.system}, ${load.operation}, ${load.inFlight} in flight: ${complaint}`);
-  return FIGURE.parse(JSON.parse(said));
+  const figure = FIGURE.parse(JSON.parse(said));
+  if (figure.operations === 0 && !load.flood) throw new Error(`${load.system} answered nothing in the measured time.`);
+  return figure;
 }
 
 /** The times for the tries of a request that the library has by default, while answers are quick. */

@@ -36,15 +36,15 @@ export async function readAtRandom(turns: Turns, keys: number): Promise<Cell[]> 
   return takeTurns({ ...turns, contenders, operation: 'read' });
 }
 
-/** Measures writes of one size. The long warm-up of a new member has small values, since large ones would fill the disk. */
+/** Measures writes of one size. The long warm-up has small values, since large ones would fill the disk. */
 export async function writeValues(turns: Turns, valueBytes: number): Promise<Cell[]> {
-  const small = { ...turns, operation: 'create', inFlight: [WARM_IN_FLIGHT], warmsOnlyCold: true } as const;
+  const small = { ...turns, operation: 'create', inFlight: [WARM_IN_FLIGHT] } as const;
   for (const contender of turns.contenders) await warm(small, contender, WARM_IN_FLIGHT);
-  const contenders = turns.contenders.map(({ startsCold: _, ...one }) => ({
+  const contenders = turns.contenders.map((one) => ({
     ...one,
     load: { ...repeating(one.load), valueBytes },
   }));
-  return takeTurns({ ...turns, contenders, operation: 'create' });
+  return takeTurns({ ...turns, contenders, operation: 'create', isWarm: true });
 }
 
 export interface LargeOptions extends CommonOptions {

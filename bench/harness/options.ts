@@ -57,7 +57,7 @@ export function extentOf({ inFlight, seconds, rounds, quick }: CommonOptions, fu
  * @param full as in `extentOf`.
  */
 export function commonOptions(results: string, full: Partial<Extent> = {}): Option[] {
-  const { inFlight, seconds, warmupSeconds } = { ...FULL, ...full };
+  const { inFlight, seconds, rounds, warmupSeconds } = { ...FULL, ...full };
   const path = (relative: string) => fileURLToPath(new URL(relative, ROOT));
   return [
     new Option('--in-flight <list>', `requests in flight (default: ${inFlight}; quick: ${QUICK.inFlight})`).argParser(
@@ -67,7 +67,7 @@ export function commonOptions(results: string, full: Partial<Extent> = {}): Opti
       '--seconds <n>',
       `how long each turn is measured, after ${warmupSeconds} s that do not count (default: ${seconds})`,
     ).argParser(number),
-    new Option('--rounds <n>', 'how often each system has its turn (default: 3)').argParser(one),
+    new Option('--rounds <n>', `how often each system has its turn (default: ${rounds})`).argParser(one),
     new Option('--quick', 'one short round, which shows only that all works').default(false),
     new Option('--nats-server <path>', 'which nats-server to start, for stele and for JetStream')
       .argParser(programPath)

@@ -47,8 +47,8 @@ export interface Plan {
   readonly warmupSeconds: number;
   /** How long each system gets a load before its first turn under that load; not at all unless given. */
   readonly warmSeconds?: number;
-  /** Whether that load is only for systems that compile their code while they run. */
-  readonly warmsOnlyCold?: boolean;
+  /** Whether the servers have had the long warm-up that their first writes otherwise get. */
+  readonly isWarm?: boolean;
   readonly batch?: number;
 }
 
@@ -112,9 +112,9 @@ async function takeRounds(plan: Plan, inFlight: number): Promise<Cell[]> {
 /** Sends the load that is about to be measured. Code that V8 has compiled under another load may not fit this one. */
 export async function warm(plan: Plan, contender: Contender, inFlight: number): Promise<void> {
   const { site, operation, warmSeconds = 0 } = plan;
-  if (warmSeconds === 0 || (plan.warmsOnlyCold && !contender.startsCold)) return;
+  if (warmSeconds === 0) return;
   const isFirst = operation === 'create' && inFlight === Math.min(...plan.inFlight);
-  const seconds = isFirst && contender.startsCold ? warmSeconds * COLD_FACTOR : warmSeconds;
+  const seconds = isFirst && !plan.isWarm ? warmSeconds * COLD_FACTOR : warmSeconds;
   site.tell(`warming up, ${operation}, ${inFlight} in flight: ${contender.label}`);
   await driven(plan, contender, { ...loadOf(plan, contender, inFlight), warmup: '0s', duration: `${seconds}s` });
 }

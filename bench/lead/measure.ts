@@ -34,8 +34,8 @@ interface Pair {
   readonly join: () => Promise<Candidate>;
 }
 
-/** Measures one system. It loses a server by this. */
-export async function measure(site: Site, system: Contender, { leaseMs, rounds }: Extent): Promise<Figures> {
+/** Measures the writes of a term, and the time that each kind of change of leader takes. */
+export async function measureChanges(site: Site, system: Contender, { leaseMs, rounds }: Extent) {
   site.tell(`${system.label}: writes and changes of leader`);
   const pair = await startPair(site, system, 'changing', leaseMs);
   const writes = await writesDuring(system, () => sleep(leaseMs));
@@ -45,7 +45,12 @@ export async function measure(site: Site, system: Contender, { leaseMs, rounds }
     repeat(rounds, (round) => sleep(((round / rounds) * leaseMs) / 3).then(() => strike(pair, signal)));
   const [killMs, freezeMs] = [await strikes('SIGKILL'), await strikes('SIGSTOP')];
   for (const candidate of [pair.follower, pair.leader]) candidate.signal('SIGKILL');
+  return { resignMs, killMs, freezeMs, writes };
+}
 
+/** Measures one system. It loses a server by this. */
+export async function measure(site: Site, system: Contender, extent: Extent): Promise<Figures> {
+  const changes = await measureChanges(site, system, extent);
   site.tell(`${system.label}: the loss of a server`);
   const steady = await startPair(site, system, 'steady', DEFAULT_LEASE_MS);
   const place = (await system.leader?.()) ?? -1;
@@ -59,7 +64,7 @@ export async function measure(site: Site, system: Contender, { leaseMs, rounds }
     // It is the server of the leader, and of the home.
     changesByNats = await changesAfter(steady, () => system.servers[0]?.kill());
   }
-  return { label: system.label, resignMs, killMs, freezeMs, writes, changesByMember, changesByNats };
+  return { label: system.label, ...changes, changesByMember, changesByNats };
 }
 
 function isStele(system: Contender): system is Stele {

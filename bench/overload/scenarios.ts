@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { MemberCommand, Stele, SteleOptions } from '../harness/systems/stele.ts';
+import { delayOfSyncs } from '../slow/slow-syncs.ts';
 import { deafClients } from './deaf.ts';
 
 const HOST = fileURLToPath(new URL('./host.ts', import.meta.url));
@@ -44,10 +45,8 @@ export const SCENARIOS = {
 export type ScenarioName = keyof typeof SCENARIOS;
 
 function slowDisk({ args }: MemberCommand): readonly [string, ...string[]] {
-  const calls = 'fsync,fdatasync';
-  const inject = ['-e', `trace=${calls}`, '-e', `inject=${calls}:delay_exit=${SYNC_DELAY_MS * 1_000}`];
   // -D leaves the process that was started to the member.
-  return ['strace', '-D', '-f', '--seccomp-bpf', '-o', '/dev/null', ...inject, process.execPath, ...args];
+  return ['strace', '-D', '--seccomp-bpf', ...delayOfSyncs(SYNC_DELAY_MS), process.execPath, ...args];
 }
 
 function embedded(main: string, { dataDir, url }: MemberCommand): readonly [string, ...string[]] {

@@ -1,24 +1,22 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { asError } from '../../src/contract/thrown.ts';
 import { aside } from '../growth/clusters.ts';
-import { buildClient } from '../harness/client-build.ts';
-import { NO_ETCD_LIBRARY } from '../harness/gather.ts';
-import { KEYS, QUICK_KEYS } from '../harness/large-loads.ts';
 import { canSyncAlways, machineWords, versionOf } from '../harness/machine.ts';
-import type { CommonOptions } from '../harness/options.ts';
 import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
+import { measureSlow, SLOW_EXTENT } from '../slow/measure.ts';
 import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
+import { measureLead, measureMiddleware } from './parts/recipes.ts';
 import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
-import type { Run } from './parts/run.ts';
+import { type Run, type RunOptions, runOf } from './parts/run.ts';
 import { measureSize } from './parts/size.ts';
 import { measureValues } from './parts/values.ts';
-import { type Figures, isFinished, readResult } from './results.ts';
+import { type Figures, figuresIn, isFinished, readResult } from './results.ts';
 import { tableBesideBefore, tablesOf } from './tables.ts';
 
 const exec = promisify(execFile);
@@ -27,34 +25,40 @@ const MEASURE = {
   machine: measureMachine,
   network: measureNetwork,
   failover: measureFailover,
+  slow: measureSlow,
+  lead: measureLead,
+  middleware: measureMiddleware,
   values: measureValues,
   size: (run: Run) => measureSize(run, 'size', run.keys[0]),
   millions: (run: Run) => measureSize(run, 'millions', run.keys[1]),
 };
 type Part = keyof typeof MEASURE;
 export const PARTS = Object.keys(MEASURE) as Part[];
+/** The parts whose rounds wait for an event, and have no set length. */
+const UNTIMED: readonly Part[] = ['failover', 'lead'];
 
-export const FULL = { rounds: 3, seconds: 1, warmupSeconds: 0.3, warmSeconds: 2, arrivalSeconds: 3, keys: KEYS };
-const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, arrivalSeconds: 0.5, keys: QUICK_KEYS };
-
-export type Options = CommonOptions & Pick<Run, 'etcd' | 'before'> & { readonly parts?: readonly Part[] };
+export type Options = RunOptions & { readonly parts?: readonly Part[] };
 
 /** Measures the parts that are asked for or unfinished, and writes the pages after each. */
 export async function measureRelease(site: Site, options: Options): Promise<void> {
   const stamp = await stampOf(options);
-  const run = await runOf(site, options);
+  const commit = await commitOf(options.stele);
+  // The run has a network namespace of its own, whose loopback starts down.
+  await exec('ip', ['link', 'set', 'lo', 'up']);
   const out = options.quick ? join(options.out, 'quick') : options.out;
   const saved = () => Promise.all(PARTS.map((part) => readResult(out, part, stamp)));
   const unfinished = async () => (await saved()).flatMap((result, at) => (isFinished(result) ? [] : (PARTS[at] ?? [])));
   const publish = async () => {
-    const figures: Figures = Object.assign({}, ...(await saved()).map((result) => result?.figures));
-    if (Object.keys(figures).length > 0) await writePages(options.quick ? out : ROOT, { ...stamp, figures });
-    return figures;
+    const results = (await saved()).filter((result) => result !== undefined);
+    await writePages(options.quick ? out : ROOT, results);
+    return figuresIn(results);
   };
   const failed: Part[] = [];
   for (const part of options.parts ?? (await unfinished())) {
+    const run = await runOf(site, options, part === 'slow' ? SLOW_EXTENT : {});
     const figures = await measurePart(run, part);
-    const result = figures && { ...stamp, figures };
+    const { rounds, seconds } = run.extent;
+    const result = figures && { ...stamp, commit, rounds, ...(!UNTIMED.includes(part) && { seconds }), figures };
     if (!isFinished(result)) failed.push(part);
     if (result !== undefined) await save(out, { [`${part}.json`]: json(result) });
     await publish();
@@ -98,13 +102,13 @@ async function stampOf({ stele, before, natsServer, etcd }: Options): Promise<{ 
   return { version, setup: `${machineWords()}, nats-server ${ofNats} and etcd ${ofEtcd}` };
 }
 
-async function runOf(site: Site, options: Options): Promise<Run> {
-  const { client, speaksEtcd } = await buildClient(site.tell, true);
-  if (!speaksEtcd) throw new Error(`No etcd: ${NO_ETCD_LIBRARY}`);
-  // The run has a network namespace of its own, whose loopback starts down.
-  await exec('ip', ['link', 'set', 'lo', 'up']);
-  const sizes = options.quick ? QUICK : FULL;
-  const { stele, before, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
-  const extent = { inFlight: [], rounds, seconds, warmupSeconds: sizes.warmupSeconds };
-  return { ...sizes, site, client, stele, natsServer, etcd, extent, ...(before === undefined ? {} : { before }) };
+/** Names the commit of the checkout that holds a build. */
+async function commitOf(main: string): Promise<string> {
+  const git = async (...args: string[]) => (await exec('git', args, { cwd: dirname(main) })).stdout.trim();
+  try {
+    const commit = await git('rev-parse', '--short=8', 'HEAD');
+    return (await git('status', '--porcelain', ':/src')) === '' ? commit : `${commit} with changes`;
+  } catch {
+    return 'an unknown commit';
+  }
 }

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 
 /** The systems by their ids, with their names in tables and plots. */
 export const COLUMNS = { stele: 'stele', 'jetstream-durable': 'JetStream KV', etcd: 'etcd' } as const;
-export type System = keyof typeof COLUMNS;
+export const COLUMNS_WITH_BEFORE = { ...COLUMNS, before: 'stele before' };
+type System = keyof typeof COLUMNS;
 export const SYSTEMS = Object.keys(COLUMNS) as System[];
 
 /** The rounds of one figure, by system. A system that failed has no rounds; one that was not asked is absent. */
@@ -17,6 +18,11 @@ export interface PartResult {
   readonly version: string;
   /** The machine and the versions of the servers, in words. */
   readonly setup: string;
+  /** The commit of the checkout that was measured. */
+  readonly commit: string;
+  readonly rounds: number;
+  /** The length of a round, if that is set. */
+  readonly seconds?: number;
   readonly figures: Figures;
 }
 
@@ -25,12 +31,17 @@ export function record(figures: Figures, name: string, system: string, rounds: r
   figures[name] = { ...figures[name], [system]: [...(figures[name]?.[system] ?? []), ...rounds] };
 }
 
+/** Joins the figures of some parts. */
+export function figuresIn(results: readonly PartResult[]): Figures {
+  return Object.assign({}, ...results.map(({ figures }) => figures));
+}
+
 export function hasFailed(rounds: readonly number[]): boolean {
   return rounds.length === 0 || !rounds.every(Number.isFinite);
 }
 
 /** Returns whether a part was measured, and none of the figures for the pages failed. */
-export function isFinished(result: PartResult | undefined): boolean {
+export function isFinished(result: Pick<PartResult, 'figures'> | undefined): boolean {
   if (result === undefined) return false;
   const rounds = Object.values(result.figures).flatMap((samples) => SYSTEMS.map((id) => samples[id]));
   return !rounds.some((one) => one !== undefined && hasFailed(one));
@@ -40,7 +51,7 @@ export function isFinished(result: PartResult | undefined): boolean {
 export async function readResult(
   directory: string,
   part: string,
-  { version, setup }: Omit<PartResult, 'figures'>,
+  { version, setup }: Pick<PartResult, 'version' | 'setup'>,
 ): Promise<PartResult | undefined> {
   const path = join(directory, `${part}.json`);
   if (!existsSync(path)) return undefined;

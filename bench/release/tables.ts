@@ -2,9 +2,11 @@ import { VALUE_BYTES } from '../harness/large-loads.ts';
 import { median } from '../harness/median.ts';
 import { RATES } from '../network/regions/arrivals.ts';
 import { IN_FLIGHT } from '../network/regions/load.ts';
+import { ROUTE_IN_FLIGHT } from '../service/contenders.ts';
+import { DISKS, FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { NETWORK_MS } from './parts/requests.ts';
-import { COLUMNS, type Figures, hasFailed } from './results.ts';
+import { COLUMNS, COLUMNS_WITH_BEFORE, type Figures, figuresIn, hasFailed, type PartResult } from './results.ts';
 
 /** The words above the first column, and the words of each row by the name of its figure. */
 type Layout = readonly [head: string, rows: Record<string, string>];
@@ -84,45 +86,97 @@ const LAYOUTS: Record<string, Layout> = {
       'failover.serverPauseMs': "the leader's NATS server is killed: until a new write succeeds",
     },
   ],
-  size: sizeLayout('size'),
-  millions: sizeLayout('millions'),
-  // README's table. It keeps the rows in which stele is behind.
-  summary: [
-    '',
+  lead: [
+    'milliseconds until the successor works',
     {
-      'regions.50.p50': 'round trips of a write from the slowest of three regions, at 50 per second',
-      'network.create.1.p50Ms': `milliseconds for a write, ${NETWORK}`,
-      'failover.pauseMs': 'milliseconds without writes after the leader is killed',
-      'failover.slowestMs': 'milliseconds for the slowest write that was in flight then',
-      'failover.serverPauseMs': "milliseconds without writes after the leader's NATS server is killed",
-      'service.create.1024.perSecond': 'writes per second from a Node service, one machine, 1,024 in flight',
-      'network.create.64.perSecond': `writes per second, ${NETWORK}, 64 in flight`,
-      'network.create.1024.perSecond': `writes per second, ${NETWORK}, 1,024 in flight`,
-      [SMALLER_VALUES]: 'writes of 4 KiB per second, one machine, 64 in flight',
-      'size.read.64.perSecond': 'reads per second at random of 200,000 keys, one machine, 64 in flight',
+      'lead.resignMs': 'after a resignation',
+      'lead.killMs': 'after `kill -9` of the leader',
+      'lead.freezeMs': 'after a freeze of the leader',
     },
   ],
+  middleware: [
+    `${ROUTE_IN_FLIGHT} requests in flight`,
+    {
+      [`middleware.create.${ROUTE_IN_FLIGHT}.perSecond`]: 'first requests per second',
+      [`middleware.create.${ROUTE_IN_FLIGHT}.p99Ms`]: 'their p99, ms',
+    },
+  ],
+  disks: ['', linesOf(DISKS)],
+  overload: ['', linesOf(FLOODS)],
+  size: sizeLayout('size'),
+  millions: sizeLayout('millions'),
 };
+
+/** README's tables. They keep rows in which stele is behind. */
+const SUMMARY: readonly Layout[] = [
+  [
+    'Lower is better',
+    {
+      'network.create.1.p50Ms': `Write latency, ${NETWORK_MS} ms network (ms)`,
+      'regions.50.p50': 'Write latency in the slowest of three regions (round trips)',
+      'failover.pauseMs': 'Pause in writes after the leader is killed (ms)',
+    },
+  ],
+  [
+    'Higher is better',
+    {
+      'network.create.64.perSecond': `Writes per second, ${NETWORK_MS} ms network, 64 in flight`,
+      'service.create.1024.perSecond': "Writes per second from Node, 1,024 in flight (stele's library batches them)",
+      'size.read.64.perSecond': 'Random reads per second of 200,000 keys, 64 in flight',
+    },
+  ],
+];
 
 /** Returns the tables in Markdown, by their names. */
 export function tablesOf(figures: Figures): Record<string, string> {
   return Object.fromEntries(Object.entries(LAYOUTS).map(([name, layout]) => [name, tableOf(layout, figures)]));
 }
 
+/**
+ * Returns the blocks of the pages: each table with the origin of its figures. A block is undefined while one of its
+ * parts is missing.
+ */
+export function blocksOf(results: readonly PartResult[]): Record<string, string | undefined> {
+  const figures = figuresIn(results);
+  const blocks: Record<string, string | undefined> = {};
+  for (const [block, layout] of Object.entries(LAYOUTS)) {
+    const origin = originOf([layout], results);
+    blocks[block] = origin && `${tableOf(layout, figures)}\n\n<sub>${origin}</sub>`;
+  }
+  const setup = originOf(SUMMARY, results);
+  return { ...blocks, setup, summary: setup && SUMMARY.map((layout) => tableOf(layout, figures)).join('\n\n') };
+}
+
+/** Says how the figures of some tables were measured. Undefined if one is missing. */
+function originOf(layouts: readonly Layout[], results: readonly PartResult[]): string | undefined {
+  const names = layouts.flatMap(([, rows]) => Object.keys(rows));
+  const sources = names.map((name) => results.find(({ figures }) => name in figures));
+  if (!sources.every((source) => source !== undefined)) return undefined;
+  const all = (key: Exclude<keyof PartResult, 'figures'>) =>
+    [...new Set(sources.flatMap((source) => source[key] ?? []))].join(' or ');
+  const rounds = `${all('rounds')} ${all('rounds') === '1' ? 'round' : 'rounds'}`;
+  const length = all('seconds') && ` of ${all('seconds')} s`;
+  return `Measured with stele ${all('version')} (${all('commit')}) in ${rounds}${length}, on ${all('setup')}.`;
+}
+
 /** Returns a table of all figures that an earlier build has too. */
 export function tableBesideBefore(figures: Figures): string {
   const names = Object.keys(figures).filter((name) => figures[name]?.before !== undefined);
   const rows = Object.fromEntries(names.map((name) => [name, name]));
-  return tableOf(['', rows], figures, { ...COLUMNS, before: 'stele before' });
+  return tableOf(['', rows], figures, COLUMNS_WITH_BEFORE);
 }
 
-function tableOf([head, rows]: Layout, figures: Figures, columns: Record<string, string> = COLUMNS): string {
+/** Makes a table. A row of repeats is shown only if there were any. */
+export function tableOf([head, rows]: Layout, figures: Figures, columns: Record<string, string> = COLUMNS): string {
   const ids = Object.keys(columns);
   const cells = (name: string) => ids.map((id) => (name in figures ? cellOf(figures[name]?.[id]) : 'not measured'));
+  const isShown = (name: string) => !name.endsWith('.retries') || ids.some((id) => figures[name]?.[id]?.some(Boolean));
   const lines = [
     [head, ...Object.values(columns)],
     ['---', ...ids.map(() => '---:')],
-    ...Object.entries(rows).map(([name, words]) => [words, ...cells(name)]),
+    ...Object.entries(rows)
+      .filter(([name]) => isShown(name))
+      .map(([name, words]) => [words, ...cells(name)]),
   ];
   return lines.map((line) => `| ${line.join(' | ')} |`).join('\n');
 }

@@ -1,11 +1,12 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { json, save } from '../../bench/harness/save.ts';
-import { filled } from '../../bench/release/pages.ts';
+import { filled, ROOT } from '../../bench/release/pages.ts';
 import { isFinished, readResult } from '../../bench/release/results.ts';
-import { cellOf, tableBesideBefore, tablesOf } from '../../bench/release/tables.ts';
+import { blocksOf, cellOf, tableBesideBefore, tablesOf } from '../../bench/release/tables.ts';
+import { linesOf, ROWS } from '../../bench/slow/rows.ts';
 import { undo } from '../support/undo.ts';
 
 test('a cell shows the median and the range, and no figure if a round failed', () => {
@@ -14,19 +15,32 @@ test('a cell shows the median and the range, and no figure if a round failed', (
   expect([cellOf([]), cellOf([1, Number.NaN])]).toEqual(['failed', 'failed']);
 });
 
-test('the summary shows the same figures as the full table, and says which are missing', () => {
-  const { failover, summary } = tablesOf({ 'failover.pauseMs': { stele: [300, 100, 200], etcd: [1_000] } });
-  for (const table of [failover, summary]) {
-    expect(table).toContain('| 200 (100–300) |  | 1,000 |');
-    expect(table).toContain('| not measured |');
-  }
+test('a table says which figures are missing, and shows repeats only if there were any', () => {
+  const { failover, size, millions } = tablesOf({
+    'failover.pauseMs': { stele: [300, 100, 200], etcd: [1_000] },
+    'size.read.64.retries': { stele: [0, 0] },
+    'millions.read.64.retries': { stele: [0, 2] },
+  });
+  expect(failover).toContain('| 200 (100–300) |  | 1,000 |');
+  expect(failover).toContain('| not measured |');
+  expect([size?.includes('repeats'), millions?.includes('repeats')]).toEqual([false, true]);
+});
+
+test('a part writes only its own tables, with its commit and rounds', async () => {
+  const figures = Object.fromEntries(Object.keys(linesOf(ROWS)).map((name) => [name, { stele: [1] }]));
+  const blocks = blocksOf([{ version: '1.0.0', setup: 'here', commit: 'abc', rounds: 2, seconds: 10, figures }]);
+  expect(Object.keys(blocks).filter((name) => blocks[name] !== undefined)).toEqual(['disks', 'overload']);
+  expect(blocks.disks).toContain('stele 1.0.0 (abc) in 2 rounds of 10 s, on here.');
+  const readme = await readFile(join(ROOT, 'README.md'), 'utf8');
+  expect(filled(readme, blocks)).toBe(readme);
+  expect(filled(await readFile(join(ROOT, 'docs/PERFORMANCE.md'), 'utf8'), blocks)).toContain(blocks.overload);
 });
 
 test('an earlier build has a table of its own, and its failure leaves a part finished', () => {
   const figures = { 'size.keys': { stele: [5], before: [] }, 'failover.pauseMs': { stele: [100] } };
   expect(tableBesideBefore(figures).split('\n').slice(2)).toEqual(['| size.keys | 5.00 |  |  | failed |']);
   expect(tablesOf(figures).size).toContain('| keys | 5.00 |  |  |\n');
-  expect(isFinished({ version: '1.0.0', setup: 'here', figures })).toBe(true);
+  expect(isFinished({ figures })).toBe(true);
 });
 
 test('only the marked places of a page are written', () => {

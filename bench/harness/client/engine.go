@@ -66,6 +66,9 @@ func (e *engine) run(d driver) (*result, error) {
 	for slot := 0; slot < e.inFlight; slot++ {
 		e.start(slot)
 	}
+	if e.flood {
+		return e.countRightAnswers()
+	}
 	stop := make(chan struct{})
 	defer close(stop)
 	go e.watch(stop)
@@ -115,13 +118,14 @@ func (e *engine) startDue(slot int, n, due int64) {
 	e.driver.begin(slot, n)
 }
 
-// done ends the operation of a slot and begins the next. An error ends the whole run: a figure counts right answers only.
+// done ends the operation of a slot and begins the next. An error ends the whole run, unless that is a flood.
 func (e *engine) done(slot int, err error) {
-	if err != nil {
+	if err == nil {
+		e.note(slot)
+	} else if !e.flood {
 		e.fail(err)
 		return
 	}
-	e.note(slot)
 	e.start(slot)
 }
 

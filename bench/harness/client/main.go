@@ -24,6 +24,7 @@ type config struct {
 	duration   time.Duration
 	count      int64
 	rate       int64
+	flood      bool
 	prefix     string
 	keys       int64
 	atRandom   bool
@@ -99,6 +100,7 @@ func parse() (config, error) {
 	flag.DurationVar(&c.duration, "duration", 3*time.Second, "what is measured after it")
 	flag.Int64Var(&c.count, "count", 0, "end after so many operations, all of them measured, whatever the duration")
 	flag.Int64Var(&c.rate, "rate", 0, "begin so many operations a second, whether or not earlier ones are answered; 0: as many as there is room for")
+	flag.BoolVar(&c.flood, "flood", false, "only count the right answers, and go on after any other; there are no latencies then")
 	flag.StringVar(&c.prefix, "prefix", "k", "what each key begins with; create wants one that was never used")
 	flag.Int64Var(&c.keys, "keys", 1, "read and lose: how many keys of the prefix exist")
 	flag.BoolVar(&c.atRandom, "at-random", false, "read: pick each key at random, so that no run repeats the reads of another")

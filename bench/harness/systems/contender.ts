@@ -31,8 +31,6 @@ export interface Contender {
   readonly leader?: () => Promise<number>;
   /** The options of the load client for this system. */
   readonly load: Pick<Load, 'system' | 'servers'> & Partial<Load>;
-  /** Whether its servers compile their code while they run, as Node does. */
-  readonly startsCold?: true;
   /** The keys for reads. */
   readonly reads?: Keys;
 }

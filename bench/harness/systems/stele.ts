@@ -111,7 +111,6 @@ export async function startStele(site: Site, options: SteleOptions): Promise<Ste
     get servers() {
       return [...nats.servers, ...members.map(({ server }) => server())];
     },
-    startsCold: true,
     load: { system: 'stele', servers: nats.addresses, ...(knowsFrames(main) ? { frame: true } : {}) },
     members,
     replicas: members,

@@ -49,12 +49,7 @@ export async function measureArrivals(stage: Stage, plan: ArrivalsPlan): Promise
     return regions ?? [];
   };
   for (const contender of contenders) {
-    await turn(
-      'warming up',
-      contender,
-      Math.max(...plan.rates),
-      warmSeconds * (contender.startsCold ? COLD_FACTOR : 1),
-    );
+    await turn('warming up', contender, Math.max(...plan.rates), warmSeconds * COLD_FACTOR);
   }
   const measured: Arrived[] = [];
   for (const perSecond of plan.rates) {

@@ -28,9 +28,7 @@ export async function measureLoad(stage: Stage, { rounds, seconds, warmupSeconds
   };
   for (const contender of warmSeconds > 0 ? contenders : []) {
     // A cold member on a busy machine may answer `unknown` to this burst. Nothing is measured yet, so the client repeats.
-    const patiently = { warmup: '0s', duration: `${warmSeconds * (COLD_FACTOR - 1)}s`, retry: true } as const;
-    if (contender.startsCold) await write('starting cold', contender, patiently);
-    await write('warming up', contender, { ...patiently, duration: `${warmSeconds}s` });
+    await write('warming up', contender, { warmup: '0s', duration: `${warmSeconds * COLD_FACTOR}s`, retry: true });
   }
   const turn = { warmup: `${warmupSeconds}s`, duration: `${seconds}s` };
   for (let round = 0; round < rounds; round += 1) {

@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { aside } from '../../growth/clusters.ts';
 import { drive, LIBRARY_TRIES } from '../../harness/client.ts';
+import type { SystemId } from '../../harness/gather.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
-import { NATS_SERVER, type Server } from '../../harness/servers.ts';
+import { NATS_SERVER } from '../../harness/servers.ts';
 import { until } from '../../harness/site.ts';
-import type { Contender } from '../../harness/systems/contender.ts';
 import { pauseOf } from '../../network/regions/pauses.ts';
 import { throughLibrary } from '../../service/contenders.ts';
 import { connectWriter, VALUE } from '../../service/load/libraries.ts';
-import { type Figures, record, SYSTEMS, type System } from '../results.ts';
-import { type Run, startAll } from './run.ts';
+import { type Figures, record, SYSTEMS } from '../results.ts';
+import { leaderOf, type Run, startAll, withBefore } from './run.ts';
 
 export const FAILOVER_IN_FLIGHT = 256;
 const PROBE_MS = 20;
@@ -22,20 +22,22 @@ const AFTER_MS = 4_000;
 export async function measureFailover(run: Run): Promise<Figures> {
   const figures: Figures = {};
   for (let round = 0; round < run.extent.rounds; round += 1) {
-    for (const system of SYSTEMS) {
+    for (const system of withBefore(run, SYSTEMS)) {
       const tookMs = await aside(run, (own) => pauseMs(own, system, 'leader'));
       record(figures, 'failover.pauseMs', system, [tookMs]);
       // The leader of a bucket is a NATS server.
       if (system === 'jetstream-durable') record(figures, 'failover.serverPauseMs', system, [tookMs]);
     }
-    record(figures, 'failover.serverPauseMs', 'stele', [await aside(run, (own) => pauseMs(own, 'stele', 'nats'))]);
-    record(figures, 'failover.slowestMs', 'stele', [await aside(run, slowestMs)]);
+    for (const build of withBefore(run, ['stele'])) {
+      record(figures, 'failover.serverPauseMs', build, [await aside(run, (own) => pauseMs(own, build, 'nats'))]);
+      record(figures, 'failover.slowestMs', build, [await aside(run, (own) => slowestMs(own, build))]);
+    }
   }
   return figures;
 }
 
 /** Returns the time from the kill until a write that began after it has succeeded. */
-async function pauseMs(run: Run, system: System, victim: 'leader' | 'nats'): Promise<number> {
+async function pauseMs(run: Run, system: SystemId, victim: 'leader' | 'nats'): Promise<number> {
   const { signal, undo } = run.site;
   const [contender] = await startAll(run, [system]);
   const { place, server: leader } = await leaderOf(run, contender);
@@ -61,9 +63,9 @@ async function pauseMs(run: Run, system: System, victim: 'leader' | 'nats'): Pro
 }
 
 /** Returns the slowest write of stele under load, where the client has to repeat those that the home took with it. */
-async function slowestMs(run: Run): Promise<number> {
+async function slowestMs(run: Run, build: SystemId): Promise<number> {
   const { client, site } = run;
-  const [stele] = await startAll(run, ['stele']);
+  const [stele] = await startAll(run, [build]);
   const { server } = await leaderOf(run, stele);
   const work = { operation: 'create', prefix: freshPrefix(), inFlight: FAILOVER_IN_FLIGHT, retry: true } as const;
   const times = { ...LIBRARY_TRIES, warmup: `${CALM_MS / 2}ms`, duration: `${CALM_MS / 2 + AFTER_MS}ms` };
@@ -73,12 +75,4 @@ async function slowestMs(run: Run): Promise<number> {
   ]);
   const { ms, hasEnded } = pauseOf(figure);
   return hasEnded ? ms : Number.NaN;
-}
-
-function leaderOf({ site }: Run, { label, leader, replicas }: Contender): Promise<{ place: number; server: Server }> {
-  return until(`the leader of ${label}`, site.signal, async () => {
-    const place = (await leader?.()) ?? -1;
-    const server = replicas?.[place]?.server();
-    return server && { place, server };
-  });
 }

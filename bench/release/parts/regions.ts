@@ -11,8 +11,6 @@ import { type Run, startAll } from './run.ts';
 
 /** The lone requests of each kind in a round. They mostly wait for the network, and vary little. */
 const LONE_COUNT = 5;
-/** Under load, answers come in waves of a round trip or two, so a turn is longer than on one machine. */
-const LOAD_FACTOR = 2;
 
 /** Measures three regions: under full load, under random arrivals, and with one request at a time. */
 export async function measureRegions(run: Run): Promise<Figures> {
@@ -29,15 +27,10 @@ export async function measureRegions(run: Run): Promise<Figures> {
     record(figures, `regions.${name}`, system, trips);
   };
 
-  const longer = {
-    ...extent,
-    seconds: LOAD_FACTOR * extent.seconds,
-    warmupSeconds: LOAD_FACTOR * extent.warmupSeconds,
-  };
-  for (const { contender, rounds } of await measureLoad(stage, longer)) {
+  for (const { contender, rounds } of await measureLoad(stage, extent)) {
     record(figures, 'regions.perSecond', contender, rounds.map(sum));
   }
-  const plan = { stele, rates: RATES, rounds: extent.rounds, seconds: run.arrivalSeconds };
+  const plan = { stele, rates: RATES, rounds: extent.rounds, seconds: extent.seconds };
   for (const { contender, perSecond, rounds } of await measureArrivals(stage, plan)) {
     recordTrips(`${perSecond}.p50`, contender, ...rounds.map(({ p50Ms }) => p50Ms));
     recordTrips(`${perSecond}.p99`, contender, ...rounds.map(({ p99Ms }) => p99Ms));

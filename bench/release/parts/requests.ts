@@ -19,7 +19,13 @@ export async function measureMachine(run: Run): Promise<Figures> {
   const turns = await startTurns(run);
   const cold = await measureCold(turns);
   const requests = await writesAndReads(run, turns, IN_FLIGHT);
-  const calls = await takeTurns({ ...throughService(run, turns), operation: 'create', inFlight: [1_024] });
+  const calls = await takeTurns({
+    ...throughService(run, turns),
+    operation: 'create',
+    inFlight: [1_024],
+    warmSeconds: run.warmSeconds,
+    isWarm: true,
+  });
   return { ...figuresOf('cold', cold), ...figuresOf('machine', requests), ...figuresOf('service', calls) };
 }
 
@@ -48,7 +54,7 @@ export async function startTurns(run: Run, systems: readonly SystemId[] = SYSTEM
 
 async function writesAndReads({ site, client, warmSeconds }: Run, turns: Turns, inFlight: number[]): Promise<Cell[]> {
   for (const contender of turns.contenders) await prepareReads(site, client, contender);
-  const warmed = { ...turns, warmSeconds, warmsOnlyCold: true };
+  const warmed = { ...turns, warmSeconds };
   return [
     ...(await takeTurns({ ...warmed, operation: 'create', inFlight })),
     ...(await takeTurns({ ...warmed, operation: 'read', inFlight: [1, 1_024] })),

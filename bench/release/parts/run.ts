@@ -1,16 +1,45 @@
 import type { Setting } from '../../growth/clusters.ts';
-import { gather, type SystemId } from '../../harness/gather.ts';
+import { buildClient } from '../../harness/client-build.ts';
+import { gather, NO_ETCD_LIBRARY, type SystemId } from '../../harness/gather.ts';
+import { KEYS, QUICK_KEYS } from '../../harness/large-loads.ts';
+import type { CommonOptions, Extent } from '../../harness/options.ts';
+import type { Server } from '../../harness/servers.ts';
+import { type Site, until } from '../../harness/site.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
+import { SYSTEMS } from '../results.ts';
+
+export const FULL = { rounds: 5, seconds: 5, warmupSeconds: 1, warmSeconds: 5, keys: KEYS };
+const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, keys: QUICK_KEYS };
 
 /** The surroundings and sizes of each part. */
 export interface Run extends Setting {
   readonly etcd: string;
-  /** The `main.js` of an earlier build of stele, which the large loads are compared with. */
+  /** The `main.js` of an earlier build of stele, which some parts are compared with. */
   readonly before?: string;
   readonly warmSeconds: number;
-  readonly arrivalSeconds: number;
   /** The keys in the two stores whose size is measured. */
   readonly keys: readonly [smaller: number, larger: number];
+}
+
+export type RunOptions = CommonOptions & Pick<Run, 'etcd' | 'before'>;
+
+/**
+ * Builds the load client, and settles the sizes of a part.
+ * @param own the defaults in which this part differs from the others.
+ */
+export async function runOf(
+  site: Site,
+  options: RunOptions,
+  own: Partial<Extent>,
+  systems: readonly SystemId[] = SYSTEMS,
+): Promise<Run> {
+  const wantsEtcd = systems.includes('etcd');
+  const { client, speaksEtcd } = await buildClient(site.tell, wantsEtcd);
+  if (wantsEtcd && !speaksEtcd) throw new Error(`No etcd: ${NO_ETCD_LIBRARY}`);
+  const sizes = options.quick ? QUICK : { ...FULL, ...own };
+  const { stele, before, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
+  const extent = { inFlight: [], rounds, seconds, warmupSeconds: sizes.warmupSeconds };
+  return { ...sizes, site, client, stele, natsServer, etcd, extent, ...(before === undefined ? {} : { before }) };
 }
 
 /** Adds the earlier build to some systems, if the run has one. */
@@ -23,4 +52,16 @@ export async function startAll(run: Run, systems: readonly SystemId[], hasGatewa
   const { contenders, missing } = await gather(run.site, systems, { ...run, speaksEtcd: true, hasGateways });
   if (missing.length > 0) throw new Error(missing.join('\n'));
   return contenders as readonly [Contender, ...Contender[]];
+}
+
+/** Waits until a replica leads the writes. */
+export function leaderOf(
+  { site }: Run,
+  { label, leader, replicas }: Contender,
+): Promise<{ place: number; server: Server }> {
+  return until(`the leader of ${label}`, site.signal, async () => {
+    const place = (await leader?.()) ?? -1;
+    const server = replicas?.[place]?.server();
+    return server && { place, server };
+  });
 }

@@ -1,23 +1,37 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startCluster } from '../../growth/clusters.ts';
+import { aside, startCluster } from '../../growth/clusters.ts';
 import { peakMemoryBytes } from '../../harness/cpu.ts';
+import type { SystemId } from '../../harness/gather.ts';
 import { LARGE_IN_FLIGHT, readAtRandom } from '../../harness/large-loads.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
-import { type Figures, record } from '../results.ts';
+import { COLD_FACTOR } from '../../harness/turns.ts';
+import { type Figures, record, SYSTEMS } from '../results.ts';
 import { figuresOf } from './requests.ts';
 import { type Run, startAll, withBefore } from './run.ts';
 
 const MIB_BYTES = 1_048_576;
 
 /**
- * Fills each system, and measures its reads, disk and memory. Each of the three servers gives one sample of its size.
+ * Fills one system at a time, so that each has the whole page cache, and measures its reads, disk and memory.
  * @param name begins the names of the figures.
  */
 export async function measureSize(run: Run, name: string, keys: number): Promise<Figures> {
-  const { site, client, extent, warmSeconds } = run;
-  const stele = await startCluster(run, 'stele', 3);
-  const contenders = [stele, ...(await startAll(run, withBefore(run, ['jetstream-durable', 'etcd'])))];
+  const figures: Figures = {};
+  for (const system of withBefore(run, SYSTEMS)) {
+    const own = await aside(run, (alone) => measureAlone(alone, system, name, keys));
+    for (const [figure, samples] of Object.entries(own)) figures[figure] = { ...figures[figure], ...samples };
+  }
+  return figures;
+}
+
+/** Each of the three servers gives one sample of its size. */
+async function measureAlone(run: Run, system: SystemId, name: string, keys: number): Promise<Figures> {
+  const { site, client, extent } = run;
+  const stele = system === 'stele' ? await startCluster(run, system, 3) : undefined;
+  const contenders = stele === undefined ? await startAll(run, [system]) : [stele];
+  // These are the first reads of the servers.
+  const warmSeconds = COLD_FACTOR * run.warmSeconds;
   const turns = { site, client, contenders, everyone: contenders, ...extent, warmSeconds };
   const cells = await readAtRandom({ ...turns, inFlight: [LARGE_IN_FLIGHT] }, keys);
   const figures = { ...figuresOf(name, cells), ...memoryOf(name, contenders) };
@@ -26,6 +40,7 @@ export async function measureSize(run: Run, name: string, keys: number): Promise
     for (const { dataDir } of replicas)
       record(figures, `${name}.diskMib`, id, [(await bytesBelow(dataDir)) / MIB_BYTES]);
   }
+  if (stele === undefined) return figures;
   for (const { id, server, start } of stele.members) {
     await server().kill();
     const startedMs = performance.now();

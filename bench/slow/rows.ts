@@ -1,0 +1,58 @@
+/** Slow disks under a light load. */
+export interface Disks {
+  readonly title: string;
+  /** The delay of each sync: at the leader, and at the two others. */
+  readonly syncsMs: readonly (number | 'dead')[];
+  /** Whether a majority is healthy, so that a system can regain its speed. */
+  readonly mayAdapt?: true;
+}
+
+/** More writes than a system can serve. */
+export interface Flood {
+  readonly title: string;
+  readonly valueBytes: number;
+  /** The writes in flight while the capacity is measured. */
+  readonly inFlight: number;
+}
+
+/** The figures of one system in one round of a row. A latency is undefined if no write won. */
+export interface Sample {
+  readonly system: string;
+  readonly figures: Readonly<Record<string, number | undefined>>;
+}
+
+export const DISKS: Record<string, Disks> = {
+  'all-450': { title: 'all syncs take 450 ms', syncsMs: [450, 450, 450] },
+  'all-1000': { title: 'all syncs take 1 s', syncsMs: [1_000, 1_000, 1_000] },
+  'dead-450': { title: "one follower is dead, the other's syncs take 450 ms", syncsMs: [0, 450, 'dead'] },
+  'home-450': { title: "the leader's syncs take 450 ms", syncsMs: [450, 0, 0], mayAdapt: true },
+  'home-1000': { title: "the leader's syncs take 1 s", syncsMs: [1_000, 0, 0], mayAdapt: true },
+};
+
+export const FLOODS: Record<string, Flood> = {
+  'twice-64': { title: '64 bytes', valueBytes: 64, inFlight: 1_024 },
+  'twice-4k': { title: '4 KiB', valueBytes: 4_096, inFlight: 256 },
+  'twice-60k': { title: '60 KiB', valueBytes: 61_440, inFlight: 64 },
+};
+
+export const ROWS = { ...DISKS, ...FLOODS };
+
+/** Returns the words for each figure of some rows, by its name. */
+export function linesOf(rows: typeof ROWS): Record<string, string> {
+  const lines = Object.entries(rows).flatMap(([name, row]) =>
+    Object.entries(wordsOf(row)).map(([figure, words]) => [`slow.${name}.${figure}`, words]),
+  );
+  return Object.fromEntries(lines);
+}
+
+function wordsOf(row: Disks | Flood): Record<string, string> {
+  if ('valueBytes' in row) {
+    return {
+      capacity: `**${row.title}**: capacity, writes per second`,
+      keptPercent: 'writes won at twice that rate, % of the capacity',
+      memoryMib: 'peak memory of one server, MiB',
+    };
+  }
+  const later = row.mayAdapt && { laterP50Ms: 'their p50 after ten seconds, ms' };
+  return { wonPercent: `**${row.title}**: writes won, %`, p50Ms: 'their p50, ms', ...later };
+}
