@@ -21,7 +21,7 @@ export async function measureFlood(run: Run, system: SystemId, { valueBytes, inF
     const writes = { operation: 'create', prefix: freshPrefix(), flood: true } as const;
     return (await drive(client, { ...load, ...writes, ...times, ...shape }, site.signal)).perSecond;
   };
-  await wonPerSecond(warmSeconds, { inFlight: WARM_IN_FLIGHT });
+  await wonPerSecond(2 * warmSeconds, { inFlight: WARM_IN_FLIGHT });
   const capacity = await wonPerSecond(extent.seconds / 2, { valueBytes, inFlight });
   const rate = Math.ceil(TIMES_THE_CAPACITY * capacity);
   const kept = await wonPerSecond(extent.seconds, { valueBytes, rate, inFlight: IN_FLIGHT_MAX });
