@@ -47,3 +47,18 @@ test('a statement that takes long does not block the main thread', async () => {
   await counting;
   expect(order).toEqual(['main thread', 'statement']);
 });
+
+test('reads that keep coming do not hold up a statement that writes', async () => {
+  const database = await table();
+  const read = () => database.read('SELECT cell FROM cells');
+  const readUntilWritten = async () => {
+    for (let reads = 0; reads < 100; reads += 1) if ((await read()).length > 0) return 'written';
+    return 'still waiting';
+  };
+  await read();
+  const first = read();
+  const readers = Array.from({ length: 8 }, readUntilWritten);
+  await first;
+  await database.exec('INSERT INTO cells VALUES (1)');
+  expect(new Set(await Promise.all(readers))).toEqual(new Set(['written']));
+});
