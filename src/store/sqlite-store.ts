@@ -280,7 +280,8 @@ export class SqliteStore implements Store {
       this.#writeQueue.run(() => setFloorVersion(this.#parts.database, true)).catch(() => undefined);
     }
     const saving = this.#commits.save(changes);
-    this.#snapshots.count(changes.length);
+    const valueBytes = changes.reduce((sum, { after }) => sum + (after.accepted?.proposal.value.length ?? 0), 0);
+    this.#snapshots.count(changes.length, 1, valueBytes);
     await saving;
     if (decidesEntry(changes)) await this.applyRules();
     this.#indexer.wake();

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Store } from '../../src/ports.ts';
 import { Keydir } from '../../src/store/index/keydir.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
-import { accepted, change, freshStore, indexOf, withStore } from './world.ts';
+import { accepted, change, freshStore, indexOf, killedCopyOf, withStore } from './world.ts';
 
 const DECIDED = { ...accepted('v'), decided: true };
 const namesOf = (prefix: string) => Array.from({ length: 640 }, (_, at) => `${prefix}.${at}`);
@@ -72,5 +72,17 @@ test('decisions that an earlier release saved without a mark are read only once'
     mark.mockRestore();
     expect(await listCounting(store)).toEqual({ names: [], commits: 10 });
     expect(await listCounting(store)).toEqual({ names: [], commits: 0 });
+  });
+});
+
+test('a kill loses the flag "decided" of no register that 8 MiB of values have followed', async () => {
+  const dataDir = await freshStore();
+  await withStore(dataDir, async (store) => {
+    await store.save(namesOf('marked').map((name) => change(name, accepted('v'))));
+    store.markDecided(namesOf('marked'));
+    const large = { ...accepted(new Uint8Array(65_536)), decided: true };
+    await store.save(Array.from({ length: 128 }, (_, at) => change(`large.${at}`, large)));
+    const afterKill = async () => withStore(await killedCopyOf(dataDir), (copy) => copy.listUndecided());
+    await expect.poll(async () => (await afterKill()).length, { interval: 1_000 }).toBe(0);
   });
 });

@@ -7,6 +7,11 @@ const REPLAY_REGISTERS = 131_072;
 const REPLAY_SHARE = 8;
 /** The cost of replaying a commit besides its registers, in registers. */
 const COMMIT_REGISTERS = 8;
+/**
+ * All groups are also saved once for this many bytes of values per register in the keydir, and at most once in 8 MiB. A
+ * crash loses the flags "decided" that were set since, and it takes a round with the value to get one back.
+ */
+const VALUE_BYTES_PER_REGISTER = 64;
 const GROUPS = SEGMENTS / GROUP_SEGMENTS;
 
 /** The part of `Commits` that a snapshot depends on. */
@@ -53,9 +58,12 @@ export class Snapshots {
   }
 
   /** Counts registers whose commits have begun, and saves a group of segments when one is due. */
-  count(registers: number, commits = 1): void {
-    this.#grown += registers + commits * COMMIT_REGISTERS;
-    this.#owed += registers + commits * COMMIT_REGISTERS;
+  count(registers: number, commits: number, valueBytes = 0): void {
+    const share = valueBytes / (VALUE_BYTES_PER_REGISTER * Math.max(REPLAY_REGISTERS, this.#registers()));
+    const growth = Math.max(registers + commits * COMMIT_REGISTERS, share * this.#replayRegisters);
+    this.#grown += growth;
+    // One pass over the groups saves everything.
+    this.#owed = Math.min(this.#owed + growth, this.#replayRegisters);
     if (this.#work === undefined && !this.#isEnding && this.#owed >= this.#stepRegisters) {
       this.#work = this.#run().catch(this.#onFailed);
     }
