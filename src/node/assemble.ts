@@ -31,10 +31,11 @@ import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
 import type { SteleNode } from './stele-node.ts';
 import { reportDamage, reportHungDisk } from './wiring/disk.ts';
+import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
-import { END_MS, type Endings, endAll, type Wiring, within } from './wiring/wiring.ts';
+import { type Endings, endAll, type Wiring } from './wiring/wiring.ts';
 
 /** The parsed options of a node. */
 interface ParsedNodeOptions {
@@ -185,7 +186,8 @@ export async function assemble(
 }
 
 /** Starts a member whose parts are all connected, and returns its public face. */
-function startNode({ member, nats, endings }: Wiring, service: WiredService, metrics: MemberMetrics): SteleNode {
+function startNode(wiring: Wiring, service: WiredService, metrics: MemberMetrics): SteleNode {
+  const { member, nats, endings } = wiring;
   let isLeaving = false;
   const onClosed = (reason: unknown) => {
     // Requests under way can no longer be answered. For a member that was leaving, a lost connection is no failure.
@@ -203,10 +205,7 @@ function startNode({ member, nats, endings }: Wiring, service: WiredService, met
     subscribe: (listener) => member.subscribe(listener),
     drain: () => {
       isLeaving = true;
-      void member
-        .handOverWrites()
-        .then(() => within(service.stop(), END_MS))
-        .then(() => void member.drain());
+      void drain(wiring, service, () => metrics.nats.isConnected);
       return done;
     },
     done,

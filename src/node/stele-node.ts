@@ -24,6 +24,7 @@ export interface SteleNode {
   /**
    * Refuses new requests, completes those in progress, and closes the store. The connection stays open. The
    * promise settles as `done` does, within `drainTimeoutMs` and two seconds, whatever state NATS is in.
+   * A slow disk adds the time that it takes to close the store.
    */
   drain(): Promise<void>;
   /**

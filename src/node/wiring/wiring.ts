@@ -3,7 +3,7 @@ import type { Clock, Store } from '../../ports.ts';
 import type { Settings } from '../../settings.ts';
 import type { Epochs } from '../epochs.ts';
 
-/** How long to wait for the service to stop before the member drains, and for the other parts afterwards. */
+/** How long to wait for a part that stops at once, unless NATS is away. */
 export const END_MS = 450;
 
 /** The functions that stop the parts started so far. They all run when the member ends or fails to start. */
