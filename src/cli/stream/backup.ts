@@ -6,6 +6,7 @@ import { say } from '../output.ts';
 import { Progress } from '../progress.ts';
 import { type CommandResult, requireStream, type StreamContext } from './context.ts';
 import { MessageReader } from './messages.ts';
+import { untilAnswered } from './patience.ts';
 
 /** The most bytes of values in flight. JetStream sends them as base64, and NATS disconnects a client at 64 MB. */
 const IN_FLIGHT_BYTES_MAX = 33_554_432;
@@ -15,7 +16,7 @@ export async function backup(context: StreamContext, file: string): Promise<Comm
   const { writeBackup } = await import('../../admin/backup/backup-file.ts');
   const { streamPages } = await import('../../admin/backup/stream-pages.ts');
   const { stream, subjects, connection } = context;
-  const { messages, last_seq: lastSequence } = (await requireStream(context)).state;
+  const { messages, last_seq: lastSequence } = (await untilAnswered(() => requireStream(context))).state;
   const reader = new MessageReader(context, Math.ceil(IN_FLIGHT_BYTES_MAX / payloadBytesMaxOf(connection)));
   const batches = 2 * messages < lastSequence ? reader.betweenGaps(lastSequence) : reader.upTo(lastSequence);
   const progress = new Progress();

@@ -1,22 +1,29 @@
 import type { MsgRequest, StoredMsg } from 'nats';
 import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { walk } from '../../stream/walk.ts';
+import { Window } from '../../timing/window.ts';
 import { apiErrorOf, type StreamContext } from './context.ts';
+import { untilAnswered } from './patience.ts';
 
 /** The number of messages in a batch. */
 const BATCH_SIZE = 500;
+/** The sizes of the messages are not known, so the requests in flight start few, and double while answers are quick. */
+const AT_ONCE_INITIAL = 4;
+const QUICK_MS = 1_000;
 
 /** Reads the messages of the stream of decisions by their sequences, which needs no consumer and no member. */
 export class MessageReader {
   readonly #context: StreamContext;
-  readonly #atOnce: number;
-  /** The latest requests. A new one waits for the oldest of them. */
-  readonly #requests: Promise<unknown>[] = [];
+  readonly #window: Window;
+  #inFlight = 0;
+  /** Starts the requests that wait for room in the window. */
+  readonly #waiting: (() => void)[] = [];
+  #lastRepeat: Promise<unknown> = Promise.resolve();
 
   /** @param atOnce the most requests in flight. */
   constructor(context: StreamContext, atOnce = BATCH_SIZE) {
     this.#context = context;
-    this.#atOnce = atOnce;
+    this.#window = new Window({ initial: AT_ONCE_INITIAL, max: atOnce });
   }
 
   /** Asks for each sequence by itself. */
@@ -38,12 +45,33 @@ export class MessageReader {
   }
 
   /** Returns a message. Undefined if JetStream has none. */
-  #get(request: MsgRequest): Promise<StoredMsg | undefined> {
+  async #get(request: MsgRequest): Promise<StoredMsg | undefined> {
     const { manager, stream } = this.#context;
-    const oldest = this.#requests.length < this.#atOnce ? undefined : this.#requests.shift();
-    const answer = Promise.resolve(oldest).then(() => manager.streams.getMessage(stream, request).catch(unlessAbsent));
-    this.#requests.push(answer);
+    const ask = () => manager.streams.getMessage(stream, request).catch(unlessAbsent);
+    await new Promise<void>((start) => {
+      this.#waiting.push(start);
+      this.#startWaiting();
+    });
+    const [used, askedMs] = [this.#inFlight, performance.now()];
+    // A request that fails for good keeps its room, so no further ones start.
+    const message = await ask().catch(() => this.#repeat(ask));
+    if (performance.now() - askedMs < QUICK_MS) this.#window.onQuick(used);
+    else this.#window.onSlow(used);
+    this.#inFlight -= 1;
+    this.#startWaiting();
+    return message;
+  }
+
+  /** Repeats failed requests one at a time, because all of them at once may be what the link could not carry. */
+  #repeat<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+    const answer = this.#lastRepeat.then(() => untilAnswered(ask));
+    this.#lastRepeat = answer;
     return answer;
+  }
+
+  #startWaiting(): void {
+    for (; this.#inFlight < this.#window.size && this.#waiting.length > 0; this.#inFlight += 1)
+      this.#waiting.shift()?.();
   }
 }
 

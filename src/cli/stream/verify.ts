@@ -6,12 +6,13 @@ import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
 import { type CommandResult, requireStream, type StreamContext } from './context.ts';
 import { MessageReader } from './messages.ts';
+import { untilAnswered } from './patience.ts';
 
 /** Compares the journals with the stream, and each message of the stream with its register. */
 export async function verify(context: StreamContext): Promise<CommandResult> {
-  await requireStream(context);
+  await untilAnswered(() => requireStream(context));
   const { journals, hasRules } = await compareJournals({ ...context, repairs: false });
-  const { state } = await requireStream(context);
+  const { state } = await untilAnswered(() => requireStream(context));
   const reader = new MessageReader(context);
   const batches = hasRules ? reader.betweenGaps(state.last_seq) : reader.upTo(state.last_seq);
   const { messages, strangers, retired } = await checkMessages(context, batches);
@@ -36,7 +37,7 @@ export async function verify(context: StreamContext): Promise<CommandResult> {
 
 /** Makes the members publish the decisions that the stream lacks. */
 export async function repair(context: StreamContext): Promise<CommandResult> {
-  await requireStream(context);
+  await untilAnswered(() => requireStream(context));
   const { journals } = await compareJournals({ ...context, repairs: true, tell: say });
   const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);
   return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
