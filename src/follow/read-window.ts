@@ -9,10 +9,14 @@ import { Window } from '../timing/window.ts';
  * cross a link within a phase, none of the reads succeeds, and their repetitions keep the link full for everybody. So
  * the window starts small, doubles after reads that succeed within a phase timeout, and halves after others. If it is
  * too small, the work takes more round trips.
+ *
+ * If even a single read is slow, as with slow disks, a step that takes little longer than that one counts as quick.
  */
 
 const SIZE_INITIAL = 4;
 const SIZE_MAX = 2_048;
+/** Below 2, so that two reads are slow on a link that one of them fills. */
+const SINGLE_READ_FACTOR = 1.5;
 
 interface WindowContext {
   readonly clock: Pick<Clock, 'now'>;
@@ -24,6 +28,8 @@ export class ReadWindow {
   readonly #context: WindowContext;
   readonly #window = new Window({ initial: SIZE_INITIAL, max: SIZE_MAX });
   #inFlight = 0;
+  /** The time of the latest single read, or of a quicker step since. */
+  #singleMs = 0;
 
   constructor(context: WindowContext) {
     this.#context = context;
@@ -41,17 +47,24 @@ export class ReadWindow {
     hasSucceeded: (result: Result) => boolean,
   ): Promise<Result> {
     if (reads === 0) return await step();
-    const { clock, settings } = this.#context;
+    const { clock } = this.#context;
     const startedMs = clock.now();
     this.#inFlight += reads;
     const used = this.#inFlight;
     try {
       const result = await step();
-      if (hasSucceeded(result) && clock.now() - startedMs < settings.phaseTimeoutMs) this.#window.onQuick(used);
+      if (hasSucceeded(result)) this.#onSuccess(used, clock.now() - startedMs);
       else this.#window.onSlow(used);
       return result;
     } finally {
       this.#inFlight -= reads;
     }
+  }
+
+  #onSuccess(used: number, tookMs: number): void {
+    if (used === 1 || tookMs < this.#singleMs) this.#singleMs = tookMs;
+    const quickMs = Math.max(this.#context.settings.phaseTimeoutMs, SINGLE_READ_FACTOR * this.#singleMs);
+    if (tookMs < quickMs) this.#window.onQuick(used);
+    else this.#window.onSlow(used);
   }
 }

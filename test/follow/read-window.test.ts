@@ -40,3 +40,19 @@ test('a step that throws gives its room back', async () => {
   await expect(window.run(4, () => Promise.reject(new Error('The stream is gone.')), Boolean)).rejects.toThrow('gone');
   expect(window.room).toBe(4);
 });
+
+test('it grows again if many reads take no longer than one, as on a slow disk', async () => {
+  const { run } = world();
+  expect([await run(4, 3_000), await run(2, 3_000)]).toEqual([2, 1]);
+  expect([await run(1, 3_000), await run(2, 3_000), await run(4, 4_000)]).toEqual([2, 4, 8]);
+});
+
+test('it stays small if each read adds its own time, as on a thin link', async () => {
+  const { run } = world();
+  expect([await run(2, 1_000), await run(1, 500), await run(2, 1_000)]).toEqual([1, 2, 1]);
+});
+
+test('a quick step ends the allowance for a slow disk', async () => {
+  const { run } = world();
+  expect([await run(1, 3_000), await run(4, 1), await run(8, 1_000)]).toEqual([4, 8, 4]);
+});
