@@ -34,6 +34,7 @@ import { reportDamage, reportHungDisk } from './wiring/disk.ts';
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
+import { reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
 import { type Endings, endAll, type Wiring } from './wiring/wiring.ts';
 
@@ -163,6 +164,8 @@ export async function assemble(
   if (onRule !== undefined) endings.push(reportRules(member, store, clock, onRule));
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   reportHungDisk(wiring);
+  reportSlowDisk(wiring);
+  reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   const service = await wireService(wiring, { tracer, metrics, queueCheck });
   const { subscriptions } = service;
