@@ -96,7 +96,8 @@ export class RuleLog {
       const asking = lifetime.child();
       asking.onEnd(() => resolve([...pages]));
       const end = () => asking.end();
-      const cancelTimeout = asking.after(settings.phaseTimeoutMs, end);
+      // A source repeats a lost question by itself.
+      const cancelTimeout = asking.after(settings.operationTimeoutMs, end);
       // Once the epoch has ended, its members can copy entries that a majority of the next one has not applied.
       const counts = async (source: Source) =>
         (entries === 0 || (await countsIn(identity.epoch, source, rules))) && !asking.hasEnded;

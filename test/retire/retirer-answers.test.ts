@@ -62,8 +62,8 @@ test('a request is still answered if an earlier one of its entry has timed out',
   const first = retire('a');
   await clock.pass(150);
   const second = retire('b');
-  await clock.pass(operationTimeoutMs - 150);
   stores[1].onPull = () => undefined;
+  await clock.pass(operationTimeoutMs - 150);
   await stores[1].retire('a', 'b');
   await clock.pass(140);
   expect([first, second]).toEqual([[{ outcome: 'unknown' }], [{ outcome: 'retired', isNew: true }]]);

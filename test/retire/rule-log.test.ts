@@ -7,7 +7,7 @@ import type { ManualClock } from '../support/member/manual-clock.ts';
 import { VOTED } from '../support/member/test-store.ts';
 import { world } from './rule-log-world.ts';
 
-const { phaseTimeoutMs } = DEFAULT_SETTINGS;
+const { phaseTimeoutMs, operationTimeoutMs } = DEFAULT_SETTINGS;
 const rulesFor = (name: string): Retirement[] => [{ kind: 'name', name }];
 
 /** Returns the result that a promise has after some time, or "pending". */
@@ -41,7 +41,7 @@ describe('an entry counts as applied', () => {
   async function withEntryAt(...places: number[]) {
     const made = world();
     for (const at of places) await made.stores[at]?.retire('a');
-    return { ...made, isApplied: () => resultWithin(made.clock, phaseTimeoutMs, made.log.isApplied(1)) };
+    return { ...made, isApplied: () => resultWithin(made.clock, operationTimeoutMs, made.log.isApplied(1)) };
   }
 
   test('as soon as a majority has applied it', async () => {
@@ -50,6 +50,12 @@ describe('an entry counts as applied', () => {
     expect(await resultWithin(clock, 100, isApplied)).toBe('pending');
     await stores[1].retire('a');
     expect(await resultWithin(clock, 10, isApplied)).toBe(true);
+  });
+
+  test('although each answer takes longer than a phase', async () => {
+    const { stores, delay, isApplied } = await withEntryAt(0, 1);
+    delay(stores[1], phaseTimeoutMs + 50);
+    expect(await isApplied()).toBe(true);
   });
 
   test('not by a minority, and the others are not asked for ever', async () => {
@@ -89,10 +95,10 @@ describe('catching up', () => {
     expect(await catchUp(50)).toBe(agreedMs);
   });
 
-  test('waits a phase for the second clock', async () => {
+  test('waits as long as an operation for the second clock', async () => {
     const { stores, delay, catchUp } = withClocks();
-    for (const peer of stores.slice(1)) delay(peer, phaseTimeoutMs - 1);
-    expect(await catchUp()).toBe(2_000);
+    for (const peer of stores.slice(1)) delay(peer, operationTimeoutMs - 1);
+    expect(await catchUp(operationTimeoutMs)).toBe(2_000);
   });
 
   test('counts no member that is gone, was never met, or is in another epoch', async () => {
