@@ -42,6 +42,8 @@ const LACKED_BYTES_MAX = 65_536;
 const STALLED_MS = 3_000;
 /** A change is abandoned after this many requests for seals that reach a majority, but too few of the next members. */
 const SEAL_ROUNDS = 3;
+/** The same if one of those is heard meanwhile. A slow disk has to finish its commit first, and then save the seal. */
+const SEAL_ROUNDS_IF_HEARD = 8;
 /** A coordinator that has worked for this long gives way to one that is further. A quick one has finished by then. */
 const GIVE_WAY_AFTER_MS = 3_000;
 
@@ -91,7 +93,7 @@ export class Coordinator {
       await seals.ask((sealed) => this.#isEnough(sealed));
       step.waitsFor(`waits for ${seals.missing.join(', ')} to answer`);
       if (rules.hasEnded(epoch, storesOf(seals.all))) rounds += 1;
-      if (rounds >= SEAL_ROUNDS && !step.signal.aborted && !this.#isEnough(seals.all)) this.#abandon(seals.missing);
+      if (!step.signal.aborted && this.#isInVain(seals, rounds)) this.#abandon(seals.missing);
     }
     seals.stop();
     // A later attempt may be under way, with seals of its own.
@@ -210,6 +212,15 @@ export class Coordinator {
     const { hasEnded, hasContinuing } = this.#context.rules;
     const { epoch } = this.#parts.peers;
     return hasEnded(epoch, storesOf(sealed)) && hasContinuing(epoch, this.#next, storesOf(sealed));
+  }
+
+  /** Returns whether to stop waiting for the seals of the next members, after some requests that reached a majority. */
+  #isInVain({ all, missing }: Seals, rounds: number): boolean {
+    if (rounds < SEAL_ROUNDS || this.#isEnough(all)) return false;
+    const { clock, settings } = this.#context;
+    const sinceMs = clock.now() - settings.phaseTimeoutMs;
+    const isHeard = (member: MemberId) => (this.#parts.peers.get(member)?.heardMs ?? sinceMs) > sinceMs;
+    return rounds >= SEAL_ROUNDS_IF_HEARD || !missing.some(isHeard);
   }
 
   /** Returns the seals without those of slow members that the change can do without. */
