@@ -121,9 +121,9 @@ export class Commits {
     }, bytesOf(blocks));
   }
 
-  savePeer(member: MemberId, record: PeerRecord): Promise<void> {
-    this.peers.set(member, record);
-    return this.#writeQueue.run(() => writePeers(this.#database, new Map([[member, record]]), this.#finished.commit));
+  savePeers(records: ReadonlyMap<MemberId, PeerRecord>): Promise<void> {
+    for (const [member, record] of records) this.peers.set(member, record);
+    return this.#writeQueue.run(() => writePeers(this.#database, records, this.#finished.commit));
   }
 
   /** Writes the notes about peers to their table. */

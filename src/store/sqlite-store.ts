@@ -191,8 +191,10 @@ export class SqliteStore implements Store {
     });
     this.#pace.wake(this.#eraser);
     const peers = peersIn({ replicas }, this.#identity.member, this.peers);
+    if (peers.size === 0) return;
+    this.#requireUsable();
     // All are saved together, so that notes that arrive meanwhile are not lost.
-    await Promise.all(Array.from(peers, ([member, record]) => this.savePeer(member, record)));
+    await this.#commits.savePeers(peers);
   }
 
   recall(name: string): Decision | undefined {
@@ -319,7 +321,7 @@ export class SqliteStore implements Store {
 
   async savePeer(member: MemberId, record: PeerRecord): Promise<void> {
     this.#requireUsable();
-    await this.#commits.savePeer(member, record);
+    await this.#commits.savePeers(new Map([[member, record]]));
   }
 
   notePeerCommits(member: MemberId, commits: number): void {
