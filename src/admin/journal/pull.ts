@@ -11,6 +11,8 @@ import { isOfEpochs } from '../../protocol/register.ts';
 
 /** The number of attempts for a page. A busy member drops a pull, and a page can be lost or damaged. */
 const ATTEMPTS = 5;
+/** A slow disk or link makes every page late, so the timeout doubles when it runs out, up to this many times the first. */
+const PATIENCE_MAX = 4;
 
 type Sender = Pulled['sender'];
 
@@ -43,9 +45,11 @@ export function memberSource(
   const subject = subjects.pullOf(member);
   let isWanted = (sender: Sender) => sender.epoch >= epoch && sender.storeId === (storeId ?? sender.storeId);
   let highest = commits;
+  const patience = { factor: 1 };
   return async (pull) => {
     const reported = highest;
-    const page = await persist(subject, () => askForPage(connection, subject, pull, timeoutMs, isWanted));
+    const attempt = () => askForPage(connection, subject, pull, patience.factor * timeoutMs, isWanted);
+    const page = await persist(subject, patience, attempt);
     if (page.sender.commits < reported) {
       throw new UnavailableError(
         `Member ${member} has fewer commits than a moment ago, so it runs on an old copy of its store. See \`stele status\`.`,
@@ -59,22 +63,33 @@ export function memberSource(
   };
 }
 
-async function persist(subject: string, attempt: () => Promise<ToolPage>): Promise<ToolPage> {
-  for (let attempts = 1; ; attempts += 1) {
+/** An attempt with a longer timeout counts as several, so a silent member is given up almost as soon. */
+async function persist(
+  subject: string,
+  patience: { factor: number },
+  attempt: () => Promise<ToolPage>,
+): Promise<ToolPage> {
+  for (let attempts = 0; ; ) {
     try {
       return await attempt();
     } catch (error) {
       const fault = natsFaultOf(error);
-      if (fault === 'permissions') {
-        const what = `NATS does not permit this user to publish on ${subject}, so the journal cannot be read. Permit it on the NATS server, or use another user.`;
-        throw new RefusedError(403, what);
-      }
+      attempts += fault === 'timeout' ? patience.factor : 1;
+      if (fault === 'timeout') patience.factor = Math.min(PATIENCE_MAX, 2 * patience.factor);
       const mayRetry = fault === 'timeout' || error instanceof BadInputError;
       if (mayRetry && attempts < ATTEMPTS) continue;
-      const what = `The member on ${subject} did not send its journal: it is down, disconnected or still a learner, its store is damaged, or it runs another release of stele.`;
-      throw new UnavailableError(what, error);
+      throw failureOf(subject, error);
     }
   }
+}
+
+function failureOf(subject: string, cause: unknown): Error {
+  if (natsFaultOf(cause) === 'permissions') {
+    const what = `NATS does not permit this user to publish on ${subject}, so the journal cannot be read. Permit it on the NATS server, or use another user.`;
+    return new RefusedError(403, what);
+  }
+  const what = `The member on ${subject} did not send its journal: it is down, disconnected or still a learner, its store is damaged, or it runs another release of stele.`;
+  return new UnavailableError(what, cause);
 }
 
 /**
