@@ -141,10 +141,16 @@ export function blocksOf(results: readonly PartResult[]): Record<string, string 
   const blocks: Record<string, string | undefined> = {};
   for (const [block, layout] of Object.entries(LAYOUTS)) {
     const origin = originOf([layout], results);
-    blocks[block] = origin && `${tableOf(layout, figures)}\n\n<sub>${origin}</sub>`;
+    blocks[block] = origin && `${tableOf(layout, figures, columnsOf(layout, figures))}\n\n<sub>${origin}</sub>`;
   }
   const setup = originOf(SUMMARY, results);
   return { ...blocks, setup, summary: setup && SUMMARY.map((layout) => tableOf(layout, figures)).join('\n\n') };
+}
+
+/** Returns the systems that have a figure in a table. */
+function columnsOf([, rows]: Layout, figures: Figures): Record<string, string> {
+  const hasFigure = (id: string) => Object.keys(rows).some((name) => figures[name]?.[id] !== undefined);
+  return Object.fromEntries(Object.entries(COLUMNS).filter(([id]) => hasFigure(id)));
 }
 
 /** Says how the figures of some tables were measured. Undefined if one is missing. */
