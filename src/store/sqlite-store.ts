@@ -191,8 +191,10 @@ export class SqliteStore implements Store {
     });
     this.#pace.wake(this.#eraser);
     const peers = peersIn({ replicas }, this.#identity.member, this.peers);
+    if (peers.size === 0) return;
+    this.#requireUsable();
     // All are saved together, so that notes that arrive meanwhile are not lost.
-    await Promise.all(Array.from(peers, ([member, record]) => this.savePeer(member, record)));
+    await this.#commits.savePeers(peers);
   }
 
   recall(name: string): Decision | undefined {
@@ -280,7 +282,8 @@ export class SqliteStore implements Store {
       this.#writeQueue.run(() => setFloorVersion(this.#parts.database, true)).catch(() => undefined);
     }
     const saving = this.#commits.save(changes);
-    this.#snapshots.count(changes.length);
+    const valueBytes = changes.reduce((sum, { after }) => sum + (after.accepted?.proposal.value.length ?? 0), 0);
+    this.#snapshots.count(changes.length, 1, valueBytes);
     await saving;
     if (decidesEntry(changes)) await this.applyRules();
     this.#indexer.wake();
@@ -318,7 +321,7 @@ export class SqliteStore implements Store {
 
   async savePeer(member: MemberId, record: PeerRecord): Promise<void> {
     this.#requireUsable();
-    await this.#commits.savePeer(member, record);
+    await this.#commits.savePeers(new Map([[member, record]]));
   }
 
   notePeerCommits(member: MemberId, commits: number): void {
