@@ -4,6 +4,7 @@ import type { Ballot } from '../protocol/ballot.ts';
 import type { Opened } from '../protocol/messages.ts';
 import type { Settings } from '../settings.ts';
 import type { BatchLimits } from './flow/batch-queue.ts';
+import type { BatchWindow } from './flow/batch-window.ts';
 
 type Room = Pick<Transport, 'payloadBytesMax'>;
 
@@ -21,20 +22,29 @@ export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): 
 }
 
 /** Returns the limits for openings. Each is sent as one message, and so must fit into one payload. */
-export function openingLimits(
-  settings: Settings,
-  room: Room,
-  size: Pick<BatchLimits, 'batchRegistersMax'> = settings,
-): BatchLimits {
+export function openingLimits(settings: Settings, room: Room, batchWindow: BatchWindow): BatchLimits {
   const { openingsInFlightMax, fullBatchesInFlightMax } = settings;
   return {
     batchesInFlightMax: openingsInFlightMax,
     fullBatchesInFlightMax,
     get batchRegistersMax() {
-      return size.batchRegistersMax;
+      return batchWindow.batchRegistersMax;
     },
     get batchBytesMax() {
       return batchBytesMaxOf(settings, room);
+    },
+  };
+}
+
+/** Returns the limits for rounds with both phases. */
+export function roundLimits(settings: Settings, batchWindow: BatchWindow): BatchLimits {
+  const { batchesInFlightMax, fullBatchesInFlightMax, batchBytesMax } = settings;
+  return {
+    batchesInFlightMax,
+    fullBatchesInFlightMax,
+    batchBytesMax,
+    get batchRegistersMax() {
+      return batchWindow.batchRegistersMax;
     },
   };
 }

@@ -1,12 +1,20 @@
 import { describe, expect, test } from 'vitest';
+import { BatchWindow } from '../../src/core/flow/batch-window.ts';
 import { ENTRY_OVERHEAD_BYTES, fitsMessage, fittingOpened, openingLimits } from '../../src/core/message-limits.ts';
 import type { Opened } from '../../src/protocol/messages.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
+
+const BATCH_WINDOW = new BatchWindow({
+  disk: { speed: { slowMs: 0 } },
+  clock: new ManualClock(),
+  settings: { ...DEFAULT_SETTINGS, batchRegistersMax: 100 },
+});
 
 test('a batch has no more bytes than is set, nor than one message carries now, with room for what is around it', () => {
   const transport = { payloadBytesMax: 1_048_576 };
-  const limits = openingLimits({ ...DEFAULT_SETTINGS, batchBytesMax: 100_000 }, transport);
+  const limits = openingLimits({ ...DEFAULT_SETTINGS, batchBytesMax: 100_000 }, transport, BATCH_WINDOW);
   expect(limits.batchBytesMax).toBe(100_000);
   transport.payloadBytesMax = 50_000;
   expect(limits.batchBytesMax).toBeLessThan(50_000 - 1_000);
@@ -15,13 +23,13 @@ test('a batch has no more bytes than is set, nor than one message carries now, w
 
 test('a value can be told where a batch of it alone could be, and not where it is one byte longer', () => {
   const transport = { payloadBytesMax: 50_000 };
-  const { batchBytesMax } = openingLimits(DEFAULT_SETTINGS, transport);
+  const { batchBytesMax } = openingLimits(DEFAULT_SETTINGS, transport, BATCH_WINDOW);
   expect([0, 1].map((more) => fitsMessage(batchBytesMax + more, transport))).toEqual([true, false]);
 });
 
 test('as many openings are under way as is set, and as many full ones', () => {
   const settings = { ...DEFAULT_SETTINGS, openingsInFlightMax: 7, fullBatchesInFlightMax: 5 };
-  const limits = openingLimits(settings, { payloadBytesMax: 1_048_576 });
+  const limits = openingLimits(settings, { payloadBytesMax: 1_048_576 }, BATCH_WINDOW);
   expect(limits).toMatchObject({ batchesInFlightMax: 7, fullBatchesInFlightMax: 5 });
 });
 

@@ -19,7 +19,7 @@ function world(result: TaskResult, hearsMajority = true, isStalled = false) {
   const tasks: Pick<Tasks, 'write'> = { write: (_, __, settle) => settle(result) };
   const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
   const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
-  const write = (opId = 'v') => new Promise<WriteResult>((done) => requests.write('a', proposal(opId), done));
+  const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
   const read = () => new Promise((done) => requests.read('a', done));
   return { store, requests, write, read };
 }
@@ -64,7 +64,7 @@ describe('a write without a decision', () => {
 
   test.each([true, false])('names a missing majority only if the member hears none: %s', async (hearsMajority) => {
     const result = await world({ type: 'timeout', isProposed: true }, hearsMajority).write();
-    expect(problemOf(result, 'v')?.error).toMatch(hearsMajority ? /^The members took too long/ : /^No majority/);
+    expect(problemOf(result as WriteResult, 'v')?.error).toMatch(hearsMajority ? /^The members took too long/ : /^No majority/);
   });
 
   test('is never told that its register is empty', async () => {

@@ -4,7 +4,7 @@ import { Window } from '../../timing/window.ts';
 import type { DiskSpeed } from '../disk-speed.ts';
 
 /*
- * Limits the writes in an opening or a pass by how long the last ones took. A batch is quick if it takes less than a
+ * Limits the registers in a batch by how long the last ones took. A batch is quick if it takes less than a
  * quarter of the phase timeout, and slow from half of it. The syncs of a slow disk do not count, since a smaller batch needs
  * them too.
  *

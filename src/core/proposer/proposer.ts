@@ -8,7 +8,7 @@ import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { BatchWindow } from '../flow/batch-window.ts';
 import type { Learner } from '../learner.ts';
-import { batchBytesMaxOf, openingLimits } from '../message-limits.ts';
+import { batchBytesMaxOf, openingLimits, roundLimits } from '../message-limits.ts';
 import type { Messenger } from '../messenger.ts';
 import { type Worker, workerPool } from '../workers.ts';
 import { OpeningBatch } from './opening-batch.ts';
@@ -57,10 +57,11 @@ export class Proposer {
       context,
       settings.gatherDelayMs,
     );
+    const roundWindow = new BatchWindow(context);
     this.#proposals = new BatchQueue(
-      settings,
+      roundLimits(settings, roundWindow),
       (task) => task.bytes,
-      (tasks) => this.#proposeBatch(tasks),
+      (tasks) => roundWindow.run(tasks.length, () => this.#proposeBatch(tasks)),
       context,
     );
   }

@@ -70,7 +70,7 @@ describe('a register is opened once in a life', () => {
 
   test('a task of readers alone has nothing to open: it goes on in rounds', async () => {
     const { open, opened, prepared } = world();
-    const readers = new Task('a', () => undefined);
+    const readers = new Task('a', { onUndecided: () => undefined, onDone: () => undefined });
     readers.waiters.add({ task: readers, proposal: null, joinedAt: 0, settle: () => undefined });
     await open(readers);
     expect([opened(), prepared()]).toEqual([[], ['a']]);

@@ -76,7 +76,7 @@ export class PaceJudge {
     const endMs = timeline.nowMs + allowedMs;
     return new Promise((resolve) => {
       let isOver = false;
-      const judge = ({ kind, member, register, outcome = '' }: Call) => {
+      const judge = ({ kind, member, register, outcome = 'unknown' }: Call) => {
         const isLate = timeline.nowMs > endMs;
         if (isOver || !(isLate || ['won', 'lost', 'decided', 'empty'].includes(outcome))) return;
         const detail = `a ${kind} at ${member} took over ${allowedMs} ms, with ${JSON.stringify(this.#conditions)}`;
