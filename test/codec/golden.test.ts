@@ -67,7 +67,7 @@ function shown(title: string, bytes: Uint8Array): string {
 
 test('messages between members are, to the byte, what members of this version send', async () => {
   const golden = MESSAGES.map((message) => shown(message.type, payloadOf(message))).join('\n');
-  await expect(golden).toMatchFileSnapshot(`../recorded/wire-${WIRE_VERSION}/messages.txt`);
+  await expect(golden).toMatchFileSnapshot(`../compatibility/recorded/wire-${WIRE_VERSION}/messages.txt`);
   for (const message of MESSAGES) expect(decode(payloadOf(message))).toEqual(message);
 });
 
@@ -134,5 +134,5 @@ test('a block is, to the byte, what stores of this version hold', async () => {
   ];
   const written = ({ name }: { name: string }) => (name === 'any' ? { commit: 4, index: 2 } : undefined);
   const block: Block = blockOf({ commit: 2 ** 32, registers: 299 }, [{ member: 'n2', commits: 6 }], changes, written);
-  await expect(shown('block', block.bytes)).toMatchFileSnapshot(`../recorded/schema-${SCHEMA_VERSION}/block.txt`);
+  await expect(shown('block', block.bytes)).toMatchFileSnapshot(`../compatibility/recorded/schema-${SCHEMA_VERSION}/block.txt`);
 });

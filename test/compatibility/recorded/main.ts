@@ -67,7 +67,7 @@ try {
   const folder = join(import.meta.dirname, `schema-${schema}`);
   await mkdir(folder, { recursive: true });
   await copyFile(backup, join(folder, 'n1.backup'));
-  await run('tar', ['-C', join(cluster.dataDir('n1'), '../..'), '-czf', join(folder, 'members.tar.gz'), ...MEMBERS]);
+  await run('tar', ['-C', join(cluster.dataDir('n1'), '..'), '-czf', join(folder, 'members.tar.gz'), ...MEMBERS]);
   const states: Recorded = {};
   for (const member of MEMBERS) states[member] = await statesOf(cluster.dataDir(member));
   await writeFile(join(folder, 'states.json'), `${JSON.stringify(states, undefined, 2)}\n`);
