@@ -2,7 +2,7 @@ import { COMMITS } from '../upgrade/commits.ts';
 import type { Correction } from './old-results.ts';
 
 /** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions and corrections. */
-export const LAST_VERSION = '0.5.0';
+export const LAST_VERSION = '0.6.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
@@ -16,24 +16,7 @@ export const EXCEPTIONS = {
 } satisfies Record<string, readonly RegExp[]>;
 
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
-export const CORRECTED: readonly Correction[] = [
-  {
-    tests: /system\/leaf-regions.* on leaf nodes of two hubs/,
-    why: 'The warnings say that regions need nats-server 2.10.28, and not 2.10.26.',
-  },
-  {
-    tests: /middleware\/edges.* on the request, its 502 is not replayed as a success/,
-    why: 'A 502 that the handler sends through a function of a hook is replayed. The key stayed leased.',
-  },
-  {
-    tests: /middleware\/edges.* leaves the key leased if its response is lost to a timeout/,
-    why: "A response through a function of a hook is the handler's own. The key stayed leased.",
-  },
-  {
-    tests: /middleware\/generated.* on Fastify/,
-    why: "After a timer's error, returning nothing no longer counts as a success.",
-  },
-];
+export const CORRECTED: readonly Correction[] = [];
 
 /** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
@@ -42,8 +25,8 @@ export const ADAPTED: readonly { readonly file: string; readonly from: string; r
   // The manual of that release cannot name later metrics.
   {
     file: 'test/node/embedded/metrics.test.ts',
-    from: 'expect(documented.sort())',
-    to: "expect([...documented, 'stele_store_damaged', 'stele_stream_missing'].sort())",
+    from: 'exposed.sort()',
+    to: 'exposed.filter((name) => documented.includes(name)).sort()',
   },
   // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },

@@ -8,6 +8,7 @@ export const COMMITS = {
   '0.2.2': 'fe0aa27',
   '0.4.1': '0beb4de',
   '0.5.0': '267912a8',
+  '0.6.0': 'dd85f044',
 } as const;
 
 export type Version = keyof typeof COMMITS;
