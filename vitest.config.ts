@@ -1,25 +1,71 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { BaseSequencer, type ProjectConfig, type TestSpecification } from 'vitest/node';
+
+const SLOW = 'test/**/*.slow.test.ts';
+
+/** The tests of the command line that start no command. */
+const PURE_CLI =
+  'environment|failure|log|log-opening|reconnect-pause|retired|servers|status-regions|status-report|switches|values';
 
 /** `npm run test:unit`: tests that need no build, no server and no SQLite. */
 const UNIT = [
   'test/{codec,contract,core,follow,formats,members,faults/mutation,observe,protocol,retire,stream,timing}/**/*.test.ts',
   'test/node/*.test.ts',
+  `test/cli/@(${PURE_CLI}).test.ts`,
   'test/*.test.ts',
 ];
 
-/** `npm run test:system`: the proofs, clusters of processes, the command line, deployments, upgrades, and slow files. */
+/** `npm run test:system`: the fault tools, clusters of processes, the command line, deployments and upgrades. */
 const SYSTEM = [
-  'test/faults/{simulation,explore,torture,power-cut}/**/*.test.ts',
-  'test/{system,cli,deploy,compatibility/upgrade,compatibility/releases,package,page,bench}/**/*.test.ts',
-  'test/**/*.slow.test.ts',
+  'test/faults/{simulation,explore,torture,power-cut}/**/!(smoke).test.ts',
+  'test/{system,deploy,compatibility/upgrade,compatibility/releases,package,page,bench}/**/*.test.ts',
+  `test/cli/**/!(${PURE_CLI}).test.ts`,
+  SLOW,
 ];
+
+function filesWithLongTests(): string[] {
+  return readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
+    .flatMap((path) => (path.endsWith('.test.ts') ? `test/${path}` : []))
+    .filter((path) => readFileSync(join(import.meta.dirname, path), 'utf8').includes('/support/long.ts'));
+}
+
+/** These projects run files of the three tiers again, in another way. Each exists only if `--project` names it. */
+const VARIANTS: Record<string, () => ProjectConfig> = {
+  long: () => ({ include: filesWithLongTests(), env: { LONG_TESTS: '1' } }),
+  // The store on Node's own driver. The keydir uses no SQLite.
+  'node-sqlite': () => ({
+    include: ['test/{store,faults/doubles/store,faults/power-cut}/**/*.test.ts'],
+    exclude: ['test/store/keydir.test.ts', ...(process.env.LONG_TESTS === '1' ? [] : [SLOW, '**/power-cut/**'])],
+    env: { NODE_OPTIONS: `--require "${join(import.meta.dirname, 'test/support/without-sqlite3.cjs')}"` },
+  }),
+  // The system tests of the stream and of routing, where stele works around faults of old NATS servers.
+  'old-server': () => ({
+    include: [
+      'test/nats/*.slow.test.ts',
+      'test/client/{deleted-pending,loops}.slow.test.ts',
+      'test/system/{decisions-stream,erased,leaf-regions,stream-backup}.test.ts',
+      'test/{cli/dev,cli/tls,deploy/cluster,deploy/pings}.test.ts',
+    ],
+  }),
+  // Everything that takes a caller's connection, over connections that add tracing headers.
+  traced: () => ({
+    include: ['test/{client,nats-libraries,nats,node/embedded}/**/*.test.ts', 'test/recipes/*.test.ts'],
+    env: { TRACE_CONNECTIONS: '1' },
+  }),
+};
+
+const namedProjects = process.argv.join(' ').match(/(?<=--project[ =])\S+/g);
 
 /** The longest files start first, so that none runs alone at the end. Files that compute alternate with files that wait. */
 const FIRST = [
   'torture/torture',
   'torture/regions',
   'deploy/regions',
+  'deploy/runbook',
+  'deploy/signals',
+  'stream-failed-overwrite',
   'simulation/controls',
   'power-cut/',
   'releases/commands',
@@ -61,6 +107,9 @@ export default defineConfig({
         test: { name: 'integration', include: ['test/**/*.test.ts'], exclude: [...UNIT, ...SYSTEM], ...withRealParts },
       },
       { extends: true, test: { name: 'system', include: SYSTEM, ...withRealParts } },
+      ...Object.entries(VARIANTS)
+        .filter(([name]) => namedProjects?.includes(name))
+        .map(([name, settings]) => ({ extends: true as const, test: { name, ...settings(), ...withRealParts } })),
     ],
     reporters: ['default', './test/support/skipped.ts'],
     // These limits only end a test that hangs. No test sets a shorter one: a busy machine is five times slower than a quiet one.

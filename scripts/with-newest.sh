@@ -4,18 +4,20 @@
 #   scripts/with-newest.sh npx vitest run test/client/
 #
 # Both are kept in the user's cache, and nothing is installed on the system. It needs Debian, or an unpacked
-# nats-server in the directory that NEWEST_NATS names.
+# nats-server in the directory that NEWEST_NATS names. NODE_MAJOR=22 chooses that Node instead.
 set -euo pipefail
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/stele"
 mkdir -p "$cache"
+major="${NODE_MAJOR:-24}"
+node="$cache/node-$major"
 
 fetch_node() {
-  rm -rf "$cache/node-24"
+  rm -rf "$node"
   if command -v micromamba >/dev/null; then
-    micromamba create --quiet --yes --prefix "$cache/node-24" --channel conda-forge nodejs=24
+    micromamba create --quiet --yes --prefix "$node" --channel conda-forge "nodejs=$major"
   else
-    npm install --prefix "$cache/node-24" node@24
-    ln -s node_modules/node/bin "$cache/node-24/bin"
+    npm install --prefix "$node" "node@$major"
+    ln -s node_modules/node/bin "$node/bin"
   fi
 }
 
@@ -42,13 +44,13 @@ fetch_nats() (
   install -D "$(find root -type f -path '*bin/nats-server')" "$cache/newest-nats/nats-server"
 )
 
-"$cache/node-24/bin/node" --version >/dev/null 2>&1 || fetch_node >&2
+"$node/bin/node" --version >/dev/null 2>&1 || fetch_node >&2
 # After a week there may be a newer one.
 if [ -z "${NEWEST_NATS:-}" ] && [ -z "$(find "$cache/newest-nats/nats-server" -mtime -7 2>/dev/null)" ]; then
   fetch_nats >&2
 fi
 
-export NODE_24="$cache/node-24/bin/node"
-export PATH="${NEWEST_NATS:-$cache/newest-nats}:$cache/node-24/bin:$PATH"
+if [ "$major" = 24 ]; then export NODE_24="$node/bin/node"; fi
+export PATH="${NEWEST_NATS:-$cache/newest-nats}:$node/bin:$PATH"
 echo "With Node $(node --version) and $(nats-server --version)" >&2
 exec "$@"

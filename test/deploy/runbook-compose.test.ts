@@ -1,4 +1,5 @@
 import { describe } from 'vitest';
+import { IS_LONG } from '../support/long.ts';
 import { followRunbook } from './follow-runbook.ts';
 
-describe('the runbook with Compose', () => followRunbook('Compose'));
+describe.runIf(IS_LONG)('the runbook with Compose', () => followRunbook('Compose'));

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startScript } from '../cli/support.ts';
 import { blocksOf } from '../docs/page.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { longTest } from '../support/long.ts';
 import { createProject, type Project } from './project.ts';
 
 const JEST = 'node_modules/jest/bin/jest.js';
@@ -61,7 +62,7 @@ test('the tests of a project pass under Jest, in CommonJS without any setting', 
   expect(await runJest(root)).toEqual({ code: 0, output: expect.stringMatching(/Tests: +7 passed, 7 total/) });
 });
 
-test('they compile and pass under Jest with ts-jest', async () => {
+longTest('they compile and pass under Jest with ts-jest', async () => {
   const compilerOptions = { module: 'commonjs', target: 'es2022', strict: true, types: ['node'], skipLibCheck: true };
   const root = await packageOf('typescript', {
     'package.json': { name: 'typescript', jest: { preset: 'ts-jest' } },

@@ -6,9 +6,10 @@ import { SCENARIOS } from '../../page/simulated/scenarios.ts';
 import { SimulatedSource } from '../../page/simulated/source.ts';
 import type { Source } from '../../page/source.ts';
 import { ReadingPlayer } from '../../page/tour/reading-player.ts';
+import { sample } from '../support/long.ts';
 
 /** Each must tell its story whatever the seed is. */
-const SEEDS = [1, 17];
+const SEEDS = sample([1, 17], 1);
 
 type Of<Type> = Extract<RecordedEvent, { type: Type }>;
 

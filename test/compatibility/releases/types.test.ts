@@ -2,6 +2,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../../docs/page.ts';
+import { longTest } from '../../support/long.ts';
 import { undo } from '../../support/undo.ts';
 import type { Version } from '../upgrade/commits.ts';
 import { checkOut } from '../upgrade/release.ts';
@@ -54,7 +55,7 @@ describe('the exported types', () => {
     expect(typeBreaks(earlier, later)).toEqual(PLANTED.flatMap(([, , , ...breaks]) => breaks).sort());
   });
 
-  test('show the breaks that slipped into 0.2', async () => {
+  longTest('show the breaks that slipped into 0.2', async () => {
     expect(typeBreaks(await sourcesOf('0.1.4'), await sourcesOf(PLANTED_IN))).toEqual(
       expect.arrayContaining([
         'passes NodeOptions.nats.close',

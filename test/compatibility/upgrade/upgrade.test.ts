@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { IS_LONG } from '../../support/long.ts';
 import { LAST_VERSION } from '../releases/last-release.ts';
 import { builtRelease } from './releases.ts';
 import { rollUpgrade } from './rolling.ts';
@@ -11,7 +12,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
  */
 const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', '0.4.1', '0.5.0', LAST_VERSION] as const;
 
-test.each(VERSIONS)(
+test.each(VERSIONS.filter((version) => IS_LONG || version === LAST_VERSION))(
   'members of %s are replaced one at a time, and every write and read is right',
   { timeout: 540_000 },
   async (version) => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { longTest } from '../../support/long.ts';
 import type { Control } from './control.ts';
 import { CONTROLS } from './controls.ts';
 import { HOME_CONTROLS } from './home-controls.ts';
@@ -36,7 +37,7 @@ describe('every interleaving of the shipped protocol', () => {
 describe('a search that can fail', () => {
   for (const control of [...CONTROLS, ...HOME_CONTROLS]) isCaught(control);
 
-  it('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
+  longTest('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
     const worlds = [...CONTROLS, ...HOME_CONTROLS].map((control) => control.world);
     for (const world of new Set(worlds)) {
       const shipped: WorldSpec = { ...world, chosen: 'with the home', lateReplies: false };

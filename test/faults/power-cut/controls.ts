@@ -15,6 +15,8 @@ import {
 /** A mistake planted on purpose: a tool that does not notice it tests nothing. */
 export interface Control {
   readonly name: string;
+  /** Whether CI plants it. A long run plants all. */
+  readonly isInCi?: true;
   readonly edits: readonly Edit[];
   readonly explore: Explore;
 }
@@ -91,6 +93,7 @@ export const CONTROLS: readonly Control[] = [
   },
   {
     name: 'a commit that is not synced',
+    isInCi: true,
     edits: [
       {
         file: 'store/sqlite/database.ts',

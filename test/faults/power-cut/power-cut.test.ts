@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { IS_LONG } from '../../support/long.ts';
 import { need } from '../../support/programs.ts';
 import { CONTROLS, HURRIED } from './controls.ts';
 import { cutCopies } from './copies.ts';
@@ -36,7 +37,8 @@ describe.runIf(process.platform === 'linux')('a power cut', { timeout: TIMEOUT_M
     expect(tally.cuts).toBeGreaterThan(100);
   });
 
-  test.each(CONTROLS.map((control) => [control.name, control] as const))('finds out %s', async (_, control) => {
+  const controls = CONTROLS.filter(({ isInCi }) => isInCi || IS_LONG);
+  test.each(controls.map((control) => [control.name, control] as const))('finds out %s', async (_, control) => {
     expect(await catchControl(recorder, control)).toBeDefined();
   });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { sample } from '../../support/long.ts';
 import { simulateMinority } from './minority.ts';
 import { explain } from './report.ts';
 import {
@@ -37,7 +38,7 @@ describe('a majority that is up serves', () => {
     expect([...explain(run)]).toEqual([]);
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 1552])('while the others keep failing, seed %i', async (seed) => {
+  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552])('while the others keep failing, seed %i', async (seed) => {
     const run = await simulateMinority(seed);
     expect([...explain(run)]).toEqual([]);
     expect(run.calls.filter(({ client, outcome }) => client === 'judge' && outcome === 'won').length).toBeGreaterThan(

@@ -1,9 +1,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { IS_LONG } from '../../support/long.ts';
 import { drawOptions, drawUnaimed, NO_FAULTS, withoutRetirement } from './options.ts';
 import { explain, Tally } from './report.ts';
 import { type Run, simulate } from './simulate.ts';
 
-const SEEDS = 24;
+const SEEDS = IS_LONG ? 24 : 4;
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -11,7 +11,7 @@ const SLACK_MS = 60_000;
 test('regions keep every promise through faults of many kinds', { timeout: 400_000 }, async ({ skip }) => {
   skip(!CAN_FIND_DIALER, 'It needs Linux.');
   const version = execFileSync('nats-server', ['--version'], { encoding: 'utf8' });
-  skip(isTooOldForRegions(version), 'Regions do not support this nats-server. `npm run test:newest` runs this test.');
+  skip(isTooOldForRegions(version), 'Regions do not support this nats-server. Use scripts/with-newest.sh.');
   const lines: string[] = [];
   const print = (line: string) => void lines.push(line);
   const shape = { seed: 4, lastsMs: 8_000, slackMs: SLACK_MS, members: 3, servers: 'regions' } as const;

@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test, vi } from 'vitest';
 import { initStore } from '../../../src/store/init.ts';
 import { CAN_FIND_DIALER } from '../../support/dialer.ts';
+import { IS_LONG, longTest } from '../../support/long.ts';
 import { Dice } from '../simulation/dice.ts';
 import { ENDS } from '../simulation/service/operations/operation-judge.ts';
 import { findCapabilities } from './capabilities.ts';
@@ -100,7 +101,7 @@ describe('clusters of real processes', () => {
     expect(episode.operations.entries().some(([key]) => key.startsWith('retire'))).toBe(true);
   });
 
-  test.skipIf(!CAN_FIND_DIALER)(
+  test.runIf(IS_LONG && CAN_FIND_DIALER)(
     'in regions end and announce each write after a reset at the home (needs Linux)',
     { timeout: TIMEOUT_MS },
     async () => {
@@ -110,7 +111,7 @@ describe('clusters of real processes', () => {
     },
   );
 
-  test('whose operations do not end are found out', { timeout: TIMEOUT_MS }, async () => {
+  longTest('whose operations do not end are found out', { timeout: TIMEOUT_MS }, async () => {
     const strike: SingleFault['strike'] = async (world, judge) => {
       for (const host of world.options.hosts.slice(1)) await host.kill();
       await judge();
@@ -120,7 +121,7 @@ describe('clusters of real processes', () => {
     if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
   });
 
-  test('replace a lost disk before they move a member', { timeout: TIMEOUT_MS }, async () => {
+  longTest('replace a lost disk before they move a member', { timeout: TIMEOUT_MS }, async () => {
     await expectToOutlive(async (world) => {
       for (const host of world.take(1)) {
         await host.kill();
@@ -132,7 +133,7 @@ describe('clusters of real processes', () => {
     });
   });
 
-  test('whose change of members is overdue are found out', { timeout: TIMEOUT_MS }, async () => {
+  longTest('whose change of members is overdue are found out', { timeout: TIMEOUT_MS }, async () => {
     const { episode } = await torture({
       script: async (world) => {
         vi.spyOn(world, 'undisturbedForMs', 'get').mockReturnValue(TIMEOUT_MS);
@@ -143,7 +144,7 @@ describe('clusters of real processes', () => {
     if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
   });
 
-  test('count as started, however much they have logged since', { timeout: TIMEOUT_MS }, async () => {
+  longTest('count as started, however much they have logged since', { timeout: TIMEOUT_MS }, async () => {
     await expectToOutlive(async (world) => {
       const running = world.options.hosts[0]?.running;
       await expect.poll(() => running?.hasServed).toBe(true);
@@ -152,31 +153,35 @@ describe('clusters of real processes', () => {
     });
   });
 
-  test('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
+  longTest('outlive a NATS that carries less than a member needs', { timeout: TIMEOUT_MS }, async () => {
     await expectToOutlive(async (world) => {
       await untilBusy(world);
       expect(await carryLittle(world, world.options.dice, 2_048)).toBe(true);
     });
   });
 
-  test('outlast wrong passwords and a host that stops in any order', {
-    timeout: TIMEOUT_MS,
-  }, async () => {
-    await expectToOutlive(misuse);
-  });
+  longTest(
+    'outlast wrong passwords and a host that stops in any order',
+    {
+      timeout: TIMEOUT_MS,
+    },
+    async () => {
+      await expectToOutlive(misuse);
+    },
+  );
 
   test('whose hosts copy the stores that they have open keep them to themselves', { timeout: TIMEOUT_MS }, async () => {
     await expectToOutlive(copyStores());
   });
 
-  test('whose stores have no lock but that of SQLite are found out', { timeout: TIMEOUT_MS }, async () => {
+  longTest('whose stores have no lock but that of SQLite are found out', { timeout: TIMEOUT_MS }, async () => {
     const { episode } = await torture({ script: copyStores(WITHOUT_LOCK) });
     const properties = new Set(episode.violations.map(({ property }) => property));
     expect(properties).toContain('a second process never opens the store');
     if (episode.kept !== undefined) await rm(episode.kept, { recursive: true });
   });
 
-  test('with a message in the stream that is no decision are found out', { timeout: TIMEOUT_MS }, async () => {
+  longTest('with a message in the stream that is no decision are found out', { timeout: TIMEOUT_MS }, async () => {
     const { episode } = await torture({
       script: async (world) => {
         await untilBusy(world);

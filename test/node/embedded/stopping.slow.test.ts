@@ -2,6 +2,7 @@ import type { NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { SteleNode } from '../../../src/node/index.ts';
 import { Embedding } from '../../support/embedding.ts';
+import { sample } from '../../support/long.ts';
 import { settleWrite } from '../../support/raw.ts';
 
 const DRAIN_TIMEOUT_MS = 1_000;
@@ -56,7 +57,7 @@ const ROWS = [
 ].flatMap((acts) => ['one turn', 'one after the other'].map((when) => [acts.join(', '), when, acts] as const));
 
 describe('a stop in any order', () => {
-  test.each(ROWS)('%s in %s: settles, and leaves the store free', async (_, when, acts) => {
+  test.each(sample(ROWS, 12))('%s in %s: settles, and leaves the store free', async (_, when, acts) => {
     const nats = await embedding.connect();
     const { node } = await embedding.node(nats, { settings: { drainTimeoutMs: DRAIN_TIMEOUT_MS } });
     await settleWrite(nats, 'stopping', 'v', 'op');

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { sample } from '../../support/long.ts';
 import { Election } from './election.ts';
 import { MISTAKES, seedThatShows, sourceWith } from './mistakes.ts';
 import { underRandomFaults } from './random-faults.ts';
@@ -20,7 +21,9 @@ test.each(Object.entries(SCENES).filter(([name]) => !LONG.test(name)))(
   },
 );
 
-test.each(MISTAKES.filter(({ scene }) => !LONG.test(scene)))('the judge finds $name', async (mistake) => {
+const QUICK_MISTAKES = MISTAKES.filter(({ scene }) => !LONG.test(scene));
+
+test.each(sample(QUICK_MISTAKES, 3))('the judge finds $name', async (mistake) => {
   expect(await seedThatShows(mistake)).toBeDefined();
 });
 

@@ -1,10 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { IS_LONG } from '../../support/long.ts';
 import { type Releases, startReleases } from './releases.ts';
 import { endingOf, KITS, scenarioOf } from './scenario.ts';
 import { violationIn } from './trial.ts';
 
 // `npm run test:middleware -- --seed <n> --minutes 0` plays one of these alone.
-const SEEDS = Array.from({ length: 200 }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: IS_LONG ? 200 : 80 }, (_, index) => index + 1);
 
 let releases: Releases;
 beforeAll(async () => {

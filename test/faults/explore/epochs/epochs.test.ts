@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { longTest } from '../../../support/long.ts';
 import { CONTROLS, STOPPING } from './controls.ts';
 import { progressOf } from './progress.ts';
 import { SHIPPED } from './rules.ts';
@@ -40,7 +41,7 @@ describe('a search of epochs that can fail', () => {
     });
   }
 
-  it('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
+  longTest('finds nothing in the worlds of the controls when the rules are the shipped ones', () => {
     for (const world of new Set(CONTROLS.map((control) => control.world))) {
       const { story, complete } = search(world, LIMITS);
       expect({ title: world.title, story, complete }).toEqual({ title: world.title, story: [], complete: true });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { sample } from '../../../support/long.ts';
 import { explain } from '../report.ts';
 import { attempt } from './catch.ts';
 import { CONTROLS } from './controls.ts';
@@ -15,7 +16,8 @@ describe('a planted mistake is caught', () => {
     });
   }
 
-  for (const control of CONTROLS.filter(({ scenario }) => scenario === undefined)) {
+  const withoutScenario = CONTROLS.filter(({ scenario }) => scenario === undefined);
+  for (const control of sample(withoutScenario, 3)) {
     it(`under random faults: ${control.name}`, async () => {
       let isCaught = false;
       for (let seed = 1; seed <= SEEDS_MAX && !isCaught; seed += 1) ({ isCaught } = await attempt(control, seed));

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { Announcer } from '../../../../src/core/announcer/announcer.ts';
 import * as allRules from '../../../../src/follow/all-rules.ts';
+import { longTest, sample } from '../../../support/long.ts';
 import { formatCall } from '../history/history.ts';
 import { explainService } from './command.ts';
 import { HISTORY_SCENES, NO_HISTORY, NOT_RETIRED } from './history-scenes.ts';
@@ -11,13 +12,13 @@ import { SCENES } from './scenes.ts';
 
 describe('the library and the service tell applications the truth', () => {
   // With 40,006 a reader without a name loses the last decision on the way.
-  test.each([1, 2, 3, 40_006])('under random faults, seed %i', async (seed) => {
+  test.each([...sample([1, 2, 3], 1), 40_006])('under random faults, seed %i', async (seed) => {
     const run = await simulateService(seed);
     expect([...explainService(run)]).toEqual([]);
     expect(run.world.recorder.calls.length).toBeGreaterThan(100);
   });
 
-  test.each([1, 2])('in regions, under random faults, seed %i', async (seed) => {
+  test.each(sample([1, 2], 1))('in regions, under random faults, seed %i', async (seed) => {
     const run = await simulateService(seed, { hasRegions: true });
     expect([...explainService(run)]).toEqual([]);
     expect(run.world.recorder.calls.length).toBeGreaterThan(100);
@@ -60,12 +61,12 @@ describe('members publish no history and no retired value', () => {
   });
 });
 
-test.each(SERVICE_MISTAKES)('the judge finds $name', async (mistake) => {
+test.each(sample(SERVICE_MISTAKES, 3))('the judge finds $name', async (mistake) => {
   const { violations } = await simulateService(1, { scene: SCENES[mistake.scene], tampering: mistake });
   expect(violations.map(({ property }) => property)).toContain(mistake.property);
 });
 
-test('the same seed gives the same run', async () => {
+longTest('the same seed gives the same run', async () => {
   const everything = async () => {
     const { world } = await simulateService(2);
     return [world.timeline.moments, ...world.log, ...world.recorder.calls.map(formatCall)];

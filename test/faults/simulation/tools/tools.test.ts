@@ -3,22 +3,22 @@ import * as kinship from '../../../../src/admin/recovery/kinship.ts';
 import * as verdicts from '../../../../src/admin/verify/verdict.ts';
 import { CatchUp } from '../../../../src/follow/catch-up.ts';
 import { ServingPeers } from '../../../../src/follow/lists/serving-peers.ts';
+import { longTest, sample } from '../../../support/long.ts';
 import { DAMAGE_NAMES, type DamageName, simulateTools } from './run.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-test.each(DAMAGE_NAMES.map((damage, at) => [damage, at + 1] as const))(
-  'the tools tell the truth: %s',
-  async (damage, seed) => {
-    expect((await simulateTools(seed, damage)).violations).toEqual([]);
-  },
-);
+const SEEDED_DAMAGES = DAMAGE_NAMES.map((damage, at) => [damage, at + 1] as const);
+
+test.each(sample(SEEDED_DAMAGES, 3))('the tools tell the truth: %s', async (damage, seed) => {
+  expect((await simulateTools(seed, damage)).violations).toEqual([]);
+});
 
 const { hear } = ServingPeers.prototype;
 const { isKept } = verdicts;
 const SEEDS_MAX = 40;
 
-test.each<[string, DamageName, string, () => unknown, firstSeed?: number]>([
+const MISTAKES: [string, DamageName, string, () => unknown, firstSeed?: number][] = [
   [
     'a recovery that trusts the name of a cluster',
     'decision lost',
@@ -61,7 +61,9 @@ test.each<[string, DamageName, string, () => unknown, firstSeed?: number]>([
     // Few seeds show it.
     77,
   ],
-])('the judge finds %s', async (_, damage, property, plant, firstSeed = 1) => {
+];
+
+test.each(sample(MISTAKES, 1))('the judge finds %s', async (_, damage, property, plant, firstSeed = 1) => {
   plant();
   const isFound = async (seed: number) =>
     (await simulateTools(seed, damage)).violations.some((one) => one.property === property);
@@ -72,7 +74,7 @@ test.each<[string, DamageName, string, () => unknown, firstSeed?: number]>([
   expect((await simulateTools(seed, damage)).violations).toEqual([]);
 });
 
-test('the same seed gives the same run', async () => {
+longTest('the same seed gives the same run', async () => {
   const [one, other] = [await simulateTools(2), await simulateTools(2)];
   expect(one.violations).toEqual([]);
   expect(other.log).toEqual(one.log);

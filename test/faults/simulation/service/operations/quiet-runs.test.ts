@@ -3,6 +3,7 @@ import { LossDetector } from '../../../../../src/client/decisions/loss-detector.
 import { Announcer } from '../../../../../src/core/announcer/announcer.ts';
 import { Stamps } from '../../../../../src/core/announcer/stamps.ts';
 import { Readiness } from '../../../../../src/node/readiness.ts';
+import { sample } from '../../../../support/long.ts';
 import { explainService } from '../command.ts';
 import { ENDS, IS_WATCHED } from './operation-judge.ts';
 import { IS_ANNOUNCED, quietRun, quietRuns } from './quiet-runs.ts';
@@ -21,7 +22,7 @@ test('regions announce each decision once without a fault, and a lost pass holds
   expect(names).toEqual(['nothing fails in steady traffic', 'pass is lost in steady traffic']);
 });
 
-test.each([
+const CONTROLS = [
   {
     fault: diskFaults('n2', 'load')[0],
     mistake: 'a member that always says it can serve',
@@ -77,7 +78,9 @@ test.each([
     plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
     property: IS_ANNOUNCED,
   },
-])('if $fault.name, the judge finds nothing but $mistake', async (control) => {
+];
+
+test.each(sample(CONTROLS, 2))('if $fault.name, the judge finds nothing but $mistake', async (control) => {
   const { fault, occasion, seed = 1, hasRegions = true, plant, property } = control;
   assert(fault !== undefined);
   expect([...explainService(await quietRun(seed, hasRegions, fault, occasion))]).toEqual([]);
