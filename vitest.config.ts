@@ -95,30 +95,31 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-const withRealParts = { globalSetup: 'test/support/global-setup.ts', setupFiles: 'test/support/setup.ts' };
+// Projects do not extend the root, because `--maxWorkers` would then have no effect on them.
+const shared: ProjectConfig = {
+  // These limits only end a test that hangs. No test sets a shorter one: a busy machine is five times slower than a quiet one.
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
+  expect: { poll: { timeout: 60_000 } },
+  pool: 'forks',
+  // Files share the modules that a worker has loaded: loading them for each file takes half of the time.
+  isolate: false,
+};
+const withRealParts = { ...shared, globalSetup: 'test/support/global-setup.ts', setupFiles: 'test/support/setup.ts' };
 
 export default defineConfig({
   test: {
+    ...shared,
     projects: [
-      { extends: true, test: { name: 'unit', include: UNIT, exclude: SYSTEM } },
+      { name: 'unit', include: UNIT, exclude: SYSTEM, ...shared },
       // `npm test` adds all the rest: one part at a time, with a real server and real files.
-      {
-        extends: true,
-        test: { name: 'integration', include: ['test/**/*.test.ts'], exclude: [...UNIT, ...SYSTEM], ...withRealParts },
-      },
-      { extends: true, test: { name: 'system', include: SYSTEM, ...withRealParts } },
+      { name: 'integration', include: ['test/**/*.test.ts'], exclude: [...UNIT, ...SYSTEM], ...withRealParts },
+      { name: 'system', include: SYSTEM, ...withRealParts },
       ...Object.entries(VARIANTS)
         .filter(([name]) => namedProjects?.includes(name))
-        .map(([name, settings]) => ({ extends: true as const, test: { name, ...settings(), ...withRealParts } })),
-    ],
+        .map(([name, settings]) => ({ name, ...settings(), ...withRealParts })),
+    ].map((test) => ({ test })),
     reporters: ['default', './test/support/skipped.ts'],
-    // These limits only end a test that hangs. No test sets a shorter one: a busy machine is five times slower than a quiet one.
-    testTimeout: 180_000,
-    hookTimeout: 180_000,
-    expect: { poll: { timeout: 60_000 } },
-    pool: 'forks',
-    // Files share the modules that a worker has loaded: loading them for each file takes half of the time.
-    isolate: false,
     // Most tests wait for processes rather than for the processor.
     maxWorkers: 4,
     sequence: { sequencer: LongestFirst },
