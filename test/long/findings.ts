@@ -1,0 +1,129 @@
+/* Reads the results of each tool from what it prints. */
+
+export interface Findings {
+  /** Empty if the output shows no work. Such a run does not pass, whatever its exit code. */
+  readonly covered: string;
+  readonly mistakes?: { readonly caught: number; readonly planted: number };
+  readonly violations?: number;
+}
+
+export type Reader = (output: string) => Findings;
+
+/** Adds up the number in the first group of each match. */
+function sum(output: string, pattern: RegExp): number {
+  return [...output.matchAll(pattern)].reduce(
+    (total, [, number = '']) => total + Number(number.replaceAll(',', '')),
+    0,
+  );
+}
+
+function count(output: string, pattern: RegExp): number {
+  return output.match(pattern)?.length ?? 0;
+}
+
+/** Lists the amounts that are not zero, each before its unit. */
+function amounts(byUnit: Record<string, number>): string {
+  return Object.entries(byUnit)
+    .flatMap(([unit, amount]) => (amount === 0 ? [] : `${amount.toLocaleString('en')} ${unit}`))
+    .join(', ');
+}
+
+function plantedMistakes(caught: number, missed: number): Findings {
+  const planted = caught + missed;
+  return { covered: amounts({ 'planted mistakes': planted }), mistakes: { caught, planted } };
+}
+
+function testsThat(verb: 'passed' | 'failed', output: string): number {
+  return sum(output, new RegExp(`^ +Tests .*?(\\d+) ${verb}`, 'gm'));
+}
+
+export const tests: Reader = (output) => {
+  const violations = testsThat('failed', output);
+  return { covered: amounts({ tests: testsThat('passed', output) + violations }), violations };
+};
+
+export const testsWithLibraries: Reader = (output) => {
+  const found = tests(output);
+  return { ...found, covered: found.covered && `${found.covered}, with ${output.match(/(?<=^Libraries: ).*/m)}` };
+};
+
+export const lastRelease: Reader = (output) => {
+  const { covered } = tests(output);
+  const corrected = sum(output, /^Corrected results: (\d+)/gm);
+  return {
+    covered: covered && `${covered}, ${corrected} corrected results`,
+    violations: sum(output, /^Problems: (\d+)/gm),
+  };
+};
+
+/** Reads a run of Vitest in which each test plants one mistake. */
+export const testedMistakes: Reader = (output) =>
+  plantedMistakes(testsThat('passed', output), testsThat('failed', output));
+
+export const listedMistakes: Reader = (output) =>
+  plantedMistakes(count(output, /^found\b/gm), count(output, /^NOT FOUND/gm));
+
+export const simulation: Reader = (output) => ({
+  covered: amounts({
+    'runs of members': sum(output, /^(\d+) runs in /gm),
+    'operations in them': sum(output, /^\d+ runs in .*: (\d+) operations/gm),
+    'runs with the library': sum(output, /^(\d+) runs with the library/gm),
+    'runs of the tools': sum(output, /^(\d+) runs of the tools/gm),
+  }),
+  violations: output.match(/^VIOLATIONS with seeds .*/m)?.[0].split(',').length ?? 0,
+});
+
+export const search: Reader = (output) => {
+  const controls = output.match(/(?<=what was broken\n\n)(.+\n)+/g)?.join('') ?? '';
+  const planted = count(controls, /\n/g) + count(output, /^planted: /gm);
+  const missed = count(output, /this control survived|^planted: .*( 0 {3}|no vote is missed)$/gm);
+  return {
+    covered: amounts({
+      states: sum(output, / ([\d,]+)(?: +[\d,.]+){3} {3}(?:every state|stopped at|VIOLATION)/g),
+      'worlds searched whole': count(output, /every state searched/g),
+      'searched in part': count(output, /no violation in what was searched/g),
+    }),
+    mistakes: { caught: planted - missed, planted },
+    violations: count(output, /VIOLATION: /g),
+  };
+};
+
+export const powerCuts: Reader = (output) => {
+  const tally = output.match(/\d+ cuts, \d+ kills/g)?.at(-1) ?? '';
+  return {
+    covered: amounts({ 'power cuts': sum(tally, /(\d+) cuts/g), kills: sum(tally, /(\d+) kills/g) }),
+    violations: count(output, /^VIOLATION /gm),
+  };
+};
+
+export const torture: Reader = (output) => {
+  const episode = /^seed \d+: [\d.]+ s, (\d+) operations/gm;
+  return {
+    covered: amounts({ episodes: count(output, episode), operations: sum(output, episode) }),
+    violations: sum(output, /^seed .*: (\d+) VIOLATIONS$/gm),
+  };
+};
+
+export const middleware: Reader = (output) => ({
+  covered: amounts({ 'generated services': sum(output, /^(\d+) scenarios from seed/gm) }),
+  violations: sum(output, /^\d+ scenarios from seed \d+: (\d+) violations/gm),
+});
+
+export const elections: Reader = (output) => ({
+  covered: amounts({ runs: sum(output, /^runs +(\d+)$/gm), terms: sum(output, /^terms +(\d+)$/gm) }),
+  violations: sum(output, /^runs with a violation +(\d+)$/gm),
+});
+
+export const mutants: Reader = (output) => {
+  const totals = output.match(/^│ +all +│.*/m)?.[0].match(/\d+/g) ?? [];
+  const [planted = 0, killed = 0, timedOut = 0, harmless = 0] = totals.map(Number);
+  return {
+    covered: amounts({ mutants: planted, 'of them listed as harmless': harmless }),
+    mistakes: { caught: killed + timedOut, planted },
+  };
+};
+
+/** Describes a tool that always does the same, and gives its verdict as an exit code. */
+export function always(covered: string): Reader {
+  return () => ({ covered });
+}

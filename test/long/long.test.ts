@@ -1,0 +1,89 @@
+import { beforeEach, expect, test } from 'vitest';
+import { readPage } from '../docs/page.ts';
+import { controlRow, controlsHeader, row, worldRow } from '../faults/explore/print.ts';
+import { temporaryDirectory } from '../support/host.ts';
+import * as read from './findings.ts';
+import { runStep } from './run-step.ts';
+import { hasPassed, runsOf } from './runs.ts';
+import { STEPS, type Step } from './steps.ts';
+import { cellsOf, withTable } from './table.ts';
+
+const SOURCE = { commit: 'c1', tree: '00006' };
+const CHANGED = { commit: 'c2', tree: '00007' };
+const STEP: Step = { name: 'a', command: '', read: read.tests, isTimed: false, minutes: 3 };
+const PASS = 'echo "  Tests  1200 passed (1200)"';
+const FAIL = 'echo "  Tests  2 failed | 10 passed (12)"; exit 1';
+
+let directory: string;
+beforeEach(async () => {
+  directory = await temporaryDirectory();
+});
+
+const run = (step: Partial<Step>, { signal = new AbortController().signal, source = () => SOURCE } = {}) =>
+  runStep({ ...STEP, ...step }, { directory, signal, source, say: () => undefined });
+const runs = () => runsOf(directory, STEP);
+const cells = (source = SOURCE) => cellsOf(STEP, runs(), source);
+
+test.each([
+  [{ command: PASS }, 'passed', '1,200 tests', '0'],
+  [{ command: FAIL }, 'failed', '12 tests', '2'],
+  [{ command: `${PASS}; kill -9 $$` }, 'failed', '1,200 tests', 'unknown'],
+  [{ command: 'true' }, 'failed', '', 'unknown'],
+  [{ command: 'sleep 600', minutes: 0.001 }, 'did not finish', '', 'unknown'],
+])('the step %o has the result "%s"', async (step, result, covered, violations) => {
+  await run(step);
+  expect(cells()).toEqual([result, covered, '', violations, 'c1']);
+  expect(hasPassed(STEP, runs(), SOURCE)).toBe(result === 'passed');
+});
+
+test('an interrupted step did not finish, even if its tool exits with 0', async () => {
+  const aborter = new AbortController();
+  const running = run({ command: `trap 'exit 0' TERM; ${PASS}; sleep 600 & wait` }, { signal: aborter.signal });
+  await expect.poll(() => cells().slice(0, 2)).toEqual(['did not finish', '1,200 tests']);
+  aborter.abort();
+  await running;
+  expect(cells()[0]).toBe('did not finish');
+});
+
+test('a run that passes does not hide one that failed', async () => {
+  for (const command of [FAIL, PASS]) await run({ command });
+  expect(cells()[0]).toBe('passed, after 1 that failed');
+});
+
+test('a result counts only for the same src/, and for as many minutes as it ran', async () => {
+  const timed = { ...STEP, command: PASS, isTimed: true };
+  await run(timed);
+  expect(runs()[0]?.output).toContain('--minutes 3 --seed 7');
+  expect(hasPassed(timed, runs(), { ...SOURCE, commit: 'c3' })).toBe(true);
+  expect(hasPassed({ ...timed, minutes: 4 }, runs(), SOURCE)).toBe(false);
+  expect(hasPassed(timed, runs(), CHANGED)).toBe(false);
+  expect(cells(CHANGED)[0]).toBe('not run; on another `src/`: passed');
+});
+
+test('a run during which src/ changes does not count', async () => {
+  const sources = [SOURCE];
+  await run({ command: PASS }, { source: () => sources.pop() ?? CHANGED });
+  expect(cells()[0]).toBe('did not finish');
+});
+
+test('the page gets one row for each step, also if none has run', () => {
+  const page = withTable(readPage('docs/internals/RELIABILITY.md'), STEPS, directory, SOURCE);
+  expect(page.match(/(?<=^\| `)\S+(?=` \| not run \|)/gm)).toEqual(STEPS.map(({ name }) => name));
+});
+
+test('the states, violations and surviving mistakes of a search are counted', () => {
+  const clean = { states: 1_500, transitions: 9_000, depth: 7, tookMs: 100, complete: true, violation: undefined };
+  const broken = { ...clean, complete: false, violation: { what: 'two values' } as never };
+  const output = [
+    ...[clean, { ...clean, complete: false }, broken].map((found) => worldRow('a world of 3', found)),
+    `\n${controlsHeader()}\n`,
+    ...[broken, broken, clean].map((found) => controlRow('a mistake', found, 4)),
+    '',
+    ...[0, 10].map((stuck) => row('planted: a mistake', [20, stuck], '')),
+  ].join('\n');
+  expect(read.search(output)).toEqual({
+    covered: '4,500 states, 1 worlds searched whole, 1 searched in part',
+    mistakes: { caught: 3, planted: 5 },
+    violations: 1,
+  });
+});

@@ -1,0 +1,102 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { Command } from 'commander';
+import { wholeNumber } from '../../src/cli/options.ts';
+import { runStep } from './run-step.ts';
+import { hasPassed, runsOf, type Source, writeWhole } from './runs.ts';
+import { limitMinutesOf, STEPS, type Step } from './steps.ts';
+import { cellsOf, withTable } from './table.ts';
+
+const DIRECTORY = '.long';
+const PAGE = 'docs/internals/RELIABILITY.md';
+const MINUTE_MS = 60_000;
+const MINUTES_MAX = 10_000;
+
+const budgetOf = (steps: readonly Step[]) => Math.ceil(steps.reduce((sum, step) => sum + limitMinutesOf(step), 0));
+
+const MORE = `
+Steps, which take at most ${budgetOf(STEPS)} minutes together:
+${STEPS.map(({ name, isTimed, minutes }) => `  ${name.padEnd(20)} ${isTimed ? 'runs for' : 'may take'} ${minutes} minutes`).join('\n')}
+
+Results and logs are kept in ${DIRECTORY}/. A step that has passed on the same src/ is skipped, so the same command
+continues after an interruption. Commands with different steps may run at the same time.
+
+Example:
+  .ci/long --jobs 2 explore simulate=5 torture=5
+
+Exit codes: 0 every chosen step has passed, 1 one has not, 2 bad usage.`;
+
+const program = new Command('.ci/long')
+  .description(`Runs the long tests, and writes their results into ${PAGE}.`)
+  .argument('[steps...]', 'each as name or name=minutes, in the order in which they begin (default: all)')
+  .option('--jobs <number>', 'how many steps run at once', wholeNumber(1, 8), 1)
+  .option('--budget <minutes>', 'stop after this long (default: the limits of the steps)', wholeNumber(1, MINUTES_MAX))
+  .option('--again', 'also run the steps that have passed')
+  .option('--table', 'only write the table')
+  .addHelpText('after', MORE)
+  .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
+  .parse();
+const flags = program.opts<{ jobs: number; budget?: number; again?: true; table?: true }>();
+
+function stepNamed(word: string): Step {
+  const [name, given] = word.split('=');
+  const step = STEPS.find((one) => one.name === name) ?? program.error(`There is no step "${name}". See --help.`);
+  const minutes = Number(given ?? step.minutes);
+  if (!(minutes > 0 && minutes <= MINUTES_MAX)) program.error(`"${word}" needs minutes above 0, up to ${MINUTES_MAX}.`);
+  return { ...step, minutes };
+}
+
+const git = (...args: string[]) => execFileSync('git', ['--no-optional-locks', ...args], { encoding: 'utf8' }).trim();
+
+/** Names the checked-out code. A `+` marks changes that are not committed. */
+function source(): Source {
+  const nameOf = (revision: string, paths: string) =>
+    git('rev-parse', revision).slice(0, 8) + (git('status', '--porcelain', '--', paths) === '' ? '' : '+');
+  return { commit: nameOf('HEAD', ':!*.md*'), tree: nameOf('HEAD:src', 'src') };
+}
+
+const chosen = program.args.length === 0 ? STEPS : program.args.map(stepNamed);
+const tested = source();
+if (tested.tree.endsWith('+')) program.error('Commit the changes in src/ first: each result names its source.');
+
+const isDone = (step: Step) => hasPassed(step, runsOf(DIRECTORY, step), tested);
+const resultOf = (step: Step) => cellsOf(step, runsOf(DIRECTORY, step), tested).filter(Boolean).join(' | ');
+const writeTable = () => writeWhole(PAGE, withTable(readFileSync(PAGE, 'utf8'), STEPS, DIRECTORY, tested));
+
+async function runAll(waiting: Step[]): Promise<void> {
+  const budget = flags.budget ?? budgetOf(waiting);
+  const say = (line: string) => console.log(`[${Math.floor(process.uptime() / 60)} of ${budget} min] ${line}`);
+  say(`Steps to run on ${tested.commit}: ${waiting.length}. Passed already: ${chosen.length - waiting.length}.`);
+  mkdirSync(DIRECTORY, { recursive: true });
+  // Another command may be fetching and building the same.
+  const prepare = ['scripts/with-newest.sh', 'node', 'scripts/build.mjs', '--if-changed'];
+  execFileSync('flock', [DIRECTORY, ...prepare], { stdio: 'inherit' });
+
+  const ending = new AbortController();
+  const { signal } = ending;
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => ending.abort());
+  setTimeout(() => ending.abort(), budget * MINUTE_MS).unref();
+  const running = new Set<string>();
+  setInterval(() => say(`Running: ${[...running].join(', ')}. Waiting: ${waiting.length}.`), MINUTE_MS).unref();
+
+  const next = () => (signal.aborted || source().tree !== tested.tree ? undefined : waiting.shift());
+  const work = async () => {
+    for (let step = next(); step !== undefined; step = next()) {
+      const { name } = step;
+      running.add(name);
+      await runStep(step, { directory: DIRECTORY, signal, source, say: (line) => say(`${name}: ${line}`) });
+      running.delete(name);
+      say(`${name}: ${resultOf(step)}`);
+      writeTable();
+    }
+  };
+  await Promise.all(Array.from({ length: flags.jobs }, work));
+}
+
+writeTable();
+if (!flags.table) {
+  await runAll(chosen.filter((step) => flags.again || !isDone(step)));
+  const open = chosen.filter((step) => !isDone(step)).map(({ name }) => name);
+  console.log(open.length === 0 ? 'Every chosen step has passed.' : `Not passed: ${open.join(', ')}`);
+  process.exitCode = open.length === 0 ? 0 : 1;
+}
