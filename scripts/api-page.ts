@@ -54,7 +54,7 @@ ends, and the jobs under way are still acknowledged.
 const UNLISTED = ['Provided', 'UnnoticedGap'];
 
 /** The main types, in the order in which a reader needs them. */
-const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'SteleNode'];
+const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'PingMethods', 'SteleNode'];
 
 /** Types whose parts are not listed, because nobody writes them by hand. */
 const OPAQUE = ['Connection', 'GivenConnection', 'Settings', 'StandardSchema'];

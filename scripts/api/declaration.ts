@@ -55,7 +55,9 @@ export function memberItem(member: ts.Node): string {
     .replaceAll(/\(\n\s*/g, '(')
     .replaceAll(/,\n\s*\)/g, ')');
   const docstring = docstringOf(member, true).replaceAll('\n- ', ' ');
-  return wrapped(`- \`${inOneLine}\`${docstring === '' ? '' : `: ${docstring}`}`, '  ');
+  // A template literal type has backticks of its own.
+  const span = inOneLine.includes('`') ? `\`\` ${inOneLine} \`\`` : `\`${inOneLine}\``;
+  return wrapped(`- ${span}${docstring === '' ? '' : `: ${docstring}`}`, '  ');
 }
 
 /** The text of a declaration up to its body. */

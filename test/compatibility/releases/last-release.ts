@@ -6,8 +6,8 @@ export const LAST_VERSION = '0.6.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
- * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed under
- * "Exceptions" in docs/UPGRADES.md. One that no longer occurs fails the test.
+ * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed as an
+ * exception in docs/UPGRADES.md. One that no longer occurs fails the test.
  */
 export const EXCEPTIONS = {
   types: [],
