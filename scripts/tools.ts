@@ -28,14 +28,10 @@ export async function installTool(tool: Tool): Promise<string> {
     const draft = await mkdtemp(`${folder}.`);
     try {
       await cp(source, draft, { recursive: true });
-      await promisify(execFile)('npm', [
-        'ci',
-        '--prefix',
-        draft,
-        '--legacy-peer-deps',
-        '--ignore-scripts',
-        '--no-audit',
-      ]);
+      // The setup of the tests moves the machine's extra certificates to this variable.
+      const env = { NODE_EXTRA_CA_CERTS: process.env.REGISTRY_CA_CERTS, ...process.env };
+      const args = ['ci', '--prefix', draft, '--legacy-peer-deps', '--ignore-scripts', '--no-audit'];
+      await promisify(execFile)('npm', args, { env });
       await rename(draft, folder);
     } catch (cause) {
       if (!existsSync(folder)) throw new Error(`scripts/tools/${tool} could not be installed. ${cause}`, { cause });

@@ -30,4 +30,6 @@ afterAll(async () => {
 if (IS_ALL_TRACED) traceConnections();
 
 // Each of the many processes would parse these at its start. Tests bring their own certificates.
+// Only npm may need them, to install a tool.
+if (process.env.NODE_EXTRA_CA_CERTS) process.env.REGISTRY_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS;
 delete process.env.NODE_EXTRA_CA_CERTS;
