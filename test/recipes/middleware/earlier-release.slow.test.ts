@@ -2,7 +2,6 @@ import cookie from '@fastify/cookie';
 import session from '@fastify/session';
 import fastify, { type preHandlerHookHandler } from 'fastify';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { IS_LONG } from '../../support/long.ts';
 import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
 import { serve } from './client.ts';
@@ -91,7 +90,7 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
 test('generated services behave as on earlier releases, apart from the listed differences', async () => {
   const earlier = await earlierReleases(releases);
   // `generated.test.ts` plays the first 200 seeds on this build.
-  for (let seed = 201; seed <= (IS_LONG ? 280 : 215); seed += 1) {
+  for (let seed = 201; seed <= 280; seed += 1) {
     const scenario = scenarioOf(seed);
     expect(
       await faultIn(scenario, releases.present, earlier),
