@@ -134,5 +134,7 @@ test('a block is, to the byte, what stores of this version hold', async () => {
   ];
   const written = ({ name }: { name: string }) => (name === 'any' ? { commit: 4, index: 2 } : undefined);
   const block: Block = blockOf({ commit: 2 ** 32, registers: 299 }, [{ member: 'n2', commits: 6 }], changes, written);
-  await expect(shown('block', block.bytes)).toMatchFileSnapshot(`../compatibility/recorded/schema-${SCHEMA_VERSION}/block.txt`);
+  await expect(shown('block', block.bytes)).toMatchFileSnapshot(
+    `../compatibility/recorded/schema-${SCHEMA_VERSION}/block.txt`,
+  );
 });
