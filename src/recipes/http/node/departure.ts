@@ -1,7 +1,7 @@
 import type { Attempt } from '../attempt.ts';
-import { divert } from '../divert.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
 import { hasArrived } from './body.ts';
+import { type Audience, type Emitter, EventFilter, type Listener, type Signs } from './event-filter.ts';
 import type { NodeRequest } from './request.ts';
 import type { NodeResponse } from './response.ts';
 
@@ -10,75 +10,96 @@ import type { NodeResponse } from './response.ts';
  * handler learns of that only when its attempt is over. Earlier middleware learns at once.
  */
 
-type Listener = (...args: unknown[]) => unknown;
-
-interface Emitter {
-  emit(event: string, ...args: unknown[]): boolean;
-  rawListeners?(event: string): Listener[];
-}
-
 type Request = NodeRequest & { socket?: { readonly writable: boolean }; destroy?: Listener };
+type Response = NodeResponse & { readonly socket?: unknown };
 
-const CONNECTED = { closed: false, _closed: false, destroyed: false, aborted: false, writable: true, readable: true };
+const OF_RESPONSE: Signs = { events: ['finish', 'close'], flags: ['closed', '_closed', 'destroyed'] };
+const OF_SOCKET: Signs = { events: ['end', 'error', 'close'], flags: ['destroyed', 'writable', 'readable'] };
+const OF_HTTP2_REQUEST: Signs = { events: ['aborted'], flags: ['aborted'] };
+
+/** The attempts on a connection end in any order, so they share one filter, which the last of them removes. */
+const socketFilters = new WeakMap<Emitter, EventFilter>();
+
+/** A test double may be no emitter. */
+const isEmitter = (object: unknown): object is Emitter => Object(object).rawListeners !== undefined;
 
 /** Keeps the end of the connection from the code and the listeners that come after the middleware. */
-export function hideDeparture(request: Request, response: NodeResponse, attempt: Attempt, layers: Layers): void {
-  const { socket, destroy } = request;
-  const isHttp1 = request.httpVersionMajor === 1;
-  const hasLeft = isClosed(response);
-  const postponed: (() => void)[] = [];
-  let isOver = false;
+export class Departure implements Audience {
+  isOver = false;
+  readonly #response: Response;
+  readonly #socket: unknown;
+  readonly #attempt: Attempt;
+  readonly #layers: Layers;
+  readonly #filters: EventFilter[] = [];
+  /** The listeners that came after the middleware, with the layer that added each. */
+  readonly #later = new Map<Listener, number>();
+  readonly #postponed: (() => void)[] = [];
 
-  const standIn = (access: string) =>
-    access === 'use' && !isOver && layers.current !== OUTSIDE ? CONNECTED : undefined;
-
-  const hide = (object: object | undefined, events: readonly string[], flags: readonly string[]) => {
-    const emitter = object as Emitter | undefined;
-    if (emitter?.rawListeners === undefined) return;
-    const { emit } = emitter;
-    const listenersOf = (event: string) => emitter.rawListeners?.(event) ?? [];
-    const earlier = events.flatMap(listenersOf);
-    const laterOf = (event: string) => listenersOf(event).filter((listener) => !earlier.includes(listener));
-    const held = new Map<string, unknown[]>();
-    const hold = (event: string, args: unknown[]) => {
-      if (held.size === 0) divert(emitter, flags, standIn);
-      held.set(event, args);
-    };
-    if (hasLeft) hold(events.at(-1) ?? 'close', []);
-    const filter: Emitter['emit'] = (event, ...args) => {
-      if (isOver && events.includes(event) && laterOf(event).length > 0) attempt.noteDeparture();
-      if (isOver || !events.includes(event)) return emit.call(emitter, event, ...args);
-      hold(event, args);
-      for (const listener of listenersOf(event)) if (earlier.includes(listener)) listener.apply(emitter, args);
-      return true;
-    };
-    emitter.emit = filter;
-    postponed.push(() => {
-      // A socket goes on to serve other requests.
-      if (object === socket && emitter.emit === filter) emitter.emit = emit;
-      for (const [event, args] of held) {
-        if (laterOf(event).length > 0) attempt.noteDeparture();
-        for (const listener of laterOf(event)) listener.apply(emitter, args);
-      }
+  constructor(request: Request, response: Response, attempt: Attempt, layers: Layers) {
+    const [isHttp1, hasLeft] = [request.httpVersionMajor === 1, isClosed(response)];
+    this.#response = response;
+    this.#socket = isHttp1 ? request.socket : undefined;
+    this.#attempt = attempt;
+    this.#layers = layers;
+    if (isEmitter(response)) this.#join(new EventFilter(response, OF_RESPONSE, hasLeft));
+    if (isEmitter(this.#socket)) this.#joinSocket(this.#socket, hasLeft);
+    if (isHttp1) this.#keepBody(request);
+    else if (isEmitter(request)) this.#join(new EventFilter(request, OF_HTTP2_REQUEST, hasLeft));
+    void attempt.over.then(() => {
+      this.isOver = true;
+      this.#flush();
+      for (const step of this.#postponed) step();
     });
-  };
+  }
 
-  hide(response, ['finish', 'close'], ['closed', '_closed', 'destroyed']);
-  if (isHttp1) hide(socket, ['end', 'error', 'close'], ['destroyed', 'writable', 'readable']);
-  else hide(request, ['aborted'], ['aborted']);
-  // Node destroys the request of a client that has left, and with it a body that the handler has yet to read.
-  if (isHttp1 && destroy !== undefined) {
+  get isRunning(): boolean {
+    return !this.isOver && this.#layers.current !== OUTSIDE;
+  }
+
+  noteAdded(listener: Listener, emitter: Emitter): void {
+    const layer = this.#layers.current;
+    const isOfOtherRequest = layer === OUTSIDE && emitter === this.#socket && emitter !== this.#response.socket;
+    if (!isOfOtherRequest) this.#later.set(listener, layer);
+  }
+
+  noteCalled(listener: Listener): void {
+    if (this.#later.has(listener)) this.#attempt.noteDeparture();
+  }
+
+  hidesFrom(listener: Listener): boolean {
+    return !this.isOver && this.#later.has(listener);
+  }
+
+  #flush(): void {
+    for (const filter of this.#filters) filter.flush();
+  }
+
+  #join(filter: EventFilter): void {
+    filter.audiences.add(this);
+    this.#filters.push(filter);
+  }
+
+  #joinSocket(socket: Emitter, hasLeft: boolean): void {
+    const filter = socketFilters.get(socket) ?? new EventFilter(socket, OF_SOCKET, hasLeft);
+    socketFilters.set(socket, filter);
+    this.#join(filter);
+    this.#postponed.push(() => {
+      filter.audiences.delete(this);
+      if (filter.remove()) socketFilters.delete(socket);
+    });
+  }
+
+  /** Node destroys the request of a client that has left, and with it a body that the handler has yet to read. */
+  #keepBody(request: Request): void {
+    const { socket, destroy } = request;
+    if (destroy === undefined || request.readableEnded) return;
     request.destroy = (...args) => {
-      const isEarly = !isOver && socket?.writable === false && hasArrived(request) && !request.readableEnded;
+      const isEarly = !this.isOver && socket?.writable === false && hasArrived(request) && !request.readableEnded;
       if (!isEarly) return destroy.apply(request, args);
-      postponed.push(() => destroy.apply(request, args));
+      this.#postponed.push(() => destroy.apply(request, args));
       return request;
     };
   }
-  void attempt.over.then(() => {
-    isOver = true;
-    for (const step of postponed) step();
-  });
 }
 
 /** Returns whether a response has emitted `close`. */

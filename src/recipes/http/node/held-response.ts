@@ -3,7 +3,7 @@ import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
 import { Capture } from './capture.ts';
-import { hideDeparture, isClosed } from './departure.ts';
+import { Departure, isClosed } from './departure.ts';
 import type { NodeRequest } from './request.ts';
 import { type Head, headOf, type NodeResponse, send, spareResponse } from './response.ts';
 
@@ -64,7 +64,7 @@ export class HeldResponse {
       await undefined;
       this.#hasClosed = true;
     });
-    hideDeparture(request, response, attempt, layers);
+    new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
