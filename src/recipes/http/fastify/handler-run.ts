@@ -118,12 +118,17 @@ export class HandlerRun {
       else layers.within(this.#hooksLayer, () => sendTo(target, payload));
       return reply;
     };
+    // Fastify's own `then` never calls back if the connection closes before the response is sent.
+    const sending = () =>
+      new Promise<void>((resolve, reject) => {
+        then.call(reply, resolve, reject);
+        this.held.whenSent(resolve);
+      });
     // Sending a response may have to wait for the handler's end, so `await reply` ends when the response is complete.
     // biome-ignore lint/suspicious/noThenProperty: A reply of Fastify is a thenable.
-    reply.then = (resolve, reject) => {
-      if (!layers.isInHandler) return then.call(reply, resolve, reject);
-      this.#hasAwaitedReply = true;
-      void this.#answered.then(() => resolve());
+    reply.then = (resolve, reject = () => undefined) => {
+      this.#hasAwaitedReply ||= layers.isInHandler;
+      void (layers.isInHandler ? this.#answered : sending()).then(() => resolve(), reject);
     };
     divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
   }
@@ -160,9 +165,9 @@ export class HandlerRun {
     const delivery = new Delivery(reply, this.#earlierCookies, isOwn);
     this.#deliveries.set(reply, delivery);
     this.#hasSent ||= isOwn;
-    if (isHandlerTimeout(error)) held.isEmptyInDoubt = false;
     if (!isOwn) {
-      attempt.fallBackOn(delivery.outcome, mayBeTimeout);
+      held.fallBackOn(delivery.outcome, mayBeTimeout);
+      if (isHandlerTimeout(error)) held.isEmptyInDoubt = false;
       if (isInterrupted) held.renewSpare();
       else held.interrupt();
     } else if (isInterrupted) {

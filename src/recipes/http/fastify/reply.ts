@@ -27,7 +27,7 @@ export interface Reply {
   serializer(serialize: unknown): Reply;
   hijack(): Reply;
   send(payload?: unknown): Reply;
-  then(resolve: () => void, reject?: unknown): void;
+  then(resolve: () => void, reject?: (error: unknown) => void): void;
 }
 
 export type Done = (error?: unknown, payload?: unknown) => void;

@@ -14,6 +14,8 @@ export interface CaptureListener {
   onEnd(response: HttpResponse, isOwn: boolean): void;
   /** Gets an error of unknown origin, which came in the middle of the handler's response and was not sent. */
   onIntrusion?(response: HttpResponse): void;
+  /** Learns of the end of a response that was not captured. */
+  onPassedEnd?(): void;
 }
 
 /** Collects what is written to a response, and sends nothing until `restore` is called. */
@@ -36,10 +38,15 @@ export class Capture {
       (original: unknown, captured: (args: unknown[]) => unknown) =>
       (...args: unknown[]) =>
         this.#state === 'bypassed' ? Reflect.apply(original as Callback, response, args) : captured.call(this, args);
+    const passEnd = (...args: unknown[]) => {
+      const result = Reflect.apply(end, response, args);
+      listener.onPassedEnd?.();
+      return result;
+    };
     Object.assign(response, {
       writeHead: replace(writeHead, this.#writeHead),
       write: replace(write, this.#write),
-      end: replace(end, this.#end),
+      end: replace(passEnd, this.#end),
       flushHeaders: replace(flushHeaders, this.#begin),
     });
   }

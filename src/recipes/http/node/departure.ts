@@ -8,6 +8,9 @@ import type { NodeResponse } from './response.ts';
 /*
  * Frameworks such as tRPC and Yoga drop a response, or end it without its body, once the connection has closed. So the
  * handler learns of that only when its attempt is over. Earlier middleware learns at once.
+ *
+ * The same events tell that a response has been sent. The sender of a response of unknown origin may wait for them,
+ * while the attempt waits for the handler. So they reach every listener that may be the sender's.
  */
 
 type Request = NodeRequest & { socket?: { readonly writable: boolean }; destroy?: Listener };
@@ -26,6 +29,8 @@ const isEmitter = (object: unknown): object is Emitter => Object(object).rawList
 /** Keeps the end of the connection from the code and the listeners that come after the middleware. */
 export class Departure implements Audience {
   isOver = false;
+  /** Whether a listener has learnt of the response's end during the attempt, so that the handler may have given up. */
+  hasTold = false;
   readonly #response: Response;
   readonly #socket: unknown;
   readonly #attempt: Attempt;
@@ -34,6 +39,7 @@ export class Departure implements Audience {
   /** The listeners that came after the middleware, with the layer that added each. */
   readonly #later = new Map<Listener, number>();
   readonly #postponed: (() => void)[] = [];
+  #sent: 'nothing' | 'possible timeout' | 'response' = 'nothing';
 
   constructor(request: Request, response: Response, attempt: Attempt, layers: Layers) {
     const [isHttp1, hasLeft] = [request.httpVersionMajor === 1, isClosed(response)];
@@ -56,6 +62,12 @@ export class Departure implements Audience {
     return !this.isOver && this.#layers.current !== OUTSIDE;
   }
 
+  /** Notes a response of unknown origin. The end of a possible timeout stays hidden from the handler's own context. */
+  noteSent(mayBeTimeout: boolean): void {
+    this.#sent = mayBeTimeout ? 'possible timeout' : 'response';
+    queueMicrotask(() => this.#flush());
+  }
+
   noteAdded(listener: Listener, emitter: Emitter): void {
     const layer = this.#layers.current;
     const isOfOtherRequest = layer === OUTSIDE && emitter === this.#socket && emitter !== this.#response.socket;
@@ -63,11 +75,16 @@ export class Departure implements Audience {
   }
 
   noteCalled(listener: Listener): void {
-    if (this.#later.has(listener)) this.#attempt.noteDeparture();
+    if (!this.#later.has(listener)) return;
+    if (this.isOver) this.#attempt.noteDeparture();
+    else this.hasTold ||= this.#later.get(listener) !== OUTSIDE;
   }
 
-  hidesFrom(listener: Listener): boolean {
-    return !this.isOver && this.#later.has(listener);
+  hidesFrom(listener: Listener, emitter: object): boolean {
+    const layer = this.#later.get(listener);
+    if (this.isOver || layer === undefined) return false;
+    if (emitter !== this.#response || this.#sent === 'nothing') return true;
+    return this.#sent === 'possible timeout' && layer !== OUTSIDE;
   }
 
   #flush(): void {

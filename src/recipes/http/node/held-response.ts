@@ -45,6 +45,9 @@ export class HeldResponse {
   readonly #layers: Layers;
   readonly #framework: Framework;
   readonly #capture: Capture;
+  readonly #departure: Departure;
+  /** Waits for the end of the real response. Undefined after that. */
+  #onSent: (() => void)[] | undefined = [];
   /** The head as the handler left it, once somebody else has touched it. */
   #handlersHead: FullHead | undefined;
   #isHolding = true;
@@ -64,7 +67,7 @@ export class HeldResponse {
       await undefined;
       this.#hasClosed = true;
     });
-    new Departure(request, response, attempt, layers);
+    this.#departure = new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
@@ -73,10 +76,14 @@ export class HeldResponse {
       onEnd: (written, isOwn) => {
         const mayBeTimeout = isTimeoutStatus(written.status) || request.timedout === true;
         if (isOwn || attempt.takesAtOnce(mayBeTimeout)) return attempt.respond(framework.outcomeOf(written));
-        attempt.fallBackOn(framework.outcomeOf(written), mayBeTimeout);
+        this.fallBackOn(framework.outcomeOf(written), mayBeTimeout);
         this.interrupt(written);
       },
       onIntrusion: (written) => attempt.fallBackOn(framework.outcomeOf(written), true),
+      onPassedEnd: () => {
+        for (const resolve of this.#onSent ?? []) resolve();
+        this.#onSent = undefined;
+      },
     });
   }
 
@@ -106,6 +113,19 @@ export class HeldResponse {
   get spare(): NodeResponse | undefined {
     if (this.#spare === undefined || this.#layers.isInHandler) return this.#spare;
     return this.#hasClosed && this.#response.writableEnded && !this.#attempt.hasOutcome ? this.#spare : undefined;
+  }
+
+  /** Calls back once the real response has ended, also if its connection had closed before. */
+  whenSent(resolve: () => void): void {
+    if (this.#onSent === undefined || this.#response.writableEnded) resolve();
+    else this.#onSent.push(resolve);
+  }
+
+  /** Notes a complete response of unknown origin. */
+  fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
+    this.isEmptyInDoubt = true;
+    this.#attempt.fallBackOn(response, mayBeTimeout);
+    this.#departure.noteSent(mayBeTimeout);
   }
 
   /** Notes the handler's head before other code uses these members. */
@@ -142,15 +162,19 @@ export class HeldResponse {
 
   /** Leaves the handler an unused spare response. */
   renewSpare(): void {
-    this.#spare = spareResponse(this.#request, this.handlersHead);
-    new Capture(this.#spare, {
+    const spare = spareResponse(this.#request, this.handlersHead);
+    this.#spare = spare;
+    new Capture(spare, {
       isHandler: () => this.#layers.isInHandler,
       onEnd: (written, isOwn) => {
         const outcome = this.#framework.outcomeOf(written);
-        if (isOwn && written.body.length === 0 && this.isEmptyInDoubt) return this.#attempt.takeFallback();
+        const isInDoubt = written.body.length === 0 && (this.isEmptyInDoubt || this.#departure.hasTold);
+        // The callback of `end` waits for this event.
+        queueMicrotask(() => spare.emit('finish'));
+        if (isOwn && isInDoubt) return this.#attempt.takeFallback();
         if (isOwn) return this.#attempt.respond(outcome);
         // Cleanup code may call `end()` on a response that has ended.
-        if (written.body.length > 0) this.#attempt.fallBackOn(outcome, isTimeoutStatus(written.status));
+        if (written.body.length > 0) this.fallBackOn(outcome, isTimeoutStatus(written.status));
         this.renewSpare();
       },
     });

@@ -65,7 +65,7 @@ export function send(response: NodeResponse, answer: HttpResponse): void {
 export const bufferOf = (bytes: Uint8Array): Uint8Array => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 /** Returns a response without a connection. */
-export function spareResponse(request: object, head?: Head): NodeResponse {
+export function spareResponse(request: object, head?: Head): NodeResponse & { emit(event: string): unknown } {
   const spare = new (process.getBuiltinModule('node:http').ServerResponse)(request as never);
   if (head !== undefined) setHead(spare, head);
   return spare;
