@@ -37,6 +37,11 @@ export class Delivery {
     return this.#read !== undefined;
   }
 
+  /** Whether the response waits for `proceed`. */
+  get isHeld(): boolean {
+    return this.#proceed !== undefined;
+  }
+
   /** Takes back the status of a second response, which was not sent. */
   resetStatus(): void {
     this.#reply.code(this.#read?.status ?? this.#status);
@@ -86,7 +91,7 @@ export class Delivery {
     // A cookie of a hook may hold a session.
     const hookHeaders = Object.fromEntries(changed.filter((one) => !describesBody(one) && one[0] !== 'set-cookie'));
     const outcome = refusal === undefined ? { ...read, hookHeaders } : refused(read, refusal);
-    this.#proceed = (instead = { answer: outcome }) => {
+    const send = (instead: Instead) => {
       if ('error' in instead) {
         setHead(reply, 500, read.headers);
         done(instead.error);
@@ -103,6 +108,14 @@ export class Delivery {
           overlaid(overlaid(pairsOf(general), answer.headers), pairsOf(answer.hookHeaders ?? {})),
         );
         done(null, payloadOf(answer));
+      }
+    };
+    this.#proceed = (instead = { answer: outcome }) => {
+      try {
+        send(instead);
+      } catch (error) {
+        // Node may refuse the response. Fastify catches that only while it is calling a hook.
+        done(error);
       }
     };
     this.#resolve(outcome);

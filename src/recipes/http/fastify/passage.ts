@@ -126,8 +126,9 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
 
   #fail(error: unknown, next: Done): void {
     const [reply, isOpen] = [this.#reply, this.#letGo()];
-    if (isOpen && this.run?.own !== undefined) this.run.own.proceed({ error });
-    else if (isOpen && !reply.sent) next(error || new Error(`The handler threw ${error}.`));
+    const own = this.run?.own;
+    if (isOpen && own?.isHeld) own.proceed({ error });
+    else if (isOpen && own === undefined && !reply.sent) next(error || new Error(`The handler threw ${error}.`));
     else {
       reply.log.error({ err: error }, 'The request failed after its reply was taken over.');
       if (isOpen) reply.raw.destroy();

@@ -1,6 +1,6 @@
 import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
-import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, valuesOf } from './response.ts';
+import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, spareResponse, valuesOf } from './response.ts';
 
 type Callback = () => void;
 const FLAGS = ['headersSent', 'writableEnded'] as const;
@@ -71,8 +71,11 @@ export class Capture {
     if (typeof rest[0] === 'string') response.statusMessage = rest[0];
     const given = rest.find((one) => typeof one === 'object' && one !== null) ?? {};
     for (const [name, value] of valuesOf(pairsGiven(given))) response.setHeader(name, value);
+    const head = headOf(response);
+    // Node's error for an invalid status text belongs to the writer, and must come before the response is stored.
+    if (head.statusText) spareResponse({}, { ...head, headers: [] }).writeHead(head.status);
     this.#state = 'begun';
-    this.#head = headOf(response);
+    this.#head = head;
     this.#isOwn = this.#listener.isHandler();
     // Frameworks look at these before they send a response of their own.
     Object.defineProperties(response, {

@@ -5,7 +5,7 @@ import { assertFunction, type HttpIdempotencyOptions } from '../options.ts';
 import { ensureRun } from '../runs.ts';
 import { NodePassage } from './passage.ts';
 import type { NodeRequest } from './request.ts';
-import type { NodeResponse } from './response.ts';
+import { type NodeResponse, send } from './response.ts';
 
 export interface IdempotentListenerOptions<Request, Response>
   extends HttpIdempotencyOptions<[request: Request, response: Response]> {
@@ -50,5 +50,12 @@ function answerWith500(error: unknown, _: NodeRequest, response: NodeResponse): 
   console.error(error);
   if (response.writableEnded) return;
   if (response.headersSent) response.destroy();
-  else Object.assign(response, { statusCode: 500 }).end();
+  else {
+    try {
+      Object.assign(response, { statusCode: 500 }).end();
+    } catch {
+      // Node refuses the head that the handler has left.
+      send(response, { status: 500, statusText: '', headers: [], body: new Uint8Array() });
+    }
+  }
 }
