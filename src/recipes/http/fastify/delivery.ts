@@ -2,7 +2,7 @@ import { tagOf } from '../../idempotent/fingerprint.ts';
 import { pairsOf, valuesOf } from '../node/response.ts';
 import { type Answer, overlaid } from '../responses.ts';
 import { takeCookies } from './internals.ts';
-import { addCookies, type Done, describesBody, payloadOf, type Reply, responseIn, setHead } from './reply.ts';
+import { addCookies, type Done, describesBody, isUnsendable, payloadOf, type Reply, responseIn, setHead } from './reply.ts';
 
 type Instead = { readonly answer: Answer } | { readonly error: unknown };
 
@@ -20,6 +20,8 @@ export class Delivery {
   #resolve!: (response: Answer) => void;
   #reject!: (error: unknown) => void;
   #read: Answer | undefined;
+  /** Whether the payload is no body unless a hook serializes it. */
+  #lacksBody = false;
   #proceed: ((instead?: Instead) => void) | undefined;
 
   constructor(reply: Reply, earlierCookies: readonly unknown[], isOwn: boolean) {
@@ -50,10 +52,11 @@ export class Delivery {
   beforeHooks(payload: unknown, done: Done): void {
     const reply = this.#reply;
     addCookies(reply, takeCookies(reply, this.#earlierCookies));
+    this.#lacksBody = isUnsendable(reply, payload);
     const pass = (read: Answer) => {
       this.#read = read;
       setHead(reply, read.status, read.headers);
-      done(null, payloadOf(read));
+      done(null, this.#lacksBody ? payload : payloadOf(read));
     };
     responseIn(reply, payload).then(pass).catch(done);
   }
@@ -61,10 +64,10 @@ export class Delivery {
   afterHooks(payload: unknown, done: Done): void {
     const [reply, read] = [this.#reply, this.#read];
     const status = tagOf(payload) === 'Response' ? (payload as Response).status : reply.statusCode;
-    if (read !== undefined && (status === read.status || status < 400)) this.#hold(read, done);
+    if (read !== undefined && !this.#lacksBody && (status === read.status || status < 400)) this.#hold(read, done);
     else {
       responseIn(reply, payload).then(
-        (refusal) => this.#hold(read ?? refusal, done, refusal),
+        (remade) => this.#hold(read ?? remade, done, remade),
         (error: unknown) => this.fail(error, () => done(error)),
       );
     }
@@ -82,22 +85,22 @@ export class Delivery {
     proceed?.(instead);
   }
 
-  /** @param refusal the error that a hook has made of the response. */
-  #hold(read: Answer, done: Done, refusal?: Answer): void {
+  /** @param remade the error or the body that a hook has made of the response. */
+  #hold(read: Answer, done: Done, remade?: Answer): void {
     const reply = this.#reply;
-    const { status, headers } = refusal ?? { status: reply.statusCode, headers: pairsOf(reply.getHeaders()) };
+    const { status, headers } = remade ?? { status: reply.statusCode, headers: pairsOf(reply.getHeaders()) };
     const before = valuesOf(read.headers);
     const changed = [...valuesOf(headers)].filter(([name, value]) => `${before.get(name)}` !== `${value}`);
     // A cookie of a hook may hold a session.
     const hookHeaders = Object.fromEntries(changed.filter((one) => !describesBody(one) && one[0] !== 'set-cookie'));
-    const outcome = refusal === undefined ? { ...read, hookHeaders } : refused(read, refusal);
+    const outcome = remade === undefined ? { ...read, hookHeaders } : withBodyOf(read, remade);
     const send = (instead: Instead) => {
       if ('error' in instead) {
         setHead(reply, 500, read.headers);
         done(instead.error);
       } else if (instead.answer === outcome) {
         setHead(reply, status, headers);
-        done(null, refusal && payloadOf(refusal));
+        done(null, remade && payloadOf(remade));
       } else {
         // The hooks do not run twice, so only what they add to every response stays.
         const { etag, location, ...general } = hookHeaders;
@@ -122,8 +125,8 @@ export class Delivery {
   }
 }
 
-/** Returns the error that a hook has made of a response. It has no form, so the hooks cannot change its body twice. */
-function refused(read: Answer, { status, headers, body }: Answer): Answer {
+/** Returns a response as a hook has remade it. It has no form, so the hooks cannot change its body twice. */
+function withBodyOf(read: Answer, { status, headers, body }: Answer): Answer {
   const own = read.headers.filter((one) => !describesBody(one));
   return { status, statusText: '', headers: [...own, ...headers.filter(describesBody)], body };
 }

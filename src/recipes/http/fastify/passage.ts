@@ -6,7 +6,7 @@ import { ensureRun } from '../runs.ts';
 import { HandlerRun } from './handler-run.ts';
 import { takeTappedBody } from './raw-body.ts';
 import { finishReplay } from './replays.ts';
-import { type Done, type FastifyRequestLike, payloadOf, type Reply, setHead } from './reply.ts';
+import { type Done, type FastifyRequestLike, isUnsendable, payloadOf, type Reply, setHead } from './reply.ts';
 
 /** One request on its way through the hooks. The handler's response waits after them until it is stored. */
 export class FastifyPassage<Request extends FastifyRequestLike> {
@@ -83,7 +83,8 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
   /** Runs after all other `onSend` hooks. */
   afterHooks(reply: Reply, payload: unknown, done: Done): void {
     for (const [name, value] of Object.entries(this.#replay?.hookHeaders ?? {})) reply.header(name, value);
-    const delivery = this.run?.takeDelivery(reply);
+    // Fastify throws its own error for such a payload, and `onError` then ends the delivery.
+    const delivery = isUnsendable(reply, payload) ? undefined : this.run?.takeDelivery(reply);
     if (delivery === undefined) {
       done();
       return;

@@ -34,12 +34,23 @@ export type Done = (error?: unknown, payload?: unknown) => void;
 
 export const describesBody = ([name]: readonly [string, unknown]) => /^content-(type|encoding|length)$/.test(name);
 
+function isBody(payload: unknown): boolean {
+  if (typeof payload === 'string' || isBytes(payload) || tagOf(payload) === 'Response') return true;
+  const { pipe, getReader } = Object(payload);
+  return typeof pipe === 'function' || typeof getReader === 'function';
+}
+
+/** Returns whether Fastify would refuse to send a payload, such as an array that it has not serialized. */
+export function isUnsendable(reply: Reply, payload: unknown): boolean {
+  return payload !== undefined && payload !== null && !isBody(payload) && reply.statusCode !== 204;
+}
+
 /** Reads what Fastify is about to send: nothing, text, bytes, a stream of either kind, or a `Response`. */
 export async function responseIn(reply: Reply, payload: unknown): Promise<Answer> {
   const [status, statusText, headers] = [reply.statusCode, '', pairsOf(reply.getHeaders())];
   if (typeof payload === 'string') return { status, statusText, headers, body: Buffer.from(payload), form: 'text' };
   const head = { status, statusText, headers };
-  if (payload === undefined || payload === null) return { ...head, body: new Uint8Array(), form: 'none' };
+  if (!isBody(payload)) return { ...head, body: new Uint8Array(), form: 'none' };
   if (isBytes(payload)) return { ...head, body: payload, form: 'bytes' };
   if (tagOf(payload) === 'Response') {
     const form = (payload as Response).body === null ? 'none' : 'stream';

@@ -1,3 +1,4 @@
+import { isBytes } from '../../idempotent/fingerprint.ts';
 import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
 import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, spareResponse, valuesOf } from './response.ts';
@@ -100,6 +101,8 @@ export class Capture {
   }
 
   #write([chunk, ...rest]: unknown[]): boolean {
+    // Node throws its own error for any other chunk.
+    if (typeof chunk !== 'string' && !isBytes(chunk)) spareResponse({}).write(chunk as never);
     this.#begin();
     if (this.#state === 'begun' && !this.#isIntruder()) this.#chunks.push(bytesIn(chunk, rest[0]));
     void Promise.resolve().then(callbackIn(rest));
