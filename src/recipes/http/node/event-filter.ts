@@ -25,6 +25,13 @@ export interface Audience {
   hidesFrom(listener: Listener, emitter: Emitter): boolean;
 }
 
+/** An event that has happened, with the listeners that know of it. */
+interface HeldEvent {
+  readonly event: string;
+  readonly args: unknown[];
+  readonly called: Listener[];
+}
+
 const CONNECTED = { closed: false, _closed: false, destroyed: false, aborted: false, writable: true, readable: true };
 
 /** Postpones the signs of an emitter's end for some audiences. It wraps `emit` once, however many there are. */
@@ -33,8 +40,7 @@ export class EventFilter {
   readonly #emitter: Emitter;
   readonly #signs: Signs;
   readonly #emit: Emitter['emit'];
-  /** The events that have happened, with the listeners that know of them. */
-  #held: Map<string, { readonly args: unknown[]; readonly called: Set<Listener> }> | undefined;
+  #held: Map<string, HeldEvent> | undefined;
 
   constructor(emitter: Emitter, signs: Signs, hasEnded: boolean) {
     this.#emitter = emitter;
@@ -43,19 +49,12 @@ export class EventFilter {
     emitter.on('newListener', this.#onNewListener);
     emitter.emit = this.#filter;
     const final = signs.events.at(-1) ?? 'close';
-    if (hasEnded) this.#hold(final, [], emitter.rawListeners(final));
+    if (hasEnded) this.#hold({ event: final, args: [], called: emitter.rawListeners(final) });
   }
 
   /** Calls the listeners that have missed an event, unless it is still hidden from them. */
   flush(): void {
-    for (const [event, { args, called }] of this.#held ?? []) {
-      for (const raw of this.#emitter.rawListeners(event)) {
-        if (called.has(raw) || this.#some((one) => one.hidesFrom(raw.listener ?? raw, this.#emitter))) continue;
-        called.add(raw);
-        this.#noteCalled(raw);
-        raw.apply(this.#emitter, args);
-      }
-    }
+    for (const held of this.#held?.values() ?? []) this.#deliver(held);
   }
 
   /** Restores the emitter. Returns false if the filter is in use, or if another wrapper still calls it. */
@@ -75,8 +74,7 @@ export class EventFilter {
   readonly #filter: Emitter['emit'] = (event, ...args) => {
     if (this.#signs.events.includes(event)) {
       if (this.#some(({ isOver }) => !isOver)) {
-        this.#hold(event, args, []);
-        this.flush();
+        this.#deliver(this.#hold({ event, args, called: [] }));
         return true;
       }
       for (const raw of this.#emitter.rawListeners(event)) this.#noteCalled(raw);
@@ -84,14 +82,26 @@ export class EventFilter {
     return this.#emit.call(this.#emitter, event, ...args);
   };
 
-  #hold(event: string, args: unknown[], called: readonly Listener[]): void {
+  #hold(held: HeldEvent): HeldEvent {
     if (this.#held === undefined) {
       divert(this.#emitter, this.#signs.flags, (access) =>
         access === 'use' && this.#some(({ isRunning }) => isRunning) ? CONNECTED : undefined,
       );
     }
     this.#held ??= new Map();
-    this.#held.set(event, { args, called: new Set(called) });
+    this.#held.set(held.event, held);
+    return held;
+  }
+
+  #deliver({ event, args, called }: HeldEvent): void {
+    const emitter = this.#emitter;
+    const isHidden = (raw: Listener) => this.#some((one) => one.hidesFrom(raw.listener ?? raw, emitter));
+    const due = emitter.rawListeners(event).filter((raw) => !called.includes(raw) && !isHidden(raw));
+    called.push(...due);
+    for (const raw of due) {
+      this.#noteCalled(raw);
+      raw.apply(emitter, args);
+    }
   }
 
   #noteCalled(raw: Listener): void {
