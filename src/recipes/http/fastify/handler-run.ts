@@ -31,6 +31,7 @@ export class HandlerRun {
   readonly #reply: Reply;
   /** The run of an earlier plugin with another scope. */
   readonly #outer: HandlerRun | undefined;
+  #inner: HandlerRun | undefined;
   readonly #layers: Layers;
   /** The layer in which the handler's response passes the hooks, which are no part of the handler. */
   readonly #hooksLayer: number;
@@ -46,6 +47,7 @@ export class HandlerRun {
 
   constructor(request: FastifyRequestLike, reply: Reply, attempt: Attempt, outer: HandlerRun | undefined) {
     this.#outer = outer;
+    if (outer !== undefined) outer.#inner = this;
     this.#request = request;
     this.#reply = reply;
     this.attempt = attempt;
@@ -65,7 +67,8 @@ export class HandlerRun {
         addCookies(reply, this.#handlersCookies);
         divert(reply, MEMBERS, (_, name) => {
           if (STATUS_WRITERS.includes(name) && this.#layers.isInHandler) this.held.isEmptyInDoubt = false;
-          return this.#spareReply();
+          // The last plugin sends the response, so its spare reply must get the head.
+          return this.#inner?.held.isInterrupted ? undefined : this.#spareReply();
         });
         noteAnswer();
       },
