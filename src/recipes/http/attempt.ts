@@ -89,7 +89,7 @@ export class Attempt {
 
   /** Makes the response of unknown origin the outcome. */
   takeFallback(): void {
-    this.#fallback?.then(this.respond.bind(this), this.fail.bind(this));
+    if (this.#fallback !== undefined) this.respond(this.#fallback);
   }
 
   /** Counts the handler as running until this promise settles. A handler with callbacks has no such promise. */

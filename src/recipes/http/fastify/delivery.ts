@@ -2,7 +2,16 @@ import { tagOf } from '../../idempotent/fingerprint.ts';
 import { pairsOf, valuesOf } from '../node/response.ts';
 import { type Answer, overlaid } from '../responses.ts';
 import { takeCookies } from './internals.ts';
-import { addCookies, type Done, describesBody, isUnsendable, payloadOf, type Reply, responseIn, setHead } from './reply.ts';
+import {
+  addCookies,
+  type Done,
+  describesBody,
+  isUnsendable,
+  payloadOf,
+  type Reply,
+  responseIn,
+  setHead,
+} from './reply.ts';
 
 type Instead = { readonly answer: Answer } | { readonly error: unknown };
 

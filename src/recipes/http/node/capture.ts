@@ -1,7 +1,15 @@
 import { isBytes } from '../../idempotent/fingerprint.ts';
 import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
-import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, spareResponse, valuesOf } from './response.ts';
+import {
+  type Head,
+  type HeaderValues,
+  headOf,
+  type NodeResponse,
+  pairsOf,
+  spareResponse,
+  valuesOf,
+} from './response.ts';
 
 type Callback = () => void;
 const FLAGS = ['headersSent', 'writableEnded'] as const;

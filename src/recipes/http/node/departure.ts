@@ -14,7 +14,7 @@ import type { NodeResponse } from './response.ts';
  */
 
 type Request = NodeRequest & { socket?: { readonly writable: boolean }; destroy?: Listener };
-type Response = NodeResponse & { readonly socket?: unknown };
+type Response = NodeResponse & { readonly socket?: unknown; readonly writableFinished?: boolean };
 
 const OF_RESPONSE: Signs = { events: ['finish', 'close'], flags: ['closed', '_closed', 'destroyed'] };
 const OF_SOCKET: Signs = { events: ['end', 'error', 'close'], flags: ['destroyed', 'writable', 'readable'] };
@@ -77,6 +77,8 @@ export class Departure implements Audience {
   noteCalled(listener: Listener): void {
     if (!this.#later.has(listener)) return;
     if (this.isOver) this.#attempt.noteDeparture();
+    // A premature close would fail a handler whose response is complete, and a retry would run it again.
+    else if (this.#sent === 'response' && !this.#response.writableFinished) this.#attempt.takeFallback();
     else this.hasTold ||= this.#later.get(listener) !== OUTSIDE;
   }
 
