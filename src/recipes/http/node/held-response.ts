@@ -20,10 +20,11 @@ interface Framework {
 
 type FullHead = Head & { readonly allHeaders: HeaderPairs | undefined };
 
-const HEAD_WRITERS = ['statusCode', 'setHeader', 'appendHeader', 'removeHeader'];
+const HEAD_WRITERS = ['setHeader', 'appendHeader', 'removeHeader'];
 const STATE = ['statusCode', 'headersSent', 'writableEnded'];
 const MEMBERS = [
-  ...new Set([...HEAD_WRITERS, ...STATE]),
+  ...HEAD_WRITERS,
+  ...STATE,
   ...['setHeaders', 'getHeader', 'getHeaders', 'getHeaderNames', 'hasHeader'],
   ...['writeHead', 'flushHeaders', 'write', 'end'],
 ];
@@ -69,6 +70,7 @@ export class HeldResponse {
     });
     this.#departure = new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
+    divert(response, ['statusCode'], () => void this.#noteHead());
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
       // connect-timeout stops its timer when the head is written, which it does not see yet.
@@ -128,9 +130,17 @@ export class HeldResponse {
     this.#departure.noteSent(mayBeTimeout);
   }
 
-  /** Notes the handler's head before other code uses these members. */
+  /** Notes the handler's head before other code calls these methods. */
   watchHead(object: object, names: readonly string[]): void {
-    divert(object, names, () => void this.#noteHead());
+    const methods = object as Record<string, ((...args: unknown[]) => unknown) | undefined>;
+    for (const name of names) {
+      const method = methods[name];
+      if (method === undefined) continue;
+      methods[name] = (...args) => {
+        this.#noteHead();
+        return method.apply(object, args);
+      };
+    }
   }
 
   #head(): FullHead {
@@ -138,7 +148,7 @@ export class HeldResponse {
   }
 
   #noteHead(): void {
-    if (!this.#isHolding) return;
+    if (!this.#isHolding || this.#attempt.hasOutcome) return;
     // Reading the head uses the members that are watched.
     this.#isHolding = false;
     this.#handlersHead = this.#layers.isInHandler ? undefined : (this.#handlersHead ?? this.#head());
