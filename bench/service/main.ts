@@ -19,6 +19,7 @@ Examples:
   npm run build && npm run bench -- service
   npm run bench -- service --quick --only stele,etcd
   npm run bench -- service --only stele,jetstream-durable --parts creates --in-flight 64,1024
+  npm run bench -- service --parts route --only stele,before --before earlier/dist/cli/main.js --expiring-keys 0
   npm run bench -- service --nats-server newer/nats-server --etcd newer/etcd --work /mnt/disk
 
 bench/peers/README.md says how it is measured, and how to get the servers.

@@ -23,7 +23,7 @@ export function serviceMarkdown(report: ServiceReport): string {
   const readers = contenders.filter((one) => !routes.includes(one));
   const called = readers.filter(({ id }) => id !== WARM);
   const section = (words: string, operation: 'create' | 'read', rows: typeof contenders) =>
-    !cells.some((cell) => cell.operation === operation)
+    !cells.some((cell) => cell.operation === operation && rows.some(({ id }) => id === cell.contender))
       ? []
       : [
           `## ${words}: calls a second (p50 ms, p99 ms), by calls at once`,
@@ -59,6 +59,17 @@ function routeSection({ cells, memory }: ServiceReport, routes: ServiceReport['c
     '',
     operationTable(routes, cells, 'create', [ROUTE_IN_FLIGHT]),
     '',
+    'Processor time of a first request in the process of the service, in microseconds:',
+    '',
+    clientTable(routes, cells, 'create', [ROUTE_IN_FLIGHT]),
+    '',
+    ...memorySection(memory),
+  ];
+}
+
+function memorySection(memory: ServiceReport['memory']): string[] {
+  if (memory.length === 0) return [];
+  return [
     `Memory in MiB, with random keys and \`keep: '${KEEP}'\`:`,
     '',
     table(['keys', 'heap of the service', 'largest member'], memory.map(sampleCells)),

@@ -6,6 +6,7 @@ import { connectIdempotent } from './idempotent.ts';
 import { connectJetStream } from './jetstream.ts';
 import { parseOptions } from './options.ts';
 import { connectRoute } from './route.ts';
+import { measureService } from './service-time.ts';
 import { connectStele } from './stele.ts';
 
 const MS_PER_SECOND = 1_000;
@@ -49,7 +50,9 @@ const stretch = {
 const operation = operations[options.operation];
 try {
   if (isWarm) await measure({ ...stretch, inFlight: FIRST_IN_FLIGHT, count: keys.length }, operation);
-  console.log(JSON.stringify(figureOf(await measure(stretch, operation))));
+  const measuring =
+    store.pid === undefined ? measure(stretch, operation) : measureService(store.pid, stretch, operation);
+  console.log(JSON.stringify(figureOf(await measuring)));
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;

@@ -26,6 +26,7 @@ export async function connectRoute(options: RouteOptions): Promise<Store & { hea
   const port = await told();
   const idle: Socket[] = [];
   return {
+    pid: service.pid,
     async create(key) {
       const socket = idle.pop() ?? connect({ host: '127.0.0.1', port, noDelay: true }).setEncoding('latin1');
       const response = await post(socket, key);

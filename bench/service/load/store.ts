@@ -2,6 +2,8 @@ import type { Options } from './options.ts';
 
 /** A store as a service sees it: through the library that its authors give to Node. */
 export interface Store {
+  /** The process that calls the library, if it is not this one. */
+  readonly pid?: number | undefined;
   /** Resolves once this very call has made the key. @throws for anything else. */
   create(name: string, value: Buffer): Promise<void>;
   /** Gives the value; nothing where the key does not exist. */
