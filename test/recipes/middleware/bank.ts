@@ -1,3 +1,5 @@
+import { Queue } from './queue.ts';
+
 /** A promise that is resolved from outside. */
 class Gate {
   open!: () => void;
@@ -11,18 +13,37 @@ export class Bank {
   readonly begun = new Gate();
   readonly mayRespond = new Gate();
   readonly mayEnd = new Gate();
+  readonly enqueue = new Queue().add;
   runs = 0;
+  /** The number of handlers that have not ended. */
+  running = 0;
+  readonly #together: number;
+
+  /** @param together the number of runs that wait for each other at the start. */
+  constructor(together = 1) {
+    this.#together = together;
+  }
 
   readonly work = async (reading: unknown): Promise<string> => {
     const body = await reading;
     this.runs += 1;
-    this.begun.open();
+    if (this.runs < this.#together) await this.begun.opened;
+    else this.begun.open();
     if (this.runs === 1) await this.mayRespond.opened;
     const text = Buffer.isBuffer(body) ? body.toString() : JSON.stringify(body ?? '');
     return `paid ${/amount\D+(\d+)/.exec(text)?.[1]}`;
   };
 
   readonly linger = (): Promise<void> => this.mayEnd.opened;
+
+  readonly track = <Result>(handling: Promise<Result>): Promise<Result> => {
+    const end = () => {
+      this.running -= 1;
+    };
+    this.running += 1;
+    handling.then(end, end);
+    return handling;
+  };
 
   openAll(): this {
     this.mayRespond.open();

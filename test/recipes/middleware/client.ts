@@ -5,6 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
+import { sendMany } from './connection.ts';
 import type { Scenario } from './scenario.ts';
 
 export interface Received {
@@ -25,7 +26,9 @@ export type Server = Awaited<ReturnType<typeof serve>>;
 
 /** Serves on a free port of loopback. */
 export async function serve(listener: http.RequestListener, scenario: Scenario) {
-  const server = scenario.isHttp2 ? http2.createServer(listener as never) : http.createServer(listener);
+  const server = scenario.isHttp2
+    ? http2.createServer(listener as never)
+    : http.createServer({ keepAliveTimeout: 0 }, listener);
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => sockets.add(socket));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -41,7 +44,12 @@ export async function serve(listener: http.RequestListener, scenario: Scenario) 
     server.close();
     for (const socket of sockets) socket.destroy();
   };
-  return { open, send: (sent: Sent) => open(sent).answer, close };
+  return {
+    open,
+    send: (sent: Sent) => open(sent).answer,
+    sendMany: () => sendMany(server, ...bodyOf(scenario, { visitor: 7 }), scenario.reuse === 'pipelined'),
+    close,
+  };
 }
 
 function request(origin: string, scenario: Scenario, sent: Sent) {

@@ -2,10 +2,12 @@ import cookie from '@fastify/cookie';
 import session from '@fastify/session';
 import fastify, { type preHandlerHookHandler } from 'fastify';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import type { Version } from '../../compatibility/upgrade/commits.ts';
+import { builtRelease } from '../../compatibility/upgrade/releases.ts';
 import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
 import { serve } from './client.ts';
-import { type Earlier, earlierReleases, faultIn } from './earlier-releases.ts';
+import { earlierReleases, faultIn } from './earlier-releases.ts';
 import type { Release } from './kits/kit.ts';
 import { type Releases, startReleases } from './releases.ts';
 import { KITS, type Scenario, scenarioOf } from './scenario.ts';
@@ -19,7 +21,8 @@ beforeAll(async () => {
 });
 afterAll(() => releases?.stop());
 
-const oldRelease = async () => (await earlierReleases(releases))['0.4.1'];
+const releaseOf = async (version: Version) => await releases.builtIn(await builtRelease(version));
+const oldRelease = () => releaseOf('0.4.1');
 const newOptions = () => ({ scope: `pay-${crypto.randomUUID()}`, callerOf: () => 'firm', waitMs: 0 });
 
 /** Returns a scenario with nothing but these features, so that only one fault shows. */
@@ -29,6 +32,7 @@ function plain(framework: Scenario['framework'], features: Partial<Scenario>): S
   const service = { before: [], after: [], usesCallbacks: false, hasErrorHandler: true, releases: 'never' } as const;
   return {
     isChunked: false,
+    reuse: 'never',
     ...service,
     framework,
     ending,
@@ -84,7 +88,35 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
 ])('%s with %j violates a property in 0.5.0, and none now', async (framework, features, violation) => {
   const scenario = plain(framework, features);
   expect(await violationIn(scenario, releases.present)).toBeUndefined();
-  expect(await violationIn(scenario, (await earlierReleases(releases))['0.5.0'], 300)).toMatch(violation);
+  expect(await violationIn(scenario, await releaseOf('0.5.0'), 300)).toMatch(violation);
+});
+
+test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
+  ['Fastify', { ending: 'in a queue' }, /^ends: /],
+  ['Fastify', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
+  ['Express 5', { ending: 'pipeline in a queue' }, /^ends: /],
+  ['node:http', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
+  [
+    'Express 4',
+    { ending: 'from a pool, until finished', story: 'leaves', before: ['session: express-session'] },
+    /^ends: /,
+  ],
+  ['Fastify', { mount: 'two scopes', reuse: 'in turn' }, /^socket: it has another emit/],
+  ['Fastify', { reuse: 'pipelined' }, /^socket: it has another emit/],
+  [
+    'Fastify',
+    { mount: 'two scopes', ending: 'a 503', story: 'times out', before: ['timeout: a timer'] },
+    /^replay: status is "201"/,
+  ],
+  ['Fastify', { ending: 'an invalid header' }, /^first: a request gets no answer/],
+  ['Fastify', { ending: 'an invalid body' }, /^first: status is "201", not "400"/],
+  ['Express 5', { ending: 'an invalid body' }, /^first: status is "201", not "500"/],
+])('%s with %j violates a property in 0.6.0, and none now', async (framework, features, violation) => {
+  const scenario = plain(framework, features);
+  expect(await violationIn(scenario, releases.present)).toBeUndefined();
+  // Only a replay needs the time for a result to be stored.
+  const patienceMs = violation.source.startsWith('^replay') ? undefined : 300;
+  expect(await violationIn(scenario, await releaseOf('0.6.0'), patienceMs)).toMatch(violation);
 });
 
 test('generated services behave as on earlier releases, apart from the listed differences', async () => {
@@ -100,15 +132,15 @@ test('generated services behave as on earlier releases, apart from the listed di
 });
 
 /** Starts an old and a new copy of one service. */
-async function copiesOf(scenario: Scenario, { work, linger }: Bank, version: keyof Earlier = '0.4.1') {
+async function copiesOf(scenario: Scenario, bank: Bank, version: Version = '0.4.1') {
   const options = newOptions();
   const start = async (release: Release) => {
-    const copy = { scenario, stele: { ...release, options }, hasTimeout: false, path: '/pay', work, linger };
+    const copy = { scenario, stele: { ...release, options }, hasTimeout: false, path: '/pay', ...bank };
     const server = await serve(await KITS[scenario.framework].build(copy), scenario);
     onTestFinished(server.close);
     return server;
   };
-  return { old: await start((await earlierReleases(releases))[version]), now: await start(releases.present) };
+  return { old: await start(await releaseOf(version)), now: await start(releases.present) };
 }
 
 test.each<[Scenario['framework'], string[]]>([
@@ -124,6 +156,7 @@ test.each<[Scenario['framework'], string[]]>([
       [
         ['0.4.1', one],
         ['0.5.0', one],
+        ['0.6.0', one],
       ] as const,
   )) {
     for (const isOldFirst of [true, false]) {

@@ -15,18 +15,25 @@ interface Correction {
 }
 
 const isCutOff = ({ story }: Scenario) => story === 'leaves' || story === 'times out';
-const GIVING_UP = ['tRPC', 'Yoga', 'pipe', 'pipeline', 'sendFile', 'a missing file'];
+const GIVING_UP = ['tRPC', 'Yoga', 'pipe', 'pipeline', 'sendFile', 'a missing file', 'from a pool, until finished'];
 
 /**
  * The wrong results of earlier releases. In every other scenario, their clients must see what ours see. The further
- * corrections of 0.5.0 are not repeated here: 0.4.1 is compared wherever it keeps the four properties.
+ * corrections of 0.5.0 are not repeated here: 0.4.1 is compared wherever it keeps the properties.
  */
 const CORRECTED: Record<string, Correction> = {
   'a handler gave up once its connection had closed': {
     of: VERSIONS,
     applies: (one) => isCutOff(one) && GIVING_UP.includes(one.ending),
   },
-  'a logger got a Uint8Array': { of: VERSIONS, applies: (one) => has(one.before, 'logger') },
+  'a logger got a Uint8Array': {
+    of: VERSIONS,
+    applies: (one) => has(one.before, 'logger') || (one.mount === 'two scopes' && has(one.after, 'logger')),
+  },
+  'a response under two scopes lost the changes of hooks, or was lost to a timeout': {
+    of: VERSIONS,
+    applies: (one) => one.mount === 'two scopes' && (one.framework === 'Fastify' || one.story === 'times out'),
+  },
   'a response was stored before a hook had failed it, or without its Location': {
     of: VERSIONS,
     applies: (one) => one.ending === 'a commit that fails' || uses(one, 'location'),
@@ -47,7 +54,11 @@ const CORRECTED: Record<string, Correction> = {
   // No wrong result: such an error now looks like a timeout's, so it frees its key only with the lease. See UPGRADES.md.
   'an error from a pool freed its key at once': {
     of: VERSIONS,
-    applies: (one) => one.ending.includes('502 from a pool') && one.releases === 'on 5xx',
+    applies: (one) => /502 (from a pool|in a queue)/.test(one.ending) && one.releases === 'on 5xx',
+  },
+  'an array was sent as a body, or an invalid status text was stored': {
+    of: VERSIONS,
+    applies: (one) => ['an invalid body', 'an invalid status text'].includes(one.ending),
   },
   'the handler got a proxy of its reply': { of: ['0.5.0'], applies: (one) => uses(one, 'state by reply') },
   "the error page for a missing view was taken for the handler's response, and lost its compression": {
@@ -78,7 +89,12 @@ export async function faultIn(
   for (const version of VERSIONS) {
     if (Object.values(CORRECTED).some(({ of, applies }) => of.includes(version) && applies(scenario))) continue;
     const theirs: string[] = [];
-    const wrong = await violationIn(scenario, earlier[version], version === '0.4.1' ? 300 : patienceMs, theirs);
+    const wrong = await violationIn(
+      { ...scenario, reuse: 'never' },
+      earlier[version],
+      version === '0.4.1' ? 300 : patienceMs,
+      theirs,
+    );
     if (wrong !== undefined && version === '0.4.1') continue;
     if (wrong !== undefined) return `${version} has a wrong result that is not listed: ${wrong}`;
     const place = ours.findIndex((one, index) => one !== theirs[index]);

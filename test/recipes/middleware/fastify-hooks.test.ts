@@ -127,3 +127,10 @@ test('a timeout does not interrupt a response that is in the hooks', async () =>
   const send = await start(async (_, reply) => reply.code(201).send('paid'), { earlier });
   expect(await send()).toMatchObject({ status: 201, body: 'paid' });
 });
+
+test('an onSend hook may serialize a payload that Fastify would refuse', async () => {
+  const earlier = (app: FastifyInstance) =>
+    app.addHook('onSend', async (_request, _reply, payload) => (Array.isArray(payload) ? payload.join() : payload));
+  const send = await start(async (_, reply) => reply.type('text/csv').send(['paid', '20']), { earlier });
+  for (const isReplay of [false, true]) expect(await send()).toMatchObject({ status: 200, body: 'paid,20', isReplay });
+});

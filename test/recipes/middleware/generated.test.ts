@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => releases?.stop());
 
-test.each(Object.keys(KITS))('the four properties hold in generated services on %s', async (framework) => {
+test.each(Object.keys(KITS))('the properties hold in generated services on %s', async (framework) => {
   for (const seed of SEEDS) {
     const scenario = scenarioOf(seed);
     if (scenario.framework !== framework || endingOf(scenario).adapter !== undefined) continue;

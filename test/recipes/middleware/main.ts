@@ -11,7 +11,7 @@ function amount(text: string): number {
 
 const { seed, minutes, build, patienceMs } = new Command('test:middleware')
   .description(
-    'Checks the four properties of the idempotency middleware in generated services, one for each seed, and compares it with earlier releases.',
+    'Checks the properties of the idempotency middleware in generated services, one for each seed, and compares it with earlier releases.',
   )
   .option('--seed <n>', 'the first seed', amount, Math.floor(Math.random() * 2 ** 31))
   .option('--minutes <n>', 'how long to go on; 0 plays only the first seed', amount, 1)

@@ -2,7 +2,7 @@ import { Dice } from '../../faults/simulation/dice.ts';
 import { express4Kit, express5Kit } from './kits/express.ts';
 import { fastifyKit } from './kits/fastify.ts';
 import { honoKit } from './kits/hono.ts';
-import { named } from './kits/kit.ts';
+import { isMountedTwice, named } from './kits/kit.ts';
 import { nodeKit } from './kits/node.ts';
 
 export const KITS = {
@@ -30,6 +30,8 @@ export interface Scenario {
   readonly story: (typeof STORIES)[number];
   readonly body: (typeof BODIES)[number];
   readonly isChunked: boolean;
+  /** How a client afterwards sends many requests on one connection. */
+  readonly reuse: 'never' | 'in turn' | 'pipelined';
 }
 
 export function scenarioOf(seed: number): Scenario {
@@ -63,6 +65,7 @@ function draw(dice: Dice, framework: Scenario['framework']): Scenario {
     story,
     body: dice.pick(BODIES),
     isChunked: dice.chance(0.3),
+    reuse: dice.chance(0.2) ? dice.pick(['in turn', 'pipelined'] as const) : 'never',
   };
 }
 
@@ -76,15 +79,40 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
   'node:http has no routes': ({ story, framework }) => story === 'finds no route' && framework === 'node:http',
   'handlerTimeout ends once a body is read': (one) => uses(one, 'timeout: handlerTimeout') && one.body !== 'none',
   'express-session needs HTTP/1': (one) => one.isHttp2 && uses(one, 'session: express-session'),
-  'compression drops the callback of write': (one) => uses(one, 'compression') && one.ending === 'writeHead and write',
+  'compression drops the callbacks of write and end': (one) =>
+    one.framework !== 'Fastify' &&
+    uses(one, 'compression') &&
+    ['writeHead and write', 'a 502 in a queue'].includes(one.ending),
+  'middleware fails on an invalid body in its own way': (one) =>
+    one.ending === 'an invalid body' && (uses(one, 'compression') || uses(one, 'session: express-session')),
+  'a job without its async context finds the connection closed': (one) =>
+    one.ending === 'pipeline in a queue' && one.story === 'leaves',
+  "a job without its async context gets the headers of Hono's timeout": (one) =>
+    one.framework === 'Hono' && one.ending === 'in a queue' && one.story === 'times out',
+  'a timeout or a parser comes between two scopes': (one) =>
+    one.mount === 'two scopes' &&
+    one.framework !== 'Fastify' &&
+    (has(one.after, 'timeout') || has(one.after, 'parser')),
+  'the first of two scopes misses the outcome after a timeout': (one) =>
+    one.mount === 'two scopes' &&
+    one.story === 'times out' &&
+    (one.framework === 'Hono' || Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
+  'an attempt lasts for its whole lease': (one) =>
+    one.reuse !== 'never' && one.releases === 'on 5xx' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
+  'a job waits for a pipelined response that is behind it in the queue': (one) =>
+    one.reuse === 'pipelined' && one.ending.endsWith('in a queue') && one.framework !== 'Hono',
+  'a flowing body is lost between two scopes': (one) => one.mount === 'two scopes' && uses(one, 'meter'),
   'an inner listener answers its errors, and returns no promise': (one) =>
-    one.framework === 'node:http' && one.mount === 'twice' && Boolean(endingOf(one).error ?? endingOf(one).lingers),
+    one.framework === 'node:http' && isMountedTwice(one) && Boolean(endingOf(one).error ?? endingOf(one).lingers),
   'a flowing body is lost between two routers': (one) =>
-    one.framework.startsWith('Express') && one.mount === 'twice' && uses(one, 'meter'),
+    one.framework.startsWith('Express') && isMountedTwice(one) && uses(one, 'meter'),
   'middleware between stele and a timeout works on the response of that': (one) =>
     one.framework === 'Hono' && has(one.after.slice(1), 'timeout'),
   'Hono takes the result of next for the missing response': (one) =>
     one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
+  'only an open connection of HTTP/1 is reused': (one) =>
+    one.reuse !== 'never' && (one.isHttp2 || uses(one, 'shutdown')),
+  'HTTP/2 refuses other responses': (one) => one.isHttp2 && one.ending.startsWith('an invalid'),
   'tRPC takes only JSON': (one) => one.ending === 'tRPC' && one.body !== 'json',
   'a flowing body is gone before an adapter starts': (one) =>
     ['Yoga', 'tRPC'].includes(one.ending) && uses(one, 'meter'),

@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Bank } from './bank.ts';
 import { type Received, type Sent, type Server, serve } from './client.ts';
+import { REQUESTS_PER_CONNECTION } from './connection.ts';
 import { differences, summaryOf } from './differences.ts';
 import { type Copy, named, type Release } from './kits/kit.ts';
 import { endingOf, KITS, type Scenario, uses } from './scenario.ts';
 import { collectTimers, LEASE_MS } from './timers.ts';
 
-/** The four properties of IDEMPOTENCY.md. */
-type Property = 'first' | 'replay' | 'once' | 'other';
+/** The properties of IDEMPOTENCY.md. */
+type Property = 'first' | 'replay' | 'once' | 'other' | 'ends' | 'socket';
 
 class Violation extends Error {}
 
@@ -19,7 +20,9 @@ const isReplay = ({ headers }: Received) => 'idempotent-replayed' in headers;
 
 /** Returns whether, after a timeout, nothing shows that the handler has succeeded. */
 export const leavesDoubt = (one: Scenario) =>
-  one.ending === 'a commit that fails' || (one.ending === 'nothing' && uses(one, 'timeout: a timer'));
+  one.ending === 'a commit that fails' ||
+  (one.framework === 'Fastify' && one.ending === 'an invalid body') ||
+  (one.ending === 'nothing' && uses(one, 'timeout: a timer'));
 
 const frees = ({ releases }: Scenario, status: number, isError: boolean) =>
   releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && isError;
@@ -77,6 +80,7 @@ class Trial {
     if (await this.#isRefused()) return;
     await this.#firstRequest();
     this.#bank.mayRespond.open();
+    if (!endingOf(this.#scenario).lingers) await this.#expectEnded(this.#bank);
     const timeouts = leavesDoubt(this.#scenario) ? this.#timeouts : undefined;
     await (timeouts === undefined ? this.#retries() : this.#expectTimeoutKept(timeouts));
     const { registers, options } = this.#stele;
@@ -86,6 +90,8 @@ class Trial {
       const stored = timeouts === undefined ? text : text.replace('["x-late","visitor"]', '');
       check('replay', !stored.includes('visitor-') && !stored.includes('"visitor'), `a register holds ${stored}`);
     }
+    await this.#expectEnded(this.#bank);
+    if (this.#scenario.reuse !== 'never') await this.#reuseConnection();
   }
 
   close(): void {
@@ -93,9 +99,9 @@ class Trial {
     for (const server of this.#servers) server.close();
   }
 
-  async #start(copy: Partial<Copy>, { work, linger } = this.#bank): Promise<Server> {
+  async #start(copy: Partial<Copy>, bank = this.#bank): Promise<Server> {
     const scenario = this.#scenario;
-    const whole = { scenario, stele: this.#stele, hasTimeout: false, path: '/pay', work, linger, ...copy };
+    const whole = { scenario, stele: this.#stele, hasTimeout: false, path: '/pay', ...bank, ...copy };
     const server = await serve(await KITS[scenario.framework].build(whole), scenario);
     this.#servers.push(server);
     return server;
@@ -160,6 +166,33 @@ class Trial {
     this.#expectSame('first', await older.send({ visitor: 2 }), await bare.send({ visitor: 2 }));
   }
 
+  /** Every handler of the scenarios ends without stele. No lease ends while this waits. */
+  async #expectEnded(bank: Bank): Promise<void> {
+    check('ends', await this.#eventually(() => bank.running === 0), 'a handler does not end');
+  }
+
+  async #reuseConnection(): Promise<void> {
+    const sendTo = async (copy: Partial<Copy>) => {
+      const bank = new Bank(this.#scenario.reuse === 'pipelined' ? REQUESTS_PER_CONNECTION : 1).openAll();
+      const connection = await (await this.#start(copy, bank)).sendMany();
+      await this.#expectEnded(bank);
+      return connection;
+    };
+    const [expected, got] = [await sendTo({ stele: undefined }), await sendTo({})];
+    check('first', got.statuses === expected.statuses, `one connection got ${got.statuses}, not ${expected.statuses}`);
+    const isClean = await this.#eventually(() => {
+      // An error of unknown origin keeps its attempt open.
+      if (endingOf(this.#scenario).usesPool) this.#timers.nearLeaseEnd();
+      return got.describe() === expected.describe();
+    });
+    check('socket', isClean, `it has ${got.describe()}, not ${expected.describe()}`);
+  }
+
+  async #eventually(holds: () => boolean): Promise<boolean> {
+    for (const endMs = performance.now() + this.#patienceMs; !holds() && performance.now() < endMs; ) await sleep(2);
+    return holds();
+  }
+
   async #expectHeld(): Promise<void> {
     const { status } = await this.#guarded.send({ visitor: 3 });
     check(
@@ -170,9 +203,9 @@ class Trial {
   }
 
   async #retries(): Promise<void> {
-    const { error, lingers, usesPool } = endingOf(this.#scenario);
+    const { error, lingers, usesPool, failsLate } = endingOf(this.#scenario);
     const status = error ?? (await this.#bare.send({ visitor: 4 })).status;
-    const isFreed = frees(this.#scenario, status, error !== undefined);
+    const isFreed = !failsLate && frees(this.#scenario, status, error !== undefined);
     const waitsForLease = usesPool === true && status >= 500;
     if (waitsForLease && isFreed) return await this.#expectHeld();
     if (isFreed && lingers) await this.#expectHeld();
@@ -205,9 +238,11 @@ class Trial {
   async #retry(sent: Sent, isFreed: boolean, waitsForLease: boolean): Promise<void> {
     const got = await this.#poll(sent, waitsForLease);
     const { runs } = this.#bank;
+    // Fastify's last resort is an error without any headers.
+    const isMarked = !isFreed && !endingOf(this.#scenario).failsLate;
     check(
       'once',
-      runs === (isFreed ? 2 : 1) && isReplay(got) !== isFreed,
+      runs === (isFreed ? 2 : 1) && isReplay(got) === isMarked,
       `a retry got ${got.status}, after ${runs} runs`,
     );
     await this.#compare(isFreed ? 'first' : 'replay', got, sent);

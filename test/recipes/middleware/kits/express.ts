@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import express5 from 'express';
 import { connectParts } from './connect-parts.ts';
-import { type Ending, type Kit, named, stackOf } from './kit.ts';
+import { type Ending, innerOf, isMountedTwice, type Kit, named, stackOf } from './kit.ts';
 import { answerError, type End, handle, NODE_ENDINGS } from './node.ts';
 
 const require = createRequire(import.meta.url);
@@ -28,15 +28,15 @@ function kitOf(express: typeof express5): Kit {
   return {
     parts,
     endings,
-    mounts: ['route', 'app', 'twice', 'sub-app'],
+    mounts: ['route', 'app', 'twice', 'two scopes', 'sub-app'],
     hasHttp2: false,
     build(copy) {
-      const { stele, scenario, path } = copy;
+      const { scenario, path } = copy;
       const [before, after] = stackOf(parts, copy);
       const pass: express5.RequestHandler = (_request, _response, next) => next();
-      const guard = () => stele?.recipes.expressIdempotency(stele.registers, stele.options) ?? pass;
+      const guard = (stele = copy.stele) => stele?.recipes.expressIdempotency(stele.registers, stele.options) ?? pass;
       const handler: express5.RequestHandler = (request, response, next) => {
-        const handling = handle(copy, named(endings, scenario.ending), request, response, next);
+        const handling = copy.track(handle(copy, named(endings, scenario.ending), request, response, next));
         if (scenario.usesCallbacks) return void handling.catch(next);
         return express === express5 ? handling : handling.catch(next);
       };
@@ -47,12 +47,12 @@ function kitOf(express: typeof express5): Kit {
       else app.use(pass, ...before.flat());
       if (scenario.mount === 'app') app.use(guard(), ...after.flat()).post(path, handler);
       if (scenario.mount === 'sub-app') app.use(guard(), express().post(path, ...after.flat(), handler));
-      if (scenario.mount === 'twice') {
+      if (isMountedTwice(scenario)) {
         app.use(
           express.Router().use(guard()),
           express
             .Router()
-            .use(...after.flat(), guard())
+            .use(...after.flat(), guard(innerOf(copy)))
             .post(path, handler),
         );
       }

@@ -10,7 +10,19 @@ import session from '@fastify/session';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { TIMEOUT_MS } from '../timers.ts';
 import { ORDER } from './connect-parts.ts';
-import { awaitPool, type Copy, type Ending, fail, fromPool, type Kit, named, type Part, stackOf } from './kit.ts';
+import {
+  awaitPool,
+  type Copy,
+  type Ending,
+  fail,
+  fromPool,
+  innerOf,
+  isMountedTwice,
+  type Kit,
+  named,
+  type Part,
+  stackOf,
+} from './kit.ts';
 
 const visitorOf = (request?: FastifyRequest) => `${request?.headers['x-visitor']}`;
 
@@ -111,6 +123,13 @@ const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy
     usesPool: true,
     end: (reply) => awaitPool(() => reply.code(502).send('no bank')).then(() => reply),
   },
+  'in a queue': { usesPool: true, end: (reply, receipt, copy) => copy.enqueue(() => reply.send({ receipt })) },
+  'a 502 in a queue': {
+    usesPool: true,
+    end: (reply, _, copy) => copy.enqueue(() => reply.code(502).send('no bank')).then(() => reply),
+  },
+  'an invalid header': { failsLate: true, end: (reply, receipt) => reply.header('X-City', 'Łódź') && receipt },
+  'an invalid body': { error: 500, end: (reply, receipt) => reply.type('text/csv') && [receipt] },
   'a 502 through a function of a hook': { end: ({ request }) => answers.get(request)?.(502) },
   'a commit that fails': { error: 500, end: ({ request }, receipt) => commits.set(request, fail) && receipt },
   'a 503': { end: (reply) => reply.code(503).send('no bank') },
@@ -142,13 +161,14 @@ async function bodyOf(request: FastifyRequest): Promise<unknown> {
 
 function handlerOf(copy: Copy) {
   const keepsState = [...copy.scenario.before, ...copy.scenario.after].includes('state by reply');
-  const handle = async (request: FastifyRequest, reply: FastifyReply) => {
+  const respond = async (request: FastifyRequest, reply: FastifyReply) => {
     reply.code(201).header('X-Own', '1').setCookie('cart', 'paid').removeHeader('X-Default');
     const receipt = await copy.work(bodyOf(request));
     receipts.set(request, `${receipt.length}`);
     if (keepsState && !replies.has(reply)) reply.header('X-State', 'lost');
     return named(endings, copy.scenario.ending).end(reply, receipt, copy);
   };
+  const handle = (request: FastifyRequest, reply: FastifyReply) => copy.track(respond(request, reply));
   if (!copy.scenario.usesCallbacks) return handle;
   return (request: FastifyRequest, reply: FastifyReply) => {
     const send = (payload: unknown) => void (reply.sent || reply.send(payload));
@@ -159,12 +179,12 @@ function handlerOf(copy: Copy) {
 export const fastifyKit: Kit = {
   parts,
   endings,
-  mounts: ['app', 'twice', 'after the routes', 'not awaited'],
+  mounts: ['app', 'twice', 'two scopes', 'after the routes', 'not awaited'],
   hasHttp2: true,
   async build(copy) {
-    const { stele, scenario } = copy;
+    const { scenario } = copy;
     const [before, after] = stackOf(parts, copy);
-    const guard = (app: FastifyInstance) =>
+    const guard = (app: FastifyInstance, stele = copy.stele) =>
       stele && app.register(stele.recipes.fastifyIdempotency(stele.registers, stele.options));
     const app = fastify().register(cookie);
     app.addHook(
@@ -178,10 +198,10 @@ export const fastifyKit: Kit = {
       );
     }
     for (const mount of before) await mount(app);
-    if (scenario.mount === 'app' || scenario.mount === 'twice') await guard(app);
+    if (scenario.mount === 'app' || isMountedTwice(scenario)) await guard(app);
     for (const mount of after) await mount(app);
     await app.register(async (child) => {
-      if (scenario.mount === 'twice') await guard(child);
+      if (isMountedTwice(scenario)) await guard(child, innerOf(copy));
       if (scenario.mount === 'not awaited') void guard(child);
       // Without `await`, the route's own hook comes after the plugin.
       child.post(copy.path, { preHandler: async () => undefined }, handlerOf(copy));

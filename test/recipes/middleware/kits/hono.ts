@@ -11,7 +11,7 @@ import { timeout } from 'hono/timeout';
 import { validator } from 'hono/validator';
 import { TIMEOUT_MS } from '../timers.ts';
 import { ORDER } from './connect-parts.ts';
-import { type Ending, fail, type Kit, named, type Part, stackOf } from './kit.ts';
+import { type Copy, type Ending, fail, innerOf, isMountedTwice, type Kit, named, type Part, stackOf } from './kit.ts';
 
 const visitorOf = ({ req }: Context, isEarlier: boolean) => (isEarlier ? `${req.header('X-Visitor')}` : 'any');
 
@@ -50,7 +50,7 @@ const parts: Record<string, Part<MiddlewareHandler>> = {
   },
 };
 
-const endings: Record<string, Ending<(context: Context, receipt: string) => unknown>> = {
+const endings: Record<string, Ending<(context: Context, receipt: string, copy: Copy) => unknown>> = {
   json: { end: (context, receipt) => context.json({ receipt }, 202, { 'X-Own': '2' }) },
   text: { end: (context, receipt) => context.text(receipt) },
   'no body': { end: (context) => context.body(null, 204) },
@@ -58,6 +58,8 @@ const endings: Record<string, Ending<(context: Context, receipt: string) => unkn
   'a Response': { end: (_, receipt) => new Response(receipt) },
   'a stream': { end: (context, receipt) => stream(context, async (body) => void (await body.write(receipt))) },
   'assigning res': { end: (context, receipt) => void Object.assign(context, { res: context.text(receipt) }) },
+  'in a queue': { end: (context, receipt, copy) => copy.enqueue(() => context.text(receipt)) },
+  'an invalid header': { error: 500, end: (context) => context.body(null, 201, { Location: '/Łódź' }) },
   notFound: { end: (context) => context.notFound() },
   'a 503': { end: (context) => context.text('no bank', 503) },
   'no return': { error: 500, end: (context, receipt) => void context.text(receipt) },
@@ -68,26 +70,27 @@ const endings: Record<string, Ending<(context: Context, receipt: string) => unkn
 export const honoKit: Kit = {
   parts,
   endings,
-  mounts: ['route', 'app', 'twice'],
+  mounts: ['route', 'app', 'twice', 'two scopes'],
   hasHttp2: true,
   build(copy) {
-    const { stele, scenario, path } = copy;
+    const { scenario, path } = copy;
     const [before, after] = stackOf(parts, copy);
-    const guard = (): MiddlewareHandler =>
+    const guard = (stele = copy.stele): MiddlewareHandler =>
       stele?.recipes.honoIdempotency(stele.registers, stele.options) ?? (async (_, next) => void (await next()));
-    const handler = async (context: Context) => {
+    const handle = async (context: Context) => {
       context.status(201);
       setCookie(context, 'cart', 'paid');
       context.header('Vary', 'Accept', { append: true });
       const receipt = await copy.work(context.get('xml') ?? context.req.text());
-      return named(endings, scenario.ending).end(context, receipt) as Response;
+      return named(endings, scenario.ending).end(context, receipt, copy) as Response;
     };
+    const handler = (context: Context) => copy.track(handle(context));
     const app = new Hono().onError((error, context) => context.text(`handled: ${error}`, Object(error).status ?? 500));
     for (const middleware of [...before, guard(), ...after]) {
       if (scenario.mount === 'route') app.post(path, middleware);
       else app.use(middleware);
     }
-    if (scenario.mount === 'twice') app.route('/', new Hono().use(guard()).post(path, handler));
+    if (isMountedTwice(scenario)) app.route('/', new Hono().use(guard(innerOf(copy))).post(path, handler));
     else app.post(path, handler);
     return getRequestListener(app.fetch, { overrideGlobalObjects: false });
   },

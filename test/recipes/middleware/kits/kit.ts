@@ -21,6 +21,18 @@ export interface Copy {
   work(body: unknown): Promise<string>;
   /** Does more work after the response. */
   linger(): Promise<void>;
+  /** Runs a job in the queue that all requests share. */
+  enqueue(job: () => unknown): Promise<unknown>;
+  /** Notes when a handler ends. */
+  track<Result>(handling: Promise<Result>): Promise<Result>;
+}
+
+export const isMountedTwice = ({ mount }: Scenario) => mount === 'twice' || mount === 'two scopes';
+
+/** Returns the middleware for the second mounting. */
+export function innerOf({ stele, scenario }: Copy): Copy['stele'] {
+  if (stele === undefined || scenario.mount !== 'two scopes') return stele;
+  return { ...stele, options: { ...stele.options, scope: `${stele.options.scope}-inner` } };
 }
 
 /** Middleware of other people. Its name begins with its purpose, and a stack has one for each purpose at most. */
@@ -41,6 +53,8 @@ export interface Ending<End = unknown> {
   readonly usesPool?: boolean;
   /** The function of adapters.ts that takes the whole request. That file is slow to load. */
   readonly adapter?: 'serveTrpc' | 'serveYoga';
+  /** Whether Node refuses the response only after it is stored. A retry then gets the same error. */
+  readonly failsLate?: boolean;
   /** Whether it calls `linger`. */
   readonly lingers?: boolean;
 }

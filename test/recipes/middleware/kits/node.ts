@@ -1,8 +1,19 @@
 import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
 import express from 'express';
 import { bodyOf, connectParts } from './connect-parts.ts';
-import { awaitPool, type Copy, type Ending, fail, fromPool, type Kit, named, stackOf } from './kit.ts';
+import {
+  awaitPool,
+  type Copy,
+  type Ending,
+  fail,
+  fromPool,
+  innerOf,
+  isMountedTwice,
+  type Kit,
+  named,
+  stackOf,
+} from './kit.ts';
 
 export type End = (
   response: express.Response,
@@ -28,6 +39,22 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
   'from a pool': { usesPool: true, end: (response, receipt) => fromPool(() => response.end(receipt)) },
   'from a pool, awaited': { usesPool: true, end: (response, receipt) => awaitPool(() => response.end(receipt)) },
   'a 502 from a pool': { usesPool: true, end: (response) => fromPool(() => response.writeHead(502).end('no bank')) },
+  'from a pool, until finished': {
+    usesPool: true,
+    end: (response, receipt) => Promise.all([finished(response), fromPool(() => response.end(receipt))]),
+  },
+  'pipeline in a queue': {
+    usesPool: true,
+    end: (response, receipt, { copy }) => copy.enqueue(() => pipeline(Readable.from([receipt, '!']), response)),
+  },
+  'a 502 in a queue': {
+    usesPool: true,
+    end: (response, _, { copy }) =>
+      copy.enqueue(() => new Promise<void>((resolve) => response.writeHead(502).end('no bank', resolve))),
+  },
+  'an invalid header': { error: 500, end: (response) => response.setHeader('Location', '/Łódź').end() },
+  'an invalid status text': { error: 500, end: (response) => response.writeHead(201, 'Łódź').end() },
+  'an invalid body': { error: 500, end: (response) => response.end([1, 2]) },
   tRPC: { adapter: 'serveTrpc', end: fail },
   Yoga: { adapter: 'serveYoga', end: fail },
   'a 404': { end: (response) => response.writeHead(404).end('no such cart') },
@@ -58,6 +85,7 @@ export async function handle(
 export function answerError(error: unknown, _: unknown, response: express.Response): void {
   if (response.headersSent) return;
   response.statusCode = Object(error).status ?? (response.statusCode >= 400 ? response.statusCode : 500);
+  if (!('stream' in response)) response.statusMessage = '';
   response.end(`handled: ${error}`);
 }
 
@@ -80,17 +108,22 @@ function chained([first, ...rest]: express.RequestHandler[], last: Listener): Li
 export const nodeKit: Kit = {
   parts,
   endings: NODE_ENDINGS,
-  mounts: ['once', 'twice'],
+  mounts: ['once', 'twice', 'two scopes'],
   hasHttp2: true,
   build(copy) {
-    const { stele, scenario } = copy;
+    const { scenario } = copy;
     const [before, after] = stackOf(parts, copy);
     const ending = named(NODE_ENDINGS, scenario.ending);
-    const handler = chained(after.flat(), (request, response) => handle(copy, ending, request, response, fail));
-    const guarded = (inner: Listener): Listener =>
+    const handler = chained(after.flat(), (request, response) =>
+      copy.track(handle(copy, ending, request, response, fail)),
+    );
+    const guarded = (inner: Listener, stele = copy.stele): Listener =>
       stele?.recipes.idempotentListener(stele.registers, { ...stele.options, onError: answerError }, inner) ??
       ((request, response) =>
         Promise.resolve(inner(request, response)).catch((error) => answerError(error, request, response)));
-    return chained(before.flat(), guarded(scenario.mount === 'twice' ? guarded(handler) : handler)) as never;
+    return chained(
+      before.flat(),
+      guarded(isMountedTwice(scenario) ? guarded(handler, innerOf(copy)) : handler),
+    ) as never;
   },
 };
