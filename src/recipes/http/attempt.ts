@@ -32,16 +32,19 @@ export class Attempt {
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
     });
-    let timer: ReturnType<typeof setTimeout>;
-    const after = (delayMs: number) =>
-      new Promise<void>((resolve) => {
-        timer = setTimeout(resolve, Math.min(Math.max(delayMs, 0), TIMER_MS_MAX));
-        timer.unref?.();
-      });
     const marginMs = Math.min(leaseLeftMs / 4, MARGIN_MS_MAX);
-    const stop = () => clearTimeout(timer);
-    this.#nearlyOver = after(leaseLeftMs - marginMs);
-    this.over = Promise.race([this.outcome.then(stop, stop), this.#nearlyOver.then(() => after(marginMs))]);
+    let timer: ReturnType<typeof setTimeout>;
+    let end!: () => void;
+    this.over = new Promise<void>((resolve) => {
+      end = () => resolve(clearTimeout(timer));
+    });
+    this.#nearlyOver = new Promise((resolve) => {
+      timer = after(leaseLeftMs - marginMs, () => {
+        timer = after(marginMs, end);
+        resolve();
+      });
+    });
+    this.outcome.then(end, end);
   }
 
   get hasOutcome(): boolean {
@@ -105,6 +108,12 @@ export class Attempt {
   async ended(): Promise<void> {
     if (this.#pending > 0) await new Promise<void>((resolve) => this.#onEnd.push(resolve));
   }
+}
+
+function after(delayMs: number, act: () => void): ReturnType<typeof setTimeout> {
+  const timer = setTimeout(act, Math.min(Math.max(delayMs, 0), TIMER_MS_MAX));
+  timer.unref?.();
+  return timer;
 }
 
 /** Returns whether timeouts answer with this status. It decides when a response is stored, and never whether. */

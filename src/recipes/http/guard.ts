@@ -123,7 +123,7 @@ export class Guard<Args extends unknown[]> {
     };
     const releases = (error: unknown) => error instanceof Release || error instanceof Abandoned;
     try {
-      const { result, isReplay } = await call(this.#registers, settings, { ...request, handler, releases });
+      const { result, isReplay } = await call(this.#registers, settings, { handler, releases, ...request });
       if (isReplay) return replayOf(result, visit.preset ?? visit.exchange.presetHeaders());
     } catch (error) {
       if (!(error instanceof Release)) throw error;

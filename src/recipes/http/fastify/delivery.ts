@@ -102,7 +102,7 @@ export class Delivery {
     const changed = [...valuesOf(headers)].filter(([name, value]) => `${before.get(name)}` !== `${value}`);
     // A cookie of a hook may hold a session.
     const hookHeaders = Object.fromEntries(changed.filter((one) => !describesBody(one) && one[0] !== 'set-cookie'));
-    const outcome = remade === undefined ? { ...read, hookHeaders } : withBodyOf(read, remade);
+    const outcome = remade === undefined ? { hookHeaders, ...read } : withBodyOf(read, remade);
     const send = (instead: Instead) => {
       if ('error' in instead) {
         setHead(reply, 500, read.headers);

@@ -38,8 +38,7 @@ export class HandlerRun {
   readonly #earlierCookies: readonly unknown[];
   /** The responses that are in the hooks. */
   readonly #deliveries = new Map<Reply, Delivery>();
-  /** Resolves once the handler has responded, or may have. */
-  readonly #answered: Promise<unknown>;
+  readonly #onInterrupt: (() => void)[] = [];
   #spare: Reply | undefined;
   #handlersCookies: readonly string[] = [];
   #hasSent = false;
@@ -54,11 +53,6 @@ export class HandlerRun {
     this.#layers = new Layers([request, request.raw]);
     this.#hooksLayer = this.#layers.enter((layer) => layer);
     this.#earlierCookies = pendingCookiesOf(reply);
-    let noteAnswer!: () => void;
-    this.#answered = new Promise<void>((resolve) => {
-      noteAnswer = resolve;
-      attempt.outcome.then(() => resolve(), noteAnswer);
-    });
     this.held = new HeldResponse(request.raw, reply.raw, attempt, this.#layers, {
       headers: () => pairsOf(reply.getHeaders()),
       outcomeOf: (written) => ({ ...written, form: 'raw' }),
@@ -70,7 +64,7 @@ export class HandlerRun {
           // The last plugin sends the response, so its spare reply must get the head.
           return this.#inner?.held.isInterrupted ? undefined : this.#spareReply();
         });
-        noteAnswer();
+        for (const resolve of this.#onInterrupt) resolve();
       },
     });
     this.held.watchHead(reply, HEAD_WRITERS);
@@ -131,9 +125,21 @@ export class HandlerRun {
     // biome-ignore lint/suspicious/noThenProperty: A reply of Fastify is a thenable.
     reply.then = (resolve, reject = () => undefined) => {
       this.#hasAwaitedReply ||= layers.isInHandler;
-      void (layers.isInHandler ? this.#answered : sending()).then(() => resolve(), reject);
+      void (layers.isInHandler ? this.#answered() : sending()).then(() => resolve(), reject);
     };
     divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
+  }
+
+  /** Resolves once the handler has responded, or may have. */
+  #answered(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.held.isInterrupted) resolve();
+      this.#onInterrupt.push(resolve);
+      this.attempt.outcome.then(
+        () => resolve(),
+        () => resolve(),
+      );
+    });
   }
 
   /** Whether the handler has responded, so that nobody may respond again while its response is in the hooks. */

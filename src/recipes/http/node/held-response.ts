@@ -63,10 +63,12 @@ export class HeldResponse {
     this.#framework = framework;
     this.headAtStart = this.#head();
     this.#hasClosed = isClosed(response);
-    response.once('close', async () => {
+    response.once('close', () => {
+      if (attempt.hasOutcome) return;
       // Loggers read the response in their listeners.
-      await undefined;
-      this.#hasClosed = true;
+      queueMicrotask(() => {
+        this.#hasClosed = true;
+      });
     });
     this.#departure = new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
@@ -144,7 +146,7 @@ export class HeldResponse {
   }
 
   #head(): FullHead {
-    return { ...headOf(this.#response), allHeaders: this.#framework.headers?.() };
+    return Object.assign(headOf(this.#response), { allHeaders: this.#framework.headers?.() });
   }
 
   #noteHead(): void {
