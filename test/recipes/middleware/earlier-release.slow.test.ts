@@ -108,6 +108,7 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
     { mount: 'two scopes', ending: 'a 503', story: 'times out', before: ['timeout: a timer'] },
     /^replay: status is "201"/,
   ],
+  ['Express 5', { mount: 'two scopes', ending: '502, and more work', releases: 'on 5xx' }, /^once: a retry got 409/],
   ['Fastify', { ending: 'an invalid header' }, /^first: a request gets no answer/],
   ['Fastify', { ending: 'an invalid body' }, /^first: status is "201", not "400"/],
   ['Express 5', { ending: 'an invalid body' }, /^first: status is "201", not "500"/],

@@ -30,9 +30,11 @@ const CORRECTED: Record<string, Correction> = {
     of: VERSIONS,
     applies: (one) => has(one.before, 'logger') || (one.mount === 'two scopes' && has(one.after, 'logger')),
   },
-  'a response under two scopes lost the changes of hooks, or was lost to a timeout': {
+  'a response under two scopes lost the changes of hooks, was lost to a timeout, or freed one key early': {
     of: VERSIONS,
-    applies: (one) => one.mount === 'two scopes' && (one.framework === 'Fastify' || one.story === 'times out'),
+    applies: (one) =>
+      one.mount === 'two scopes' &&
+      (one.framework === 'Fastify' || one.story === 'times out' || Boolean(endingOf(one).lingers)),
   },
   'a response was stored before a hook had failed it, or without its Location': {
     of: VERSIONS,

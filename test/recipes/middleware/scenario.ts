@@ -83,8 +83,11 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
     one.framework !== 'Fastify' &&
     uses(one, 'compression') &&
     ['writeHead and write', 'a 502 in a queue'].includes(one.ending),
-  'middleware fails on an invalid body in its own way': (one) =>
-    one.ending === 'an invalid body' && (uses(one, 'compression') || uses(one, 'session: express-session')),
+  'middleware fails on an invalid response in its own way': (one) =>
+    ['an invalid body', 'an invalid status text'].includes(one.ending) &&
+    (uses(one, 'compression') || uses(one, 'session: express-session')),
+  'Node drops the callback of end once the client has left': (one) =>
+    one.framework !== 'Fastify' && one.ending === 'a 502 in a queue' && one.story === 'leaves',
   'a job without its async context finds the connection closed': (one) =>
     one.ending === 'pipeline in a queue' && one.story === 'leaves',
   "a job without its async context gets the headers of Hono's timeout": (one) =>

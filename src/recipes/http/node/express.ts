@@ -109,7 +109,7 @@ class ExpressRun implements RouteWatcher {
     try {
       const result = call.invoke(next);
       if (!isPromise(result)) return result;
-      this.#attempt.watch(result);
+      this.#watch(result);
       // A rejection stays one, because Express 4 and 5 treat it differently. A wrapper may have passed it on already.
       return result.then(undefined, (error) =>
         hasFailed ? undefined : new Promise((_, reject) => fail(error, reject)),
@@ -126,6 +126,11 @@ class ExpressRun implements RouteWatcher {
       this.#onward = onward;
       this.#attempt.fail(error);
     }
+  }
+
+  #watch(running: Promise<unknown>): void {
+    this.#attempt.watch(running);
+    if (this.#outer !== undefined) this.#outer.#watch(running);
   }
 
   #setRouted(): void {
