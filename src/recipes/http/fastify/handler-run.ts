@@ -31,14 +31,14 @@ export class HandlerRun {
   readonly #reply: Reply;
   /** The run of an earlier plugin with another scope. */
   readonly #outer: HandlerRun | undefined;
+  #inner: HandlerRun | undefined;
   readonly #layers: Layers;
   /** The layer in which the handler's response passes the hooks, which are no part of the handler. */
   readonly #hooksLayer: number;
   readonly #earlierCookies: readonly unknown[];
   /** The responses that are in the hooks. */
   readonly #deliveries = new Map<Reply, Delivery>();
-  /** Resolves once the handler has responded, or may have. */
-  readonly #answered: Promise<unknown>;
+  readonly #onInterrupt: (() => void)[] = [];
   #spare: Reply | undefined;
   #handlersCookies: readonly string[] = [];
   #hasSent = false;
@@ -46,17 +46,13 @@ export class HandlerRun {
 
   constructor(request: FastifyRequestLike, reply: Reply, attempt: Attempt, outer: HandlerRun | undefined) {
     this.#outer = outer;
+    if (outer !== undefined) outer.#inner = this;
     this.#request = request;
     this.#reply = reply;
     this.attempt = attempt;
     this.#layers = new Layers([request, request.raw]);
     this.#hooksLayer = this.#layers.enter((layer) => layer);
     this.#earlierCookies = pendingCookiesOf(reply);
-    let noteAnswer!: () => void;
-    this.#answered = new Promise<void>((resolve) => {
-      noteAnswer = resolve;
-      attempt.outcome.then(() => resolve(), noteAnswer);
-    });
     this.held = new HeldResponse(request.raw, reply.raw, attempt, this.#layers, {
       headers: () => pairsOf(reply.getHeaders()),
       outcomeOf: (written) => ({ ...written, form: 'raw' }),
@@ -65,9 +61,10 @@ export class HandlerRun {
         addCookies(reply, this.#handlersCookies);
         divert(reply, MEMBERS, (_, name) => {
           if (STATUS_WRITERS.includes(name) && this.#layers.isInHandler) this.held.isEmptyInDoubt = false;
-          return this.#spareReply();
+          // The last plugin sends the response, so its spare reply must get the head.
+          return this.#inner?.held.isInterrupted ? undefined : this.#spareReply();
         });
-        noteAnswer();
+        for (const resolve of this.#onInterrupt) resolve();
       },
     });
     this.held.watchHead(reply, HEAD_WRITERS);
@@ -118,14 +115,31 @@ export class HandlerRun {
       else layers.within(this.#hooksLayer, () => sendTo(target, payload));
       return reply;
     };
+    // Fastify's own `then` never calls back if the connection closes before the response is sent.
+    const sending = () =>
+      new Promise<void>((resolve, reject) => {
+        then.call(reply, resolve, reject);
+        this.held.whenSent(resolve);
+      });
     // Sending a response may have to wait for the handler's end, so `await reply` ends when the response is complete.
     // biome-ignore lint/suspicious/noThenProperty: A reply of Fastify is a thenable.
-    reply.then = (resolve, reject) => {
-      if (!layers.isInHandler) return then.call(reply, resolve, reject);
-      this.#hasAwaitedReply = true;
-      void this.#answered.then(() => resolve());
+    reply.then = (resolve, reject = () => undefined) => {
+      this.#hasAwaitedReply ||= layers.isInHandler;
+      void (layers.isInHandler ? this.#answered() : sending()).then(() => resolve(), reject);
     };
     divert(reply, ['sent'], () => (this.#isSent ? { sent: true } : this.#spareReply()));
+  }
+
+  /** Resolves once the handler has responded, or may have. */
+  #answered(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.held.isInterrupted) resolve();
+      this.#onInterrupt.push(resolve);
+      this.attempt.outcome.then(
+        () => resolve(),
+        () => resolve(),
+      );
+    });
   }
 
   /** Whether the handler has responded, so that nobody may respond again while its response is in the hooks. */
@@ -160,9 +174,9 @@ export class HandlerRun {
     const delivery = new Delivery(reply, this.#earlierCookies, isOwn);
     this.#deliveries.set(reply, delivery);
     this.#hasSent ||= isOwn;
-    if (isHandlerTimeout(error)) held.isEmptyInDoubt = false;
     if (!isOwn) {
-      attempt.fallBackOn(delivery.outcome, mayBeTimeout);
+      held.fallBackOn(delivery.outcome, mayBeTimeout);
+      if (isHandlerTimeout(error)) held.isEmptyInDoubt = false;
       if (isInterrupted) held.renewSpare();
       else held.interrupt();
     } else if (isInterrupted) {

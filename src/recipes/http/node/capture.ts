@@ -1,6 +1,15 @@
+import { isBytes } from '../../idempotent/fingerprint.ts';
 import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
-import { type Head, type HeaderValues, headOf, type NodeResponse, pairsOf, valuesOf } from './response.ts';
+import {
+  type Head,
+  type HeaderValues,
+  headOf,
+  type NodeResponse,
+  pairsOf,
+  spareResponse,
+  valuesOf,
+} from './response.ts';
 
 type Callback = () => void;
 const FLAGS = ['headersSent', 'writableEnded'] as const;
@@ -14,6 +23,8 @@ export interface CaptureListener {
   onEnd(response: HttpResponse, isOwn: boolean): void;
   /** Gets an error of unknown origin, which came in the middle of the handler's response and was not sent. */
   onIntrusion?(response: HttpResponse): void;
+  /** Learns of the end of a response that was not captured. */
+  onPassedEnd?(): void;
 }
 
 /** Collects what is written to a response, and sends nothing until `restore` is called. */
@@ -36,10 +47,15 @@ export class Capture {
       (original: unknown, captured: (args: unknown[]) => unknown) =>
       (...args: unknown[]) =>
         this.#state === 'bypassed' ? Reflect.apply(original as Callback, response, args) : captured.call(this, args);
+    const passEnd = (...args: unknown[]) => {
+      const result = Reflect.apply(end, response, args);
+      listener.onPassedEnd?.();
+      return result;
+    };
     Object.assign(response, {
       writeHead: replace(writeHead, this.#writeHead),
       write: replace(write, this.#write),
-      end: replace(end, this.#end),
+      end: replace(passEnd, this.#end),
       flushHeaders: replace(flushHeaders, this.#begin),
     });
   }
@@ -64,8 +80,11 @@ export class Capture {
     if (typeof rest[0] === 'string') response.statusMessage = rest[0];
     const given = rest.find((one) => typeof one === 'object' && one !== null) ?? {};
     for (const [name, value] of valuesOf(pairsGiven(given))) response.setHeader(name, value);
+    const head = headOf(response);
+    // Node's error for an invalid status text belongs to the writer, and must come before the response is stored.
+    if (head.statusText) spareResponse({}, { ...head, headers: [] }).writeHead(head.status);
     this.#state = 'begun';
-    this.#head = headOf(response);
+    this.#head = head;
     this.#isOwn = this.#listener.isHandler();
     // Frameworks look at these before they send a response of their own.
     Object.defineProperties(response, {
@@ -90,6 +109,8 @@ export class Capture {
   }
 
   #write([chunk, ...rest]: unknown[]): boolean {
+    // Node throws its own error for any other chunk.
+    if (typeof chunk !== 'string' && !isBytes(chunk)) spareResponse({}).write(chunk as never);
     this.#begin();
     if (this.#state === 'begun' && !this.#isIntruder()) this.#chunks.push(bytesIn(chunk, rest[0]));
     void Promise.resolve().then(callbackIn(rest));

@@ -3,7 +3,7 @@ import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
 import { Capture } from './capture.ts';
-import { hideDeparture, isClosed } from './departure.ts';
+import { Departure, isClosed } from './departure.ts';
 import type { NodeRequest } from './request.ts';
 import { type Head, headOf, type NodeResponse, send, spareResponse } from './response.ts';
 
@@ -20,10 +20,11 @@ interface Framework {
 
 type FullHead = Head & { readonly allHeaders: HeaderPairs | undefined };
 
-const HEAD_WRITERS = ['statusCode', 'setHeader', 'appendHeader', 'removeHeader'];
+const HEAD_WRITERS = ['setHeader', 'appendHeader', 'removeHeader'];
 const STATE = ['statusCode', 'headersSent', 'writableEnded'];
 const MEMBERS = [
-  ...new Set([...HEAD_WRITERS, ...STATE]),
+  ...HEAD_WRITERS,
+  ...STATE,
   ...['setHeaders', 'getHeader', 'getHeaders', 'getHeaderNames', 'hasHeader'],
   ...['writeHead', 'flushHeaders', 'write', 'end'],
 ];
@@ -45,6 +46,9 @@ export class HeldResponse {
   readonly #layers: Layers;
   readonly #framework: Framework;
   readonly #capture: Capture;
+  readonly #departure: Departure;
+  /** Waits for the end of the real response. Undefined after that. */
+  #onSent: (() => void)[] | undefined = [];
   /** The head as the handler left it, once somebody else has touched it. */
   #handlersHead: FullHead | undefined;
   #isHolding = true;
@@ -59,13 +63,16 @@ export class HeldResponse {
     this.#framework = framework;
     this.headAtStart = this.#head();
     this.#hasClosed = isClosed(response);
-    response.once('close', async () => {
+    response.once('close', () => {
+      if (attempt.hasOutcome) return;
       // Loggers read the response in their listeners.
-      await undefined;
-      this.#hasClosed = true;
+      queueMicrotask(() => {
+        this.#hasClosed = true;
+      });
     });
-    hideDeparture(request, response, attempt, layers);
+    this.#departure = new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
+    divert(response, ['statusCode'], () => void this.#noteHead());
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
       // connect-timeout stops its timer when the head is written, which it does not see yet.
@@ -73,10 +80,14 @@ export class HeldResponse {
       onEnd: (written, isOwn) => {
         const mayBeTimeout = isTimeoutStatus(written.status) || request.timedout === true;
         if (isOwn || attempt.takesAtOnce(mayBeTimeout)) return attempt.respond(framework.outcomeOf(written));
-        attempt.fallBackOn(framework.outcomeOf(written), mayBeTimeout);
+        this.fallBackOn(framework.outcomeOf(written), mayBeTimeout);
         this.interrupt(written);
       },
       onIntrusion: (written) => attempt.fallBackOn(framework.outcomeOf(written), true),
+      onPassedEnd: () => {
+        for (const resolve of this.#onSent ?? []) resolve();
+        this.#onSent = undefined;
+      },
     });
   }
 
@@ -108,17 +119,38 @@ export class HeldResponse {
     return this.#hasClosed && this.#response.writableEnded && !this.#attempt.hasOutcome ? this.#spare : undefined;
   }
 
-  /** Notes the handler's head before other code uses these members. */
+  /** Calls back once the real response has ended, also if its connection had closed before. */
+  whenSent(resolve: () => void): void {
+    if (this.#onSent === undefined || this.#response.writableEnded) resolve();
+    else this.#onSent.push(resolve);
+  }
+
+  /** Notes a complete response of unknown origin. */
+  fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
+    this.isEmptyInDoubt = true;
+    this.#attempt.fallBackOn(response, mayBeTimeout);
+    this.#departure.noteSent(mayBeTimeout);
+  }
+
+  /** Notes the handler's head before other code calls these methods. */
   watchHead(object: object, names: readonly string[]): void {
-    divert(object, names, () => void this.#noteHead());
+    const methods = object as Record<string, ((...args: unknown[]) => unknown) | undefined>;
+    for (const name of names) {
+      const method = methods[name];
+      if (method === undefined) continue;
+      methods[name] = (...args) => {
+        this.#noteHead();
+        return method.apply(object, args);
+      };
+    }
   }
 
   #head(): FullHead {
-    return { ...headOf(this.#response), allHeaders: this.#framework.headers?.() };
+    return Object.assign(headOf(this.#response), { allHeaders: this.#framework.headers?.() });
   }
 
   #noteHead(): void {
-    if (!this.#isHolding) return;
+    if (!this.#isHolding || this.#attempt.hasOutcome) return;
     // Reading the head uses the members that are watched.
     this.#isHolding = false;
     this.#handlersHead = this.#layers.isInHandler ? undefined : (this.#handlersHead ?? this.#head());
@@ -142,15 +174,19 @@ export class HeldResponse {
 
   /** Leaves the handler an unused spare response. */
   renewSpare(): void {
-    this.#spare = spareResponse(this.#request, this.handlersHead);
-    new Capture(this.#spare, {
+    const spare = spareResponse(this.#request, this.handlersHead);
+    this.#spare = spare;
+    new Capture(spare, {
       isHandler: () => this.#layers.isInHandler,
       onEnd: (written, isOwn) => {
         const outcome = this.#framework.outcomeOf(written);
-        if (isOwn && written.body.length === 0 && this.isEmptyInDoubt) return this.#attempt.takeFallback();
+        const isInDoubt = written.body.length === 0 && (this.isEmptyInDoubt || this.#departure.hasTold);
+        // The callback of `end` waits for this event.
+        queueMicrotask(() => spare.emit('finish'));
+        if (isOwn && isInDoubt) return this.#attempt.takeFallback();
         if (isOwn) return this.#attempt.respond(outcome);
         // Cleanup code may call `end()` on a response that has ended.
-        if (written.body.length > 0) this.#attempt.fallBackOn(outcome, isTimeoutStatus(written.status));
+        if (written.body.length > 0) this.fallBackOn(outcome, isTimeoutStatus(written.status));
         this.renewSpare();
       },
     });
