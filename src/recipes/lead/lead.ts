@@ -5,7 +5,7 @@ import type { Term } from '../leader.ts';
 import { answerQuestions, Follower } from './follower.ts';
 import { Lease, waitOutEarlierTerms } from './lease.ts';
 import { LEASE_MS_MAX, Office } from './office.ts';
-import { link } from './tasks.ts';
+import { link, never, race, sleep, withGrace } from './tasks.ts';
 
 /** A term of this process. */
 export interface OwnTerm extends Term {
@@ -30,6 +30,8 @@ const LEASE_MS = 15_000;
 const LEASE_MS_MIN = 100;
 /** Leaves room for the names below it. */
 const OFFICE_LENGTH_MAX = 200;
+/** The names that the platform and axios give the error of an aborted call. */
+const ABORT_NAMES: readonly unknown[] = ['AbortError', 'CanceledError'];
 
 /**
  * Campaigns for an office, also through outages, and runs the work whenever this process leads. If the term is lost,
@@ -72,11 +74,12 @@ function officeOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: Le
 
 async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortSignal | undefined): Promise<Result> {
   const follower = new Follower(office);
-  let epoch = await office.latestEpoch(1, stop);
+  let epoch = await office.firstLook(stop);
   // A candidate that may not use pings must not win an epoch. Nobody has epoch 0, so this only tries the permissions.
   await office.ping(0, undefined, stop);
   for (; ; epoch = await office.latestEpoch(epoch + 1, stop)) {
     if (epoch > 0) await follower.untilVacant(epoch, stop);
+    if (!(await runFor(office, epoch + 1, stop))) continue;
     const lease = new Lease(office, epoch + 1);
     const done = await serve(office, epoch + 1, lease, work, stop);
     if (done !== undefined) return done.result;
@@ -84,9 +87,22 @@ async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortS
   }
 }
 
+/** Returns whether this candidate wins an epoch. It settles its write, since an abandoned one can still win. */
+function runFor(office: Office, epoch: number, stop: AbortSignal | undefined): Promise<boolean> {
+  stop?.throwIfAborted();
+  // The others may hear of a win before the winner does. But a loser that went on answering would hide a dead leader.
+  const answerForALease = async (signal: AbortSignal) => {
+    const untilOver = (running: AbortSignal) => sleep(office.leaseMs, running);
+    await race(signal, untilOver, (running) => office.answerPings(epoch, running));
+    return await never(signal);
+  };
+  const win = (signal: AbortSignal) => office.win(epoch, signal);
+  return withGrace(office.quickMs, stop, (signal) => race(signal, answerForALease, win));
+}
+
 /**
- * Runs for an epoch, and works in it if this candidate wins.
- * @returns the result, if the work has returned by itself; undefined if the election or the term is lost.
+ * Works in an epoch that this candidate has won, and records its end, even if the work never began.
+ * @returns the result, if the work has returned by itself; undefined if the term is lost.
  */
 async function serve<Result>(
   office: Office,
@@ -101,13 +117,17 @@ async function serve<Result>(
   const unlinks = [link(ending, stop), link(ending, lease.signal)];
   let hasWaited = false;
   let isLeaving = true;
+  const resign = async (patience: AbortSignal) => {
+    // A retired term takes no note, so its wait would only hold up the campaign.
+    if (!hasWaited && (await office.leaseMsOf(epoch, patience)) === undefined) return;
+    if (!hasWaited) await waitOutEarlierTerms(office, epoch, lease.wonMs, patience);
+    await office.note(epoch, 'ended', patience);
+  };
   try {
-    // The others may hear of a win before the winner does.
     lease.alongside((held) => office.answerPings(epoch, held));
-    if (!(await office.win(epoch, signal))) return undefined;
     lease.alongside(() => lease.keepRenewing());
     lease.alongside((held) => answerQuestions(office, epoch, held));
-    await waitOutEarlierTerms(office, epoch, signal);
+    await waitOutEarlierTerms(office, epoch, lease.wonMs, signal);
     hasWaited = true;
     await office.noteIfQuick(epoch, 'began', signal);
     await lease.renew(signal);
@@ -123,15 +143,23 @@ async function serve<Result>(
     lease.release();
     for (const unlink of unlinks) unlink();
     // A leader that leaves waits for no outage, and a failure here must not hide the outcome of its work.
-    if (hasWaited && isLeaving) await office.noteIfQuick(epoch, 'ended', undefined).catch(() => undefined);
-    else if (hasWaited) await office.note(epoch, 'ended', stop);
+    if (isLeaving) await withGrace(office.quickMs, AbortSignal.abort(), resign).catch(() => undefined);
+    else await withGrace(office.quickMs, stop, resign);
   }
 }
 
 /** Throws the error that ends the campaign, unless only the term has ended. */
 function throwUnlessLost(error: unknown, lease: Lease, stop: AbortSignal | undefined): void {
-  if (stop?.aborted) throw Object(error).name === 'AbortError' ? stop.reason : error;
+  if (stop?.aborted) throw isAbort(error, stop.reason) ? stop.reason : error;
   if (lease.failure !== undefined) throw lease.failure.error;
   // After a pause, the work may be refused for its epoch before the timer of the lease fires.
   if (lease.leftMs() > 0 && !lease.signal.aborted) throw error;
+}
+
+/** Returns whether an error, or one of its causes, is the reason of a signal or reports an aborted call. */
+function isAbort(error: unknown, reason: unknown): boolean {
+  // A set also visits the elements that are added to it meanwhile, and ends a cycle.
+  const causes = new Set([error]);
+  for (const cause of causes) causes.add(Object(cause).cause);
+  return causes.has(reason) || [...causes].some((cause) => ABORT_NAMES.includes(Object(cause).name));
 }

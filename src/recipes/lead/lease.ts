@@ -10,7 +10,7 @@ import { race, sleep } from './tasks.ts';
  * 3. The winner therefore waits for the longest earlier lease that may still run. A winner can die or resign while it
  *    waits, so that need not be the last one: it looks back to a term with the note `began`, which had waited for all
  *    before it. A retired term may have had any lease, and counts as the longest.
- * 4. The note `ended` of term n - 1 ends the wait. A leader writes it only after its own wait and its work are over.
+ * 4. The note `ended` clears a term and all before it. A winner writes it only after its wait and any work are over.
  *
  * Pings have no part in this. They only decide when a candidate runs.
  */
@@ -22,13 +22,14 @@ const WORKING_SHARE = 0.95;
 const RENEWAL_MS_MAX = 500;
 const RENEWALS_A_LEASE_MIN = 5;
 
-/** The lease of one epoch, from the run for office until it is lost or released. */
+/** The lease of one epoch, from the win until it is lost or released. */
 export class Lease {
   readonly #office: Office;
   readonly #epoch: number;
   readonly #ending = new AbortController();
-  /** Until the first renewal, the lease only limits how long a candidate answers pings without having won. */
-  #sinceMs = performance.now();
+  readonly wonMs = performance.now();
+  /** Until the first renewal, the lease permits no work. It only limits how long the winner answers pings. */
+  #sinceMs = this.wonMs;
   /** Whether another candidate took the next epoch while this lease was running. */
   isDeposed = false;
   /** Set if the lease has ended by an error that another try cannot mend. */
@@ -91,14 +92,19 @@ export class Lease {
   }
 }
 
-/** Waits until the work of all terms before an epoch is over. The caller has won that epoch. */
-export async function waitOutEarlierTerms(office: Office, epoch: number, stop: AbortSignal): Promise<void> {
+/** Waits until the work of all terms before an epoch is over. The caller knew at `wonMs` that it had won. */
+export async function waitOutEarlierTerms(
+  office: Office,
+  epoch: number,
+  wonMs: number,
+  stop: AbortSignal,
+): Promise<void> {
   if (epoch === 1) return;
-  const wonMs = performance.now();
   const leftMs = (leaseMs: number) => wonMs + leaseMs * DRIFT_FACTOR - performance.now();
   const waitOutLeases = async (signal: AbortSignal) => {
     let longestMs = 0;
     for (let earlier = epoch - 1; earlier > 0 && leftMs(LEASE_MS_MAX) > 0; earlier -= 1) {
+      if (await office.has(earlier, 'ended', signal)) break;
       longestMs = Math.max(longestMs, (await office.leaseMsOf(earlier, signal)) ?? LEASE_MS_MAX);
       if (longestMs === LEASE_MS_MAX || (await office.has(earlier, 'began', signal))) break;
     }

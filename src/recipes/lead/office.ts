@@ -2,6 +2,7 @@ import { type PingOutcome, type RegisterClient, SteleError } from '../../index.t
 import { endOf } from '../ends.ts';
 import { nameOf } from '../leader.ts';
 import { ignoreRetired } from '../retired.ts';
+import { warnOnce } from '../warnings.ts';
 import { never, race, sleep } from './tasks.ts';
 
 /** The longest lease. Every release must assume it of a term that is retired, so it can never be raised. */
@@ -28,6 +29,8 @@ export class Office {
   /** The name of this candidate. It ends with the lease, which is how the others learn that. */
   readonly candidate: string;
   readonly leaseMs: number;
+  /** The time that a candidate spends on a step which only spares its successor a wait. */
+  readonly quickMs: number;
   readonly #registers: RegisterClient;
 
   constructor(registers: RegisterClient, name: string, leaseMs: number) {
@@ -35,19 +38,32 @@ export class Office {
     this.name = name;
     this.candidate = `lead/${random.join('')}/${leaseMs}ms`;
     this.leaseMs = leaseMs;
+    this.quickMs = Math.min(QUICK_MS_MAX, leaseMs);
     this.#registers = registers;
   }
 
+  /** Returns the latest epoch, or 0. It warns if the first try fails, because a wrong prefix looks like an outage. */
+  async firstLook(signal: Signal): Promise<number> {
+    try {
+      return await this.#latestFrom(1, signal);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (!mayPass(error)) throw error;
+      warnOnce(`lead cannot read the office ${this.name}, and keeps trying. ${error.message}`);
+      return await this.latestEpoch(1, signal);
+    }
+  }
+
   /** Returns the latest epoch, or 0, given that all below `from` are decided or retired. */
-  async latestEpoch(from: number, signal: Signal): Promise<number> {
-    const end = () => endOf(this.#registers, (epoch) => this.#nameOf(epoch), from, { signal });
-    return (await persist(end, signal)) - 1;
+  latestEpoch(from: number, signal: Signal): Promise<number> {
+    return persist(() => this.#latestFrom(from, signal), signal);
   }
 
   /** Runs for an epoch. Returns whether this candidate has won it. */
   async win(epoch: number, signal: Signal): Promise<boolean> {
     // Every try is the same write, so the next one settles an unknown outcome.
-    const write = () => this.#registers.write(this.#nameOf(epoch), this.candidate, { signal, opId: this.candidate });
+    const options = { signal, opId: this.candidate, timeoutMs: Math.ceil(this.leaseMs / 3) };
+    const write = () => this.#registers.write(this.#nameOf(epoch), this.candidate, options);
     return (await persist(write, signal).catch(ignoreRetired))?.outcome === 'won';
   }
 
@@ -75,9 +91,9 @@ export class Office {
     await persist(write, signal).catch(ignoreRetired);
   }
 
-  /** Writes a note, but gives up after a short time. Without `began` or `ended`, a successor only waits longer. */
+  /** Writes a note, but gives up after a short time. Without `began`, a successor only waits longer. */
   noteIfQuick(epoch: number, note: Note, stop: Signal): Promise<void> {
-    const giveUp = (signal: AbortSignal) => sleep(Math.min(QUICK_MS_MAX, this.leaseMs), signal);
+    const giveUp = (signal: AbortSignal) => sleep(this.quickMs, signal);
     return race(stop, giveUp, (signal) => this.note(epoch, note, signal));
   }
 
@@ -106,6 +122,10 @@ export class Office {
     return this.#registers.answerPings(this.#nameOf(epoch), { signal });
   }
 
+  async #latestFrom(from: number, signal: Signal): Promise<number> {
+    return (await endOf(this.#registers, (epoch) => this.#nameOf(epoch), from, { signal })) - 1;
+  }
+
   #find(name: string, signal: Signal) {
     return persist(() => this.#registers.find(name, { signal }), signal);
   }
@@ -128,7 +148,7 @@ async function persist<Result>(call: () => Promise<Result>, signal: Signal): Pro
   }
 }
 
-function mayPass(error: unknown): boolean {
+function mayPass(error: unknown): error is SteleError {
   // A client that may not subscribe to its inbox gets no answers, and its errors count as retryable.
   return SteleError.is(error) && error.isRetryable && !/Permissions Violation for Subscription/.test(`${error.cause}`);
 }

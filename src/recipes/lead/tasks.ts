@@ -4,6 +4,8 @@ type Task<Result> = (signal: AbortSignal) => Promise<Result>;
 /** A wait looks at the clock this often, so it follows one that jumps, as that of `stele/testing` does. */
 const STEP_MS = 100;
 
+const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+
 /** Runs tasks until the first one settles or a signal aborts, and then aborts them all. */
 export async function race<Result>(signal: AbortSignal | undefined, ...tasks: Task<Result>[]): Promise<Result> {
   const ending = new AbortController();
@@ -16,6 +18,17 @@ export async function race<Result>(signal: AbortSignal | undefined, ...tasks: Ta
   }
 }
 
+/** Runs a task, and lets it go on for a time after a signal has aborted. If it fails then, this throws the reason. */
+export function withGrace<Result>(graceMs: number, stop: AbortSignal | undefined, task: Task<Result>): Promise<Result> {
+  const giveUp = async (signal: AbortSignal) => {
+    await race(stop, never, () => never(signal)).catch(() => sleep(graceMs, signal));
+    throw stop?.reason;
+  };
+  return race(undefined, task, giveUp).catch((error: unknown) => {
+    throw stop?.aborted ? stop.reason : error;
+  });
+}
+
 /**
  * Makes a controller abort when a signal does. `AbortSignal.any` would leak memory in some versions of Node.
  * @returns a function that undoes this.
@@ -23,8 +36,23 @@ export async function race<Result>(signal: AbortSignal | undefined, ...tasks: Ta
 export function link(controller: AbortController, signal: AbortSignal | undefined): () => void {
   const abort = () => controller.abort(signal?.reason);
   if (signal?.aborted) abort();
-  signal?.addEventListener('abort', abort);
-  return () => signal?.removeEventListener('abort', abort);
+  return onAbort(signal, abort);
+}
+
+/** Calls back when a signal aborts. All callbacks share one listener, because Node warns of more than ten. */
+function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
+  if (signal === undefined) return () => undefined;
+  const callbacks = callbacksOf.get(signal) ?? new Set();
+  if (callbacks.size === 0) signal.addEventListener('abort', callAll);
+  callbacksOf.set(signal, callbacks.add(callback));
+  return () => {
+    callbacks.delete(callback);
+    if (callbacks.size === 0) signal.removeEventListener('abort', callAll);
+  };
+}
+
+function callAll(this: AbortSignal): void {
+  for (const callback of callbacksOf.get(this) ?? []) callback();
 }
 
 /** Waits for a time on the monotonic clock. Throws the reason of an aborted signal. */
@@ -34,11 +62,11 @@ export async function sleep(durationMs: number, signal: AbortSignal | undefined)
     await new Promise<void>((resolve) => {
       const wake = () => {
         clearTimeout(timer);
-        signal?.removeEventListener('abort', wake);
+        letGo();
         resolve();
       };
       const timer = setTimeout(wake, Math.min(STEP_MS, Math.ceil(endMs - performance.now())));
-      signal?.addEventListener('abort', wake);
+      const letGo = onAbort(signal, wake);
     });
   }
   signal?.throwIfAborted();

@@ -66,6 +66,23 @@ describe('lead resigns and settles', () => {
     await expect(lead(registers, 'billing', work, { signal: shutdown.signal })).rejects.toThrow('not flushed');
   });
 
+  test.each<[string, (signal: AbortSignal) => Promise<unknown>]>([
+    ['a write', (signal) => registers.write('invoices.1', 'sent', { signal })],
+    [
+      'a call whose error is wrapped',
+      (signal) => sleep(LONG_MS, 0, { signal }).catch((cause) => Promise.reject(new Error('not sent', { cause }))),
+    ],
+    [
+      'a call that fails as those of axios do',
+      (signal) =>
+        once(signal, 'abort').then(() => Promise.reject(Object.assign(new Error(), { name: 'CanceledError' }))),
+    ],
+  ])('with the reason of its signal, if that interrupts %s', async (_, call) => {
+    const shutdown = new AbortController();
+    const work = ({ signal }: OwnTerm) => Promise.all([call(signal), shutdown.abort('SIGTERM')]);
+    await expect(lead(registers, 'billing', work, { signal: shutdown.signal })).rejects.toBe('SIGTERM');
+  });
+
   test('also without a majority', async () => {
     const work = () => registers.loseMajority().then(() => 'done');
     expect(await lead(registers, 'billing', work)).toBe('done');
@@ -77,6 +94,22 @@ test('a signal that has aborted starts nothing, and one that aborts in an outage
   expect(await names()).toEqual([]);
   await registers.loseMajority();
   expect(await campaign(registers, 'billing').stop()).toMatchObject({ name: 'AbortError' });
+});
+
+test('many offices share the listeners of one signal, and all end with it', async () => {
+  const shutdown = new AbortController();
+  const { signal } = shutdown;
+  const work = vi.fn((term: OwnTerm) => once(term.signal, 'abort'));
+  const campaigns = Array.from({ length: 22 }, (_, at) =>
+    lead(registers, `office-${at % 11}`, work, { signal, leaseMs: LONG_MS }).catch((error: unknown) => error),
+  );
+  await expect.poll(() => work.mock.calls).toHaveLength(11);
+  const listeners = getEventListeners(signal, 'abort').length;
+  shutdown.abort('SIGTERM');
+  expect(new Set(await Promise.all(campaigns))).toEqual(new Set(['SIGTERM']));
+  // The recipe has one, and the client another.
+  expect(listeners).toBeLessThanOrEqual(2);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
 
 test('candidates take turns without waiting for a lease, and a waiting one leaves no trace', async () => {
@@ -168,6 +201,15 @@ test.each([
   await act();
   expect([await leader.ended, await follower.ended]).toEqual([expect.any(kind), expect.any(kind)]);
   expect(leader.terms[0]?.signal.aborted).toBe(true);
+});
+
+test('a winner that still waits throws too when the office is retired', async () => {
+  const term = await elect(registers, 'billing', 'web-1');
+  const onEnd = vi.fn();
+  void campaign(registers, 'billing', LONG_MS).ended.then(onEnd);
+  await nextTerm(registers, 'billing', term);
+  await registers.retire('billing');
+  await expect.poll(() => onEnd.mock.calls, { timeout: LONG_MS / 2 }).toEqual([[expect.any(RetiredError)]]);
 });
 
 test('typed registers, a cache and a codec make no difference', async () => {

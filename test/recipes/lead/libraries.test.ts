@@ -1,6 +1,6 @@
 import { connect as connectCore } from '@nats-io/transport-node';
 import { connect } from 'nats';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { createRegisters } from '../../../src/index.ts';
 import { currentTerm, lead } from '../../../src/recipes/index.ts';
 import { type Cluster, startCluster } from '../../support/cluster.ts';
@@ -102,6 +102,16 @@ describe.each([
     expect(await leader.ended).toMatchObject({ status: 403, message: expect.stringContaining('register.ping.') });
     expect(await (await open()).registers.find(`${office}.epoch-1.ended`)).toBeDefined();
   });
+});
+
+test('a candidate with a wrong prefix warns once, and keeps trying', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  undo.add(() => warn.mockRestore());
+  const connection = await connectTo(cluster.url, { user: 'admin', pass: 'admin' });
+  const candidate = campaign(createRegisters(connection, { prefix: 'wrong', timeoutMs: 100 }), 'billing');
+  await expect.poll(() => connection.stats().outMsgs).toBeGreaterThan(5);
+  expect(await candidate.stop()).toMatchObject({ name: 'AbortError' });
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/billing.*keeps trying.*prefix/), 'SteleWarning']]);
 });
 
 test('a ping is not answered on a subject outside its own', async () => {

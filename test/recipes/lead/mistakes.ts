@@ -76,15 +76,15 @@ export const MISTAKES: readonly Mistake[] = [
     property: NO_OVERLAP,
     edit: [
       'lead.ts',
-      'await waitOutEarlierTerms(',
-      "await office.note(epoch, 'began', signal); await waitOutEarlierTerms(",
+      'lease.alongside(() => lease.keepRenewing());',
+      "lease.alongside(() => lease.keepRenewing()); await office.note(epoch, 'began', signal);",
     ],
   },
   {
     name: 'a winner that records its end before it has waited',
     scene: 'a winner resigns while it waits',
     property: NO_OVERLAP,
-    edit: ['lead.ts', 'await waitOutEarlierTerms(', 'hasWaited = true; await waitOutEarlierTerms('],
+    edit: ['lead.ts', 'let hasWaited = false;', 'let hasWaited = true;'],
   },
   {
     name: 'a term of elect that hides the leases before it',
@@ -126,11 +126,7 @@ export const MISTAKES: readonly Mistake[] = [
     name: 'a candidate that answers pings for as long as its outcome is unknown',
     scene: 'a candidate can read but not write, and the leader dies',
     property: SOMEBODY_LEADS,
-    edit: [
-      'lead.ts',
-      'if (!(await office.win(',
-      'lease.alongside(() => lease.keepRenewing()); if (!(await office.win(',
-    ],
+    edit: ['lead.ts', 'sleep(office.leaseMs, running)', 'never(running)'],
   },
   {
     name: 'a lease that is released before the work has ended',
@@ -146,7 +142,19 @@ export const MISTAKES: readonly Mistake[] = [
     name: 'a candidate that gives up in an outage',
     scene: 'the majority is lost for two leases',
     property: SETTLES,
-    edit: ['office.ts', 'if (!mayPass(error)) throw error;', 'throw error;'],
+    edit: ['office.ts', 'await sleep(RETRY_MS, signal);', "throw new Error('given up');"],
+  },
+  {
+    name: 'a candidate that abandons its write when it leaves',
+    scene: 'a follower leaves just after its leader',
+    property: SOMEBODY_LEADS,
+    edit: ['lead.ts', 'return withGrace(office.quickMs, stop,', 'return race(stop,'],
+  },
+  {
+    name: 'a candidate that abandons its write after a lease',
+    scene: 'the majority is lost for three leases, while a follower runs',
+    property: SOMEBODY_LEADS,
+    edit: ['lead.ts', 'return await never(signal);', 'return false;'],
   },
   {
     name: 'a deposed leader that trusts its pings',

@@ -4,6 +4,7 @@ import { bringFaults, lose } from '../../faults/simulation/service/faults.ts';
 import type { Candidate } from './candidate.ts';
 import type { Election, Scene } from './election.ts';
 import { SOMEBODY_LEADS } from './judge.ts';
+import { outlastLeases, replaceAll } from './vacancies.ts';
 
 type Fault = (election: Election, candidate: Candidate, durationMs: number) => unknown;
 
@@ -98,7 +99,7 @@ async function settleIn(election: Election, fillUp: () => void, withinMs: number
   if (!(await until(hasLasted, withinMs + lastsMs))) election.flag(SOMEBODY_LEADS, `Not within ${withinMs} ms.`);
 }
 
-/** Ends a term in one of three ways, and requires a successor in the time that the manual gives for it. */
+/** Ends a term in one of five ways, and requires a successor in the time that the manual gives for it. */
 async function replaceLeader(election: Election): Promise<void> {
   const { leader, world, office } = election;
   const epoch = leader?.stint?.epoch;
@@ -107,14 +108,21 @@ async function replaceLeader(election: Election): Promise<void> {
     registers.find(`${office}.epoch-${epoch}.began`).catch(ignoreSteleError),
   );
   if (leader === undefined || began === undefined) return;
-  const [name, end, withinMs] = world.dice.pick<[string, () => unknown, number]>([
-    ['resigns', () => leader.endWork('returns'), 20],
-    ['is killed', () => leader.kill(), leader.leaseMs + 1_000],
-    ['freezes', () => leader.pause(Infinity), 2 * leader.leaseMs],
+  const { dice, wayMs } = world;
+  const { leaseMs } = leader;
+  const within = (withinMs: number, end: () => unknown) => () => {
+    end();
+    // The manual's times are for one machine.
+    return election.expectLeader(withinMs + 40 * wayMs, epoch);
+  };
+  const [name, replace] = dice.pick<[string, () => Promise<void>]>([
+    ['resigns', within(20, () => leader.endWork('returns'))],
+    ['is killed', within(leaseMs + 1_000, () => leader.kill())],
+    ['freezes', within(2 * leaseMs, () => leader.pause(Infinity))],
+    ['leaves with its followers', () => replaceAll(election, dice.below(8) * wayMs, { leaseMs })],
+    ['loses the majority', () => outlastLeases(election, dice.between(1.5, 4) * leaseMs)],
   ]);
   world.count(`at the end, the leader ${name}`);
   world.note(`${leader.name} ${name}`);
-  end();
-  // The manual's times are for one machine.
-  await election.expectLeader(withinMs + 40 * world.wayMs, epoch);
+  await replace();
 }

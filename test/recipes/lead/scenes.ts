@@ -2,6 +2,7 @@ import { sleep } from '../../faults/simulation/service/clients/sleep.ts';
 import { type Candidate, DEFAULT_LEASE_MS, type Traits } from './candidate.ts';
 import type { Election, Scene } from './election.ts';
 import { LEADER_STAYS } from './judge.ts';
+import { loseMajority, outlastLeases, RETRY_MS, replaceAll, untilRunFor } from './vacancies.ts';
 
 /* Each scene aims at one point of the argument in `src/recipes/lead/lease.ts`, or at one rule of `follower.ts`. */
 
@@ -133,6 +134,49 @@ export const SCENES = {
     await world.heal();
     // The leader records its end, so it need not wait for its own lease.
     await election.expectLeader(2_500, 1);
+  },
+
+  'the majority is lost for three leases, while a follower runs': async (election) => {
+    await startLeader(election, LONG);
+    election.start(LONG);
+    await sleep(500);
+    await outlastLeases(election, 3 * LONG.leaseMs);
+  },
+
+  'the majority is lost while a winner waits': async (election) => {
+    (await startLeader(election, LONG)).kill();
+    election.start(LONG);
+    await untilRunFor(election, 2);
+    await sleep(40 * election.world.wayMs);
+    await loseMajority(election, LONG.leaseMs);
+    await election.expectLeader(RETRY_MS + 40 * election.world.wayMs, 1);
+  },
+
+  'a follower leaves just after its leader': async (election) => {
+    await startLeader(election, LONG);
+    for (const ways of [0, 2, 4, 8]) {
+      election.start(LONG);
+      await sleep(100 + 40 * election.world.wayMs);
+      await replaceAll(election, ways * election.world.wayMs, LONG);
+      if (election.leader === undefined) return;
+    }
+  },
+
+  'a winner leaves before the leader that it has deposed has stopped': async (election) => {
+    await startLeader(election, LONG);
+    election.pingCuts += 1;
+    const rival = election.start(LONG);
+    await untilRunFor(election, 2);
+    election.pingCuts -= 1;
+    rival.shutDown();
+    await election.expectLeader(1_500 + 40 * election.world.wayMs, 1);
+  },
+
+  'a term of elect follows a resignation with a longer lease': async (election) => {
+    (await startLeader(election, LONG)).endWork('returns');
+    await election.electStranger();
+    election.start(SHORT);
+    await election.expectLeader(2_000 + 40 * election.world.wayMs, 1);
   },
 
   'no ping arrives for ten leases, and then the leader dies': async (election) => {
