@@ -12,7 +12,7 @@ import { temporaryDirectory } from '../support/host.ts';
 
 const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: member }));
 
-type Source = Partial<Pulled['sender']> & Partial<Pick<Pulled, 'registers' | 'replicas'>>;
+type Source = Partial<Pulled['sender']> & Partial<Pick<Pulled, 'registers' | 'replicas' | 'end'>>;
 
 function decision(name: string, opId: string, value: Uint8Array = Buffer.from('v')): PulledRegister {
   return {
@@ -30,10 +30,10 @@ const observer = (...registers: PulledRegister[]): Source => ({ ...member('o1', 
 async function restore(...sources: readonly Source[]) {
   const directory = await temporaryDirectory();
   const files = sources.map((_, at) => join(directory, `${at}.backup`));
-  for (const [at, { registers = [], replicas = REPLICAS, ...own }] of sources.entries()) {
+  for (const [at, { registers = [], replicas = REPLICAS, end, ...own }] of sources.entries()) {
     const sender = { cluster: 'c', member: 'm', storeId: 's', epoch: 0, incarnation: 1, session: 'x', commits: 1 };
     async function* pages(): AsyncGenerator<Pulled> {
-      yield { type: 'pulled', sender: { ...sender, ...own }, next: { commit: 1, skip: 0 }, replicas, registers };
+      yield { type: 'pulled', sender: { ...sender, ...own }, next: { commit: 1, skip: 0 }, replicas, end, registers };
     }
     await writeBackup(files[at] ?? '', pages(), () => undefined);
   }
@@ -98,6 +98,29 @@ test.each<[string, Source[], string]>([
   ['the stream', [stream()], 'None of these backups is of a member'],
 ])('backups of less than a majority are restored with a warning: %s', async (_, sources, why) => {
   expect(await restore(...sources)).toMatchObject({ error: undefined, said: [expect.stringContaining(why)] });
+});
+
+/** Dates a backup, on the first day of 2030. */
+function madeAt(time: string, source: Source): Source {
+  const timeMs = Date.parse(`2030-01-01T${time}Z`);
+  return { ...source, end: { commit: 1, openingsAfter: 1, incarnation: 1, opening: 0, registers: 0, timeMs } };
+}
+
+const [N1, N2, N3] = [member('n1'), member('n2'), member('n3')];
+
+test.each<[string, Source[], string]>([
+  ['an old one', [madeAt('12:00', N1), madeAt('03:00', N2)], '2030-01-01T03:00:00Z'],
+  ['two old ones', [madeAt('02:00', N1), madeAt('03:00', N2), madeAt('12:00', N3)], '2030-01-01T03:00:00Z'],
+  ['its twin and an old one', [madeAt('12:00', N1), madeAt('12:00', N1), madeAt('03:00', N2)], '2030-01-01T03:00:00Z'],
+  ['an old majority', [madeAt('12:00', observer()), madeAt('03:00', N1), madeAt('03:00', N2)], '2030-01-01T03:00:00Z'],
+  ['one without a time', [madeAt('12:00', N1), N2], 'a backup that does not record its time'],
+])('a fresh backup beside %s is restored with a warning', async (_, sources, time) => {
+  const said = [expect.stringContaining(`covered only up to ${time}. Acknowledged writes may be missing`)];
+  expect(await restore(...sources)).toMatchObject({ error: undefined, said });
+});
+
+test('old backups beside those of a fresh majority cause no warning', async () => {
+  expect((await restore(madeAt('03:00', N1), madeAt('12:00', N1), madeAt('12:00:20', N2), N3)).said).toEqual([]);
 });
 
 test('the only member of a cluster is a majority', async () => {

@@ -7,6 +7,8 @@ export interface Origin extends Omit<Credentials, 'incarnation' | 'session'> {
   readonly path: string;
   /** See `Pulled.replicas`. Empty in a backup of a release before 0.5.0. */
   readonly replicas: readonly Replica[];
+  /** The member's clock when the backup began. Backups of earlier releases have none. */
+  readonly timeMs?: number | undefined;
   /** The paths of the others whose first decision it neither holds nor has retired, as far as that was checked. */
   readonly lacksFirstOf: readonly string[];
 }

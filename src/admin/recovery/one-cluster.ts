@@ -48,8 +48,8 @@ export async function originsOf(copies: readonly Copy[]): Promise<(Origin & Copy
 }
 
 async function originOf(copy: Copy): Promise<(Origin & Copy)[]> {
-  for await (const { sender, replicas = [] } of copy.pages())
-    return [{ ...sender, ...copy, replicas, lacksFirstOf: [] }];
+  for await (const { sender, replicas = [], end } of copy.pages())
+    return [{ ...sender, ...copy, replicas, timeMs: end?.timeMs, lacksFirstOf: [] }];
   return [];
 }
 

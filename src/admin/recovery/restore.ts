@@ -2,7 +2,7 @@ import type { Pulled } from '../../formats/journal.ts';
 import type { InitStoreOptions } from '../../store/init.ts';
 import { type Guard, restoreStores } from '../../store/restore.ts';
 import { statesIn } from '../backup/backup-file.ts';
-import { whyIncomplete } from './coverage.ts';
+import { coveredUpToMs, whyIncomplete } from './coverage.ts';
 import { mergedContents, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
 import { originsOf, requireOneCluster } from './one-cluster.ts';
@@ -25,7 +25,7 @@ export interface RestoreOptions {
 export async function restoreMember(
   files: readonly string[],
   { store, onProgress, warn, guard }: RestoreOptions,
-): Promise<{ readonly cluster: string; readonly registers: number }> {
+): Promise<{ readonly cluster: string; readonly registers: number; readonly coveredMs: number | undefined }> {
   const { summaries, ...remains } = await remainsIn(files);
   await requireOneCluster(remains.journals, warn);
   const states = summaries.reduce((sum, summary) => sum + summary.states, 0);
@@ -36,7 +36,8 @@ export async function restoreMember(
   };
   const hashes = summaries.map(({ sha256 }) => sha256);
   const cluster = nameOfNewCluster(store.cluster, hashes);
-  const why = whyIncomplete(await originsOf(remains.journals));
+  const origins = await originsOf(remains.journals);
+  const why = whyIncomplete(origins);
   const contents = mergedContents(remains, { onPage, warn });
   const { registers } = await restoreStores([{ options: { ...store, cluster }, ...contents }], guard);
   if (why !== undefined) {
@@ -44,5 +45,5 @@ export async function restoreMember(
       `warning: ${why} Acknowledged writes may be missing, and retired names may be open again. Use every backup, observer and stream that is left: see docs/RUNBOOK.md#most-members-are-lost`,
     );
   }
-  return { cluster, registers };
+  return { cluster, registers, coveredMs: coveredUpToMs(origins) };
 }
