@@ -7,6 +7,9 @@ import { type Subjects, subjectsOf } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
 
+const WITHOUT_MAJORITY =
+  'JetStream needs a majority of its NATS servers, so start those that are down. If they are lost, start empty ones under their old names: see docs/RUNBOOK.md#most-members-are-lost first.';
+
 export interface StreamFlags extends ServiceFlags {
   readonly replicas?: number;
 }
@@ -52,7 +55,7 @@ async function manageStreams(connection: NatsConnection, domain: string | undefi
         ? 'If this server is a leaf node, give the domain of the hub with --jetstream-domain. Only if no server has JetStream, enable it in their configuration (`jetstream { store_dir: … }`), and for this account.'
         : `Check that a connected NATS server has \`jetstream { domain: ${domain} }\`, and JetStream for this account.`;
     throw new NatsUnfitError(
-      `JetStream does not answer, and the stream of decisions needs it. Nothing was changed. ${advice}`,
+      `JetStream does not answer, and the stream of decisions needs it. Nothing was changed. ${WITHOUT_MAJORITY} ${advice}`,
       error,
     );
   }
