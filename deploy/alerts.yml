@@ -1,4 +1,5 @@
 # Alerts for Prometheus. They expect the job of the members to be called "stele", as in prometheus.yml.
+# They tell clusters apart by the labels `cluster` and, if the targets have it, `namespace`: see docs/METRICS.md#alerts.
 # `runbook_url` is a path in this repository: put in front of it the address at which your team reads these pages.
 
 groups:
@@ -6,7 +7,11 @@ groups:
     rules:
       # An observer may reach members that do not reach each other, so observers count only if no member is scraped.
       - alert: SteleNoQuorum
-        expr: (max by (cluster) (stele_quorum unless stele_epoch < 0) or max by (cluster) (stele_quorum)) == 0
+        expr: >-
+          (
+            max by (namespace, cluster) (stele_quorum unless stele_epoch < 0)
+            or max by (namespace, cluster) (stele_quorum)
+          ) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -14,13 +19,21 @@ groups:
           description: No majority of the members hear each other. Writes end unknown, and reads are unavailable.
           runbook_url: docs/RUNBOOK.md#no-quorum
 
+      # Three cases: the targets of a namespace are down or have vanished; those of one cluster among several are down;
+      # there is no target at all. `up` names no cluster, so the second case goes by the earlier scrapes of a target.
       - alert: SteleNoMember
-        expr: max by (job) (up{job="stele"}) == 0
+        expr: >-
+          group by (job, namespace) (last_over_time(up{job="stele"}[1d]) unless on (job, namespace) up == 1)
+          or group by (job, namespace) (
+            (last_over_time(stele_quorum{job="stele"}[1d]) and on (job, namespace, instance) up == 0)
+            unless on (namespace, cluster) (last_over_time(stele_quorum[1d]) and on (job, namespace, instance) up == 1)
+          )
+          or on (job) (absent(up{job="stele"}) unless on () {__name__=~"stele_.+"})
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No member can be scraped
-          description: All members are down, or Prometheus cannot reach them.
+          description: All members of a cluster are down or deleted, or Prometheus cannot reach them.
           runbook_url: docs/RUNBOOK.md#no-quorum
 
       # Nobody else misses an observer, or the members of a group that is down as a whole.
@@ -34,7 +47,7 @@ groups:
           runbook_url: docs/RUNBOOK.md#one-member-is-down
 
       - alert: SteleMemberDown
-        expr: max by (cluster, peer) (stele_peer_up) == 0
+        expr: max by (namespace, cluster, peer) (stele_peer_up) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -46,7 +59,7 @@ groups:
       - alert: SteleMemberCutOff
         expr: >-
           stele_quorum == 0 and stele_nats_connected == 1
-          and on (cluster) (stele_quorum == 1 unless stele_epoch < 0)
+          and on (namespace, cluster) (stele_quorum == 1 unless stele_epoch < 0)
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -54,8 +67,10 @@ groups:
           description: It is connected to NATS, but its messages or theirs are lost. The cluster serves without it.
           runbook_url: docs/RUNBOOK.md#nats-is-cut-in-two
 
+      # While NATS restarts, nobody hears anybody.
       - alert: SteleSecondMemberDown
-        expr: count by (cluster) (max by (cluster, peer) (stele_peer_up) == 0) >= 2
+        expr: count by (namespace, cluster) (max by (namespace, cluster, peer) (stele_peer_up) == 0) >= 2
+        for: 1m
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} members of {{ $labels.cluster }} are down'
@@ -72,7 +87,7 @@ groups:
 
       # Writes that never got a majority leave a few registers on some members only.
       - alert: SteleMemberBehind
-        expr: max by (cluster, member) (stele_behind_registers) > 1000
+        expr: max by (namespace, cluster, member) (stele_behind_registers) > 1000
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -103,17 +118,18 @@ groups:
           runbook_url: docs/RUNBOOK.md#a-store-is-damaged
 
       - alert: SteleClash
-        expr: max by (cluster) (stele_clash) == 1
+        expr: max by (namespace, cluster) (stele_clash) == 1
         labels: { severity: critical }
         annotations:
           summary: Another cluster serves on the prefix of {{ $labels.cluster }}
           description: Both clusters refuse all requests until one of them is gone.
           runbook_url: docs/RUNBOOK.md#two-clusters-on-one-prefix
 
+      # The window is well below `for`, or one short pause, as in a restart of NATS, would look like lasting trouble.
       - alert: SteleUnanswered
         expr: >-
-          sum by (cluster) (rate(stele_requests_total{outcome=~"unknown|unavailable"}[5m]))
-          / sum by (cluster) (rate(stele_requests_total[5m])) > 0.01
+          sum by (namespace, cluster) (rate(stele_requests_total{outcome=~"unknown|unavailable"}[2m]))
+          / sum by (namespace, cluster) (rate(stele_requests_total[2m])) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -123,8 +139,8 @@ groups:
 
       - alert: SteleManyUnanswered
         expr: >-
-          sum by (cluster) (rate(stele_requests_total{outcome=~"unknown|unavailable"}[5m]))
-          / sum by (cluster) (rate(stele_requests_total[5m])) > 0.05
+          sum by (namespace, cluster) (rate(stele_requests_total{outcome=~"unknown|unavailable"}[2m]))
+          / sum by (namespace, cluster) (rate(stele_requests_total[2m])) > 0.05
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -135,8 +151,9 @@ groups:
       # Between regions that are over 100 ms apart, raise the limit to three round trips: the buckets double in size.
       - alert: SteleWritesSlow
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, le) (rate(stele_request_duration_seconds_bucket{op="write"}[5m])))
-          > 0.15
+          histogram_quantile(
+            0.99, sum by (namespace, cluster, le) (rate(stele_request_duration_seconds_bucket{op="write"}[5m]))
+          ) > 0.15
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -146,7 +163,9 @@ groups:
 
       - alert: SteleCommitsSlow
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, le) (rate(stele_commit_duration_seconds_bucket[5m]))) > 0.5
+          histogram_quantile(
+            0.99, sum by (namespace, cluster, member, le) (rate(stele_commit_duration_seconds_bucket[5m]))
+          ) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -156,7 +175,9 @@ groups:
 
       - alert: SteleCommitsVerySlow
         expr: >-
-          histogram_quantile(0.99, sum by (cluster, member, le) (rate(stele_commit_duration_seconds_bucket[5m]))) > 1
+          histogram_quantile(
+            0.99, sum by (namespace, cluster, member, le) (rate(stele_commit_duration_seconds_bucket[5m]))
+          ) > 1
         for: 10m
         labels: { severity: critical }
         annotations:
@@ -174,10 +195,13 @@ groups:
           runbook_url: docs/RUNBOOK.md#writes-are-slow
 
       # A member that starts may take the writes for a moment, so each start excuses one move.
+      # When its NATS server restarts, they may move away and back. Three reconnects of each member are excused too.
       - alert: SteleWritesMove
         expr: >-
-          sum by (cluster) (increase(stele_charges_total[15m]))
-          - sum by (cluster) (changes(stele_incarnation[15m])) >= 4
+          sum by (namespace, cluster) (increase(stele_charges_total[15m]))
+          - sum by (namespace, cluster) (changes(stele_incarnation[15m])) >= 4
+          unless sum by (namespace, cluster) (increase(stele_charges_total[15m]))
+          - 2 * sum by (namespace, cluster) (clamp_max(increase(stele_nats_reconnects_total[15m]), 3)) < 4
         labels: { severity: warning }
         annotations:
           summary: The writes of {{ $labels.cluster }} move from member to member
@@ -204,7 +228,7 @@ groups:
           runbook_url: docs/RUNBOOK.md#clients-are-refused-with-429
 
       - alert: SteleClientsRefused
-        expr: sum by (cluster) (rate(stele_refused_total{reason="busy"}[5m])) > 0
+        expr: sum by (namespace, cluster) (rate(stele_refused_total{reason="busy"}[2m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -249,9 +273,10 @@ groups:
           description: It can neither hear nor answer anybody until it is connected again.
           runbook_url: docs/RUNBOOK.md#a-member-has-lost-nats
 
+      # A stream refuses for a moment when its NATS server restarts. Members repeat a refused decision every minute.
       - alert: SteleStreamRefuses
-        expr: increase(stele_stream_refused_total[10m]) > 0
-        for: 2m
+        expr: increase(stele_stream_refused_total[2m]) > 0
+        for: 10m
         labels: { severity: warning }
         annotations:
           summary: The stream of decisions of {{ $labels.cluster }} does not take what {{ $labels.member }} hears of
@@ -259,7 +284,7 @@ groups:
           runbook_url: docs/RUNBOOK.md#the-stream-is-behind-lost-or-short
 
       - alert: SteleStreamMissing
-        expr: max by (cluster) (stele_stream_missing) == 1
+        expr: max by (namespace, cluster) (stele_stream_missing) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -269,7 +294,7 @@ groups:
 
       # The median, because the lag of each member is by its own clock.
       - alert: SteleMarkStuck
-        expr: quantile by (cluster) (0.5, stele_mark_lag_seconds) > 900
+        expr: quantile by (namespace, cluster) (0.5, stele_mark_lag_seconds) > 900
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -61,7 +61,7 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
   SteleClientsRefused: [10, { [`stele_refused_total{${OF_N1},reason="busy"}`]: '0+1x60' }],
   SteleDiskLow: [6, { [`stele_disk_free_bytes{${OF_N1}}`]: '14x60', [`stele_disk_size_bytes{${OF_N1}}`]: '100x60' }],
   SteleDiskFullSoon: [30, { [`stele_disk_free_bytes{${OF_N1}}`]: '1000-5x60' }],
-  SteleStreamRefuses: [4, { [`stele_stream_refused_total{${OF_N1}}`]: '0+1x60' }],
+  SteleStreamRefuses: [12, { [`stele_stream_refused_total{${OF_N1}}`]: '0+1x60' }],
   SteleNatsLost: [3, { [`stele_nats_connected{${OF_N1}}`]: '0x60' }],
   SteleMarkStuck: [31, markLags('0+60x60', '0+60x60', '0x60')],
   SteleErasureBehind: [
@@ -137,9 +137,73 @@ function check(series: Series, query: string, minutes: readonly number[], value?
   expect(problemOfPromtool(['test', 'rules'], content)).toBeUndefined();
 }
 
+const inNamespace = (namespace: string, series: Series): Series =>
+  Object.fromEntries(
+    Object.entries(series).map(([key, values]) => [key.replace('{', `{namespace="${namespace}",`), values]),
+  );
+
+/** A target, and the cluster that its scrapes name. */
+const target = (instance: string, up: string, cluster: string, quorum: string): Series => ({
+  [`up{job="stele",instance="${instance}"}`]: up,
+  [`stele_quorum{job="stele",instance="${instance}",cluster="${cluster}"}`]: quorum,
+});
+
 describe('on written series', () => {
-  test.each(Object.entries(FIRING))('%s fires', (name, [minute, series]) => {
-    check(series, `count(ALERTS{alertname="${name}",alertstate="firing"})`, [minute], 1);
+  test.each(Object.entries(FIRING))(
+    '%s fires, with or without a namespace, beside a healthy namesake',
+    (name, [minute, series]) => {
+      const all = { ...series, ...inNamespace('production', series), ...inNamespace('staging', HEALTHY) };
+      const firing = (namespace: string) =>
+        `count(ALERTS{alertname="${name}",alertstate="firing",namespace="${namespace}"})`;
+      check(all, `${firing('')} * ${firing('production')} unless ${firing('staging')}`, [minute], 1);
+    },
+  );
+
+  const [STAYS, FAILS, VANISHES, APPEARS] = ['1x60', '1x5 0x55', '1x5 stale', '_x6 1x55'];
+  const vanished = target('a', VANISHES, 'stele', VANISHES);
+  const healthy = target('b', STAYS, 'stele', STAYS);
+  test.each<[string, Series, number | undefined]>([
+    ['fires if there never was a target', {}, 1],
+    ['fires once if all targets vanish', inNamespace('production', vanished), 1],
+    ['fires if those of a namespace vanish', { ...inNamespace('production', vanished), ...healthy }, 1],
+    ['fires if one of two clusters is down', { ...target('a', FAILS, 'orders', VANISHES), ...healthy }, 1],
+    [
+      'is silent if a restored cluster has new addresses',
+      { ...vanished, ...target('c', APPEARS, 'new', APPEARS) },
+      undefined,
+    ],
+    [
+      'is silent if a restored cluster lacks one member',
+      {
+        ...target('a', FAILS, 'old', VANISHES),
+        ...target('b', STAYS, 'old', VANISHES),
+        ...target('b', STAYS, 'new', APPEARS),
+      },
+      undefined,
+    ],
+    ['is silent if the job has another name', { 'stele_quorum{job="shop",cluster="stele"}': STAYS }, undefined],
+  ])('SteleNoMember %s', (_, series, alerts) => {
+    check(series, 'count(ALERTS{alertname="SteleNoMember",alertstate="firing",job="stele"})', [8, 59], alerts);
+  });
+
+  test('SteleWritesMove fires if the home loses NATS again and again', () => {
+    const series = { ...FIRING.SteleWritesMove?.[1], [`stele_nats_reconnects_total{${OF_N1}}`]: '0+0.5x60' };
+    check(series, 'count(ALERTS{alertname="SteleWritesMove",alertstate="firing"})', [16], 1);
+  });
+
+  test('none fires if three restarts of NATS each interrupt the stream and the members', () => {
+    const series = {
+      [`stele_stream_refused_total{${OF_N1}}`]: '0 0 40 40 80 80 120x30',
+      [`stele_nats_reconnects_total{${OF_N1}}`]: '0 0 1 1 2 2 3x30',
+      [`stele_charges_total{${OF_N1}}`]: '0 0 2 2 4 4 6x30',
+      [`stele_incarnation{${OF_N1}}`]: '1x36',
+      [`stele_refused_total{${OF_N1},reason="busy"}`]: '0 0 9 18x33',
+      [requests('won')]: '0+10x36',
+      [requests('unknown')]: '0 0 9 18x33',
+      [`stele_peer_up{${OF_N1},peer="n2"}`]: '1 1 0 1 0 1 0 1x30',
+      [`stele_peer_up{${OF_N1},peer="n3"}`]: '1 1 0 1 0 1 0 1x30',
+    };
+    check(series, 'max_over_time(ALERTS{alertstate="firing"}[1h])', [30]);
   });
 
   test('none fires in a rolling restart, even if each member takes the writes for a moment when it starts', () => {

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
@@ -35,8 +36,15 @@ beforeAll(async () => {
   rulesFile = join(folder, RULES);
 });
 
-async function monitoredSite(): Promise<{ site: Site; monitor: Monitor }> {
-  const site = await Site.start(kit);
+/** Waits until a scrape can stand for a cluster that stays healthy. */
+async function untilHealthy(site: Site): Promise<void> {
+  const trouble = /^stele_(peer_up|quorum)\S* 0$|^stele_stream_missing\S* 1$/m;
+  for (const id of MEMBERS) await expect.poll(() => site.page(id, '/metrics')).not.toMatch(trouble);
+}
+
+async function monitoredSite(natsServers?: number): Promise<{ site: Site; monitor: Monitor }> {
+  const site = await Site.start(kit, natsServers);
+  await untilHealthy(site);
   const monitor = new Monitor(site, rulesFile);
   await monitor.scrape();
   monitor.hold(2);
@@ -160,4 +168,45 @@ test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 900_00
   await step();
   expect(monitor.problemWithQuiet()).toBeUndefined();
   for (const id of site.targets.keys()) expect(site.logOf(id)).not.toMatch(/no answers|has not answered|is gone/);
+});
+
+test.runIf(RUNS_ALL).each([1, 3])(
+  'a planned restart of %i NATS servers pages nobody',
+  { timeout: 900_000 },
+  async (servers) => {
+    const { site, monitor } = await monitoredSite(servers);
+    await site.untilSucceeds('stream', 'create', '--replicas', `${servers}`);
+    await site.write(10);
+    await site.untilSucceeds('stream', 'verify');
+    const restartUnderLoad = async () => {
+      await site.writeDuring(() => site.restartNats(DEFAULT_SETTINGS.peerSilentMs + 3_000));
+      await site.write(10);
+      await site.untilSucceeds('stream', 'verify');
+      await untilHealthy(site);
+    };
+    expect(await monitor.problemsDuring(restartUnderLoad())).toEqual([]);
+  },
+);
+
+test.runIf(RUNS_ALL)('stream backup says what helps if most NATS servers are lost', { timeout: 900_000 }, async () => {
+  const site = await Site.start(kit, 3);
+  await site.untilSucceeds('stream', 'create', '--replicas', '3');
+  await site.write(10);
+  await site.untilSucceeds('stream', 'verify');
+  // No member is left to fill the stream again.
+  await site.stop('SIGKILL', ...MEMBERS);
+  const lost = site.natsPorts.slice(1);
+  await site.killNats(lost);
+  for (const port of lost) await rm(site.path(`data/${port}`), { recursive: true });
+  const backUp = async () => {
+    const { stdout, stderr } = await site.stele('stream', 'backup', site.path(crypto.randomUUID()));
+    return stdout + stderr;
+  };
+  await expect.poll(backUp, POLLING).toMatch(/majority of its NATS servers.*empty ones under their old names/);
+  for (const port of lost) {
+    await site.startNats([port]);
+    // The runbook's pause keeps the empty servers from forming a majority of their own.
+    await sleep(20_000);
+  }
+  await expect.poll(backUp, POLLING).toContain('saved 10 decisions');
 });

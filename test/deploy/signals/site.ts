@@ -1,9 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { connectClient } from '../../../src/cli/connect/connection.ts';
 import { createRegisters, type Registers } from '../../../src/index.ts';
+import { exists } from '../../../src/store/files.ts';
 import { initStore } from '../../../src/store/init.ts';
 import { type Running, startScript } from '../../cli/support.ts';
 import { freePort, temporaryDirectory } from '../../support/host.ts';
@@ -33,30 +35,34 @@ export async function makeKit(main: string): Promise<Kit> {
   return { main, directory };
 }
 
-/** Three members as processes, over one NATS server with the shipped settings and roles. It ends with its test. */
+const urlOf = (port: number) => `tls://127.0.0.1:${port}`;
+const freePorts = (length: number) => Promise.all(Array.from({ length }, () => freePort()));
+
+/** Three members as processes, over NATS servers with the shipped settings and roles. It ends with its test. */
 export class Site {
   /** The address of each process that Prometheus would scrape. */
   readonly targets = new Map<string, string>();
   /** The command lines of the members that run another release from their next start on. */
   readonly releases = new Map<string, string>();
+  /** The port of each NATS server. */
+  readonly natsPorts: readonly number[];
   readonly #kit: Kit;
   readonly #directory: string;
-  readonly #port: number;
   readonly #processes = new Map<string, Running>();
-  #nats: NatsServer | undefined;
+  /** The NATS servers that run, by their ports. */
+  readonly #nats = new Map<number, NatsServer>();
   #writes = 0;
 
-  private constructor(kit: Kit, directory: string, port: number) {
+  private constructor(kit: Kit, directory: string, ports: readonly number[]) {
     this.#kit = kit;
     this.#directory = directory;
-    this.#port = port;
+    this.natsPorts = ports;
   }
 
-  static async start(kit: Kit): Promise<Site> {
-    const site = new Site(kit, await temporaryDirectory(), await freePort());
+  static async start(kit: Kit, servers = 1): Promise<Site> {
+    const site = new Site(kit, await temporaryDirectory(), await freePorts(servers));
     await cp(join(kit.directory, 'certificates'), site.path('certificates'), { recursive: true });
-    const shipped = await readFile(join(DEPLOYED, 'server.conf'), 'utf8');
-    await writeFile(site.path('server.conf'), shipped.replace(/^cluster \{.*?^\}/ms, ''));
+    await site.#configureNats();
     await site.setRoles();
     await site.startNats();
     for (const member of MEMBERS) await initStore({ dataDir: site.path(member), member, members: [...MEMBERS] });
@@ -65,21 +71,36 @@ export class Site {
     return site;
   }
 
-  /** Returns the path of a file of the site. The store of a member has its name, and JetStream's is `data`. */
+  /** Returns the path of a file of the site. The store of a member has its name, and JetStream's is `data/<port>`. */
   path(name: string): string {
     return join(this.#directory, name);
   }
 
-  async startNats(): Promise<void> {
-    const options = { cwd: this.#directory, args: ['--config', 'server.conf'], env: { NATS_NAME: 'nats-1' } };
-    const nats = await startNatsServer({ ...options, port: this.#port });
-    undo.add(() => nats.kill());
-    this.#nats = nats;
+  async startNats(ports = this.natsPorts): Promise<void> {
+    for (const port of ports) {
+      const options = { cwd: this.#directory, args: ['--config', `${port}.conf`], env: { NATS_NAME: `nats-${port}` } };
+      const nats = await startNatsServer({ ...options, port });
+      undo.add(() => nats.kill());
+      this.#nats.set(port, nats);
+    }
   }
 
-  async killNats(): Promise<void> {
-    await this.#nats?.kill();
-    this.#nats = undefined;
+  async killNats(ports = this.natsPorts): Promise<void> {
+    for (const port of ports) {
+      await this.#nats.get(port)?.kill();
+      this.#nats.delete(port);
+    }
+  }
+
+  /** Stops each NATS server in turn, in lame duck mode, and starts it again after a time. */
+  async restartNats(awayMs: number): Promise<void> {
+    for (const [port, { pid }] of [...this.#nats]) {
+      process.kill(pid, 'SIGUSR2');
+      await expect.poll(() => exists(`/proc/${pid}`)).toBe(false);
+      await sleep(awayMs);
+      await this.startNats([port]);
+      await this.untilReady(...MEMBERS);
+    }
   }
 
   /** Gives NATS the shipped roles, with a mistake if one is given. */
@@ -88,7 +109,7 @@ export class Site {
     const roles = mistake?.(shipped) ?? shipped;
     if (mistake !== undefined) expect(roles, 'the mistake changes the roles').not.toBe(shipped);
     await writeFile(this.path('roles.conf'), roles);
-    if (this.#nats !== undefined) process.kill(this.#nats.pid, 'SIGHUP');
+    for (const { pid } of this.#nats.values()) process.kill(pid, 'SIGHUP');
   }
 
   async start(...ids: readonly string[]): Promise<void> {
@@ -144,6 +165,10 @@ export class Site {
     return this.steleOffline(...args, ...this.#flagsOf('operator'), '--inbox-prefix', '_INBOX.operator');
   }
 
+  async untilSucceeds(...args: readonly string[]): Promise<void> {
+    await expect.poll(() => this.stele(...args), { interval: 1_000 }).toMatchObject({ code: 0 });
+  }
+
   /** Runs a command that needs no NATS. */
   steleOffline(...args: readonly string[]): Running['ended'] {
     return startScript(this.#kit.main, args).ended;
@@ -162,9 +187,30 @@ export class Site {
     expect(new Set(results.map(({ outcome }) => outcome))).toEqual(new Set(['won']));
   }
 
+  /** Writes new registers at a steady pace until some work is done, whatever their outcomes. */
+  writeDuring(work: () => Promise<unknown>): Promise<void> {
+    return this.asWriter(async (registers) => {
+      const timer = setInterval(() => registers.write(`orders.${++this.#writes}`, 'value').catch(() => undefined), 20);
+      await work().finally(() => clearInterval(timer));
+    });
+  }
+
+  /** Adapts the shipped settings to servers that share one machine. */
+  async #configureNats(): Promise<void> {
+    const shipped = await readFile(join(DEPLOYED, 'server.conf'), 'utf8');
+    const routes = await freePorts(this.natsPorts.length);
+    for (const [at, port] of this.natsPorts.entries()) {
+      const own = shipped
+        .replace('0.0.0.0:6222', `127.0.0.1:${routes[at]}`)
+        .replace(/routes: .*/, `routes: ${JSON.stringify(routes.map(urlOf))}`)
+        .replace('"data"', `"data/${port}"`);
+      await writeFile(this.path(`${port}.conf`), routes.length > 1 ? own : own.replace(/^cluster \{.*?^\}/ms, ''));
+    }
+  }
+
   #accessOf(user: string) {
     const file = (name: string) => this.path(`certificates/${name}`);
-    const nats = `tls://127.0.0.1:${this.#port}`;
+    const nats = this.natsPorts.map(urlOf).join();
     return { nats, tlsCa: file('servers.pem'), tlsCert: file(`${user}.pem`), tlsKey: file(`${user}.key`) };
   }
 
