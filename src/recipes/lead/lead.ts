@@ -117,12 +117,8 @@ async function serve<Result>(
   const unlinks = [link(ending, stop), link(ending, lease.signal)];
   let hasWaited = false;
   let isLeaving = true;
-  const resign = async (patience: AbortSignal) => {
-    // A retired term takes no note, so its wait would only hold up the campaign.
-    if (!hasWaited && (await office.leaseMsOf(epoch, patience)) === undefined) return;
-    if (!hasWaited) await waitOutEarlierTerms(office, epoch, lease.wonMs, patience);
-    await office.note(epoch, 'ended', patience);
-  };
+  const resign = (patience: AbortSignal) =>
+    hasWaited ? office.note(epoch, 'ended', patience) : endUnbegun(office, epoch, lease.wonMs, patience);
   try {
     lease.alongside((held) => office.answerPings(epoch, held));
     lease.alongside(() => lease.keepRenewing());
@@ -146,6 +142,21 @@ async function serve<Result>(
     if (isLeaving) await withGrace(office.quickMs, AbortSignal.abort(), resign).catch(() => undefined);
     else await withGrace(office.quickMs, stop, resign);
   }
+}
+
+/** Finishes the wait of a term and records its end, unless it is retired or a later term has begun meanwhile. */
+function endUnbegun(office: Office, epoch: number, wonMs: number, stop: AbortSignal): Promise<void> {
+  const end = async (signal: AbortSignal) => {
+    await waitOutEarlierTerms(office, epoch, wonMs, signal);
+    await office.note(epoch, 'ended', signal);
+  };
+  const untilNeedless = async (signal: AbortSignal) => {
+    while ((await office.leaseMsOf(epoch, signal)) !== undefined) {
+      if (await office.has(await office.latestEpoch(epoch + 1, signal), 'began', signal)) return;
+      await sleep(office.quickMs, signal);
+    }
+  };
+  return race(stop, end, untilNeedless);
 }
 
 /** Throws the error that ends the campaign, unless only the term has ended. */
