@@ -68,8 +68,8 @@ export class StreamKeeper {
   #lastStored: StoredDecision | undefined;
   /** Whether a sign of a loss was seen that the next sweep has yet to act on. */
   #hasLost = false;
-  /** Whether the stream has refused to take back a lost decision. Further ones are then skipped without a wait. */
-  #isDamaged = false;
+  /** A lost decision that the stream has refused to take back. Further ones are then skipped without a wait. */
+  #blocked: string | undefined;
   /** The number of times that acknowledgements may have been missed. */
   #gaps = 0;
   #position = NOWHERE;
@@ -160,12 +160,21 @@ export class StreamKeeper {
       if (extent.created === this.#position.created) stream.report({ type: 'lost' });
       await this.#startOver(extent);
     }
+    await this.#reportIfStillBlocked();
     const last = this.#settled;
     this.#settled = store.commits;
     await this.#sweepUpTo(last);
     await this.#savePosition();
     if (extent.holes !== undefined) await this.#scrubSome();
     return true;
+  }
+
+  /** Reports damage for as long as it lasts, because the alert ignores a single refusal. */
+  async #reportIfStillBlocked(): Promise<void> {
+    const { store, stream } = this.#options;
+    const name = this.#blocked;
+    if (name === undefined || store.retired.covers(name)) return;
+    if ((await stream.placeOf(name)) === undefined) stream.report({ type: 'blocked', names: [name] });
   }
 
   get #lastSequenceKnown(): number {
@@ -185,7 +194,7 @@ export class StreamKeeper {
     this.#stored.clear();
     this.#lastStored = undefined;
     this.#hasLost = false;
-    this.#isDamaged = false;
+    this.#blocked = undefined;
     this.#tooLarge = undefined;
     this.#saved = NEVER_SAVED;
     this.#scrub = { after: 0, last: 0 };
@@ -242,12 +251,12 @@ export class StreamKeeper {
     for (let pausedMs = 0; !this.#lifetime.hasEnded; ) {
       const { page, compared } = await this.#comparePage(last, skipped);
       if (page.missing.size === 0) return await this.#positionAt(compared, page);
-      if (page.blocked.size > 0 && pausedMs >= (this.#isDamaged ? STORING_MS : IGNORED_MS)) {
-        this.#isDamaged = true;
+      if (page.blocked.size > 0 && pausedMs >= (this.#blocked === undefined ? IGNORED_MS : STORING_MS)) {
+        [this.#blocked] = page.blocked;
         // JetStream has lost these messages but still counts their subjects. They must not hold up later pages.
         for (const name of page.blocked) skipped.add(name);
         stream.report({ type: 'blocked', names: [...page.blocked] });
-      } else if (pausedMs === IGNORED_MS) stream.report({ type: 'ignored' });
+      } else if (pausedMs >= IGNORED_MS) stream.report({ type: 'ignored' });
       pausedMs = Math.min(Math.max(pausedMs * 2, STORING_MS), STORING_MS_MAX);
       await this.#lifetime.sleep(pausedMs);
     }

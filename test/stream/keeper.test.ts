@@ -291,7 +291,8 @@ test('a lost decision that the stream does not take back is reported, and holds 
   world.stream.messages[3] = HOLE;
   world.stream.blocked.add('r3');
   await world.clock.pass(MINUTE_MS);
-  expect(world.stream.faults).toEqual([{ type: 'lost' }, { type: 'blocked', names: ['r3'] }]);
+  const blocked = { type: 'blocked', names: ['r3'] };
+  expect(world.stream.faults.splice(0).slice(0, 2)).toEqual([{ type: 'lost' }, blocked]);
   const { publications } = world.stream;
   world.stream.loses = 'messages';
   await world.write('later');
@@ -299,13 +300,16 @@ test('a lost decision that the stream does not take back is reported, and holds 
   await world.clock.pass(MINUTE_MS);
   expect(world.stream.messages).toContain('later');
   expect(world.stream.publications).toBe(publications + 2);
+  expect(world.stream.faults).toContainEqual(blocked);
 });
 
-test('a stream that silently stores nothing is reported', async () => {
+test('a stream that silently stores nothing is reported every minute', async () => {
   const world = new World();
   world.stream.loses = 'messages';
   world.start();
   await world.write('a');
+  await world.clock.pass(2 * MINUTE_MS);
+  world.stream.faults.length = 0;
   await world.clock.pass(MINUTE_MS);
   expect(world.stream.faults).toEqual([{ type: 'ignored' }]);
 });

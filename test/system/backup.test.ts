@@ -24,6 +24,7 @@ test('a new cluster comes out of backups with every register, and the old one do
   await cluster.kill('n3');
   await fill(registers, NAMES.slice(1_000), (name) => ({ of: name }));
 
+  const filledMs = Date.now();
   const files = ['n1', 'n2'].map((member) => join(directory, `${member}.backup`));
   for (const [at, member] of ['n1', 'n2'].entries()) {
     const file = files[at] as string;
@@ -45,6 +46,7 @@ test('a new cluster comes out of backups with every register, and the old one do
     const made = await run(['restore', ...given, ...flags]);
     expect([made.code, made.stderr]).toEqual([0, '']);
     expect(JSON.parse(made.stdout)).toMatchObject({ registers: 2_000 });
+    expect(Date.parse(JSON.parse(made.stdout).coveredUpTo)).toBeGreaterThanOrEqual(filledMs);
     clusters.add(JSON.parse(made.stdout).cluster);
   }
   expect([...clusters]).toEqual([expect.stringMatching(/^restored-[0-9a-f]{12}$/)]);

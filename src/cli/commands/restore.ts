@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { showTime } from '../../contract/mark-words.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
@@ -62,13 +63,18 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   const { id, members, data, json } = flags;
   const { restoreMember } = await import('../../admin/recovery/restore.ts');
   const progress = new Progress();
-  const { cluster, registers } = await restoreMember(files, {
+  const { cluster, registers, coveredMs } = await restoreMember(files, {
     store: { dataDir: data, member: id, members, cluster: flags.cluster },
     onProgress: (states, share) => progress.show(states, share),
     warn: (line) => say(`stele: ${line}`),
     guard: orNothing,
   }).finally(() => progress.end());
-  const made = `Made the store of ${id} (of ${members.join(', ')}, cluster ${cluster}) in ${data}, with ${registers} registers. Run it with: stele node --data ${data}`;
-  await printLine(json ? JSON.stringify({ member: id, members, cluster, data, registers }) : made);
+  const coveredUpTo = coveredMs === undefined ? undefined : showTime(coveredMs);
+  const coverage =
+    coveredUpTo === undefined
+      ? 'The backups do not show up to which time they cover a majority, so writes may be missing.'
+      : `The backups cover a majority up to ${coveredUpTo}: later writes may be missing.`;
+  const made = `Made the store of ${id} (of ${members.join(', ')}, cluster ${cluster}) in ${data}, with ${registers} registers. ${coverage} Run it with: stele node --data ${data}`;
+  await printLine(json ? JSON.stringify({ member: id, members, cluster, data, registers, coveredUpTo }) : made);
   return EXIT.ok;
 }
