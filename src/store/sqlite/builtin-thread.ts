@@ -24,7 +24,9 @@ const { parentPort } = process.getBuiltinModule('node:worker_threads');
 const { DatabaseSync } = process.getBuiltinModule('node:sqlite');
 let database;
 let statements = [];
-const bound = (values) => values.map((value) => (Number.isInteger(value) ? BigInt(value) : value));
+// Node 22 binds an empty blob as NULL, unless it has memory behind it.
+const backed = (value) => (value?.byteLength === 0 ? new Uint8Array(new ArrayBuffer(1), 0, 0) : value);
+const bound = (values) => values.map((value) => (Number.isInteger(value) ? BigInt(value) : backed(value)));
 function rowsOf(statement, parameters) {
   statement.setReadBigInts(true);
   const rows = statement.all(...bound(parameters));
