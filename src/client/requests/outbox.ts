@@ -29,6 +29,9 @@ const TRY_SHARE_MIN = 0.5;
 /** The same limit when the message is sent. It is lower, so that an admitted call has time to wait for others. */
 const SENDING_SHARE_MIN = 0.25;
 
+/** Calls with this many unanswered attempts or more share their messages, which bounds those in flight. */
+const DOUBTS_APART_MAX = 5;
+
 /** The number of scopes that are remembered as not permitted. Beyond it, all are tried again. */
 const DENIED_MAX = 1_000;
 
@@ -65,14 +68,18 @@ export class Outbox {
   }
 
   /** Tries an operation once. It never rejects. */
-  attempt(entry: FrameEntry, { tryMs, leftMs }: TryTime, signal: AbortSignal | undefined): Promise<Attempt> {
+  attempt(
+    entry: FrameEntry,
+    { tryMs, leftMs, doubts = 0 }: TryTime,
+    signal: AbortSignal | undefined,
+  ): Promise<Attempt> {
     const scope = this.#scopeOf(entry.name, tryMs);
     if (scope === undefined) {
       const attempt = this.#options.sendAlone(entry, tryMs);
       return signal === undefined ? attempt : untilAborted(signal, attempt);
     }
     const call = new Call(entry, performance.now() + leftMs, tryMs);
-    this.#gatheringOf(scope).add(call);
+    this.#gatheringOf(scope, doubts).add(call);
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
   }
 
@@ -84,12 +91,17 @@ export class Outbox {
     return scope === undefined || this.#denied.has(scope) || !isWithin(scope, name) ? undefined : scope;
   }
 
-  #gatheringOf(scope: string): Gathering {
-    const known = this.#gatherings.get(scope);
+  /**
+   * A message is answered when its last call is. So if the members need longer than an attempt, a retry that travelled
+   * with younger calls would time out again, although its own outcome is known by then.
+   */
+  #gatheringOf(scope: string, doubts: number): Gathering {
+    const key = doubts === 0 ? scope : `${scope} ${Math.min(doubts, DOUBTS_APART_MAX)}`;
+    const known = this.#gatherings.get(key);
     if (known !== undefined) return known;
-    const onIdle = () => this.#gatherings.delete(scope);
+    const onIdle = () => this.#gatherings.delete(key);
     const gathering = new Gathering(this.#options, this.#shared, scope, () => this.#deny(scope), onIdle);
-    this.#gatherings.set(scope, gathering);
+    this.#gatherings.set(key, gathering);
     return gathering;
   }
 

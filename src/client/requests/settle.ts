@@ -35,6 +35,8 @@ export interface TryTime {
   readonly tryMs: number;
   /** The time left for the operation. An attempt may wait in the client as long as this allows. */
   readonly leftMs: number;
+  /** The earlier attempts that may have started the operation. */
+  readonly doubts?: number;
 }
 
 const PAUSE_MIN_MS = 25;
@@ -52,12 +54,13 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
   const { timeoutMs, firstTry, signal } = options;
   const deadlineMs = performance.now() + timeoutMs;
   let doubt: Failure | undefined;
+  let doubts = 0;
   for (let tries = 1; ; tries += 1) {
     const startedMs = performance.now();
     const leftMs = Math.max(1, deadlineMs - startedMs);
     const result = signal?.aborted
       ? NOT_BEGUN
-      : await tryOnce({ tryMs: Math.min(tryMsOf(tries, options), leftMs), leftMs });
+      : await tryOnce({ tryMs: Math.min(tryMsOf(tries, options), leftMs), leftMs, doubts });
     firstTry?.note(performance.now() - startedMs);
     const attempt = inLightOfEarlierCalls(result, options);
     if (attempt.type === 'answered') {
@@ -67,6 +70,7 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
     // The last attempt often times out only because it had little time. An earlier answer tells more about the cause.
     if (attempt.type === 'in-doubt' && (doubt === undefined || attempt.failure.reason !== NO_ANSWER))
       doubt = attempt.failure;
+    doubts += Number(attempt.type === 'in-doubt');
     const pauseMs = jitteredPauseMs(tries);
     const isTransient = attempt.type !== 'aborted' && attempt.failure.isTransient;
     if (!isTransient || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs)

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { offer, quantile } from '../../../../bench/arrivals.ts';
-import { type Attempt, refusedWith } from '../../../../src/client/requests/attempt.ts';
+import { type Attempt, inDoubt, refusedWith } from '../../../../src/client/requests/attempt.ts';
 import { Outbox } from '../../../../src/client/requests/outbox.ts';
 import type { Requester } from '../../../../src/client/requests/requester.ts';
+import { settle } from '../../../../src/client/requests/settle.ts';
+import { UnavailableError } from '../../../../src/contract/errors.ts';
 import { decodeEntries } from '../../../../src/contract/frame.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { onVirtualTime } from './calm-cluster.ts';
@@ -119,3 +121,40 @@ test(
     expect(quantile(await link.load(200), 0.99)).toBeLessThan(67);
   }),
 );
+
+test('a retry does not wait for younger calls, if the members need longer than an attempt', () =>
+  onVirtualTime(async () => {
+    const decidedMs = new Map<string, number>();
+    /** Decides each write 1.5 s after its first attempt, and answers a message with its last write. */
+    const carry = async <Reply>(entries: readonly { name: string }[], timeoutMs: number, reply: Reply) => {
+      for (const { name } of entries) if (!decidedMs.has(name)) decidedMs.set(name, performance.now() + 1_500);
+      const waitMs = Math.max(1, ...entries.map(({ name }) => (decidedMs.get(name) ?? 0) - performance.now()));
+      await sleep(Math.min(waitMs, timeoutMs));
+      return waitMs < timeoutMs ? reply : inDoubt('No answer.', true);
+    };
+    const attemptBatch: Requester['attemptBatch'] = (_, frame, { timeoutMs }) => {
+      const entries = decodeEntries(frame);
+      return carry(
+        entries,
+        timeoutMs,
+        entries.map(() => ({ ...WON, code: 0, body: NOTHING })),
+      );
+    };
+    const answer = { type: 'answered', ...WON, bytes: NOTHING, tooLarge: undefined } as const;
+    const outbox = new Outbox({
+      requester: { payloadBytesMax: 1_048_576, attemptBatch } as Requester,
+      sendAlone: (entry, timeoutMs) => carry([entry], timeoutMs, answer),
+      tryTimeoutMs: 1_000,
+      subjectOf: (scope) => scope,
+      scopeOf: () => 'orders',
+    });
+    const timesMs = await offer({ perSecond: 20, warmupMs: 0, durationMs: 10_000 }, (at) => {
+      const entry = { name: `orders.${at}`, opId: 'op', value: NOTHING };
+      const options = { timeoutMs: 60_000, tryTimeoutMs: 1_000, hasEffects: true, notStarted: '' };
+      return settle((time) => outbox.attempt(entry, time, undefined), {
+        ...options,
+        inDoubt: (reason) => new UnavailableError(reason),
+      });
+    });
+    expect(Math.max(...timesMs)).toBeLessThan(2_500);
+  }));
