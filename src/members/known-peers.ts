@@ -109,8 +109,10 @@ export class KnownPeers {
     for (const [member, peer] of this.#peers) {
       peer.askedMs ??= nowMs;
       if (peer.isOneWay || !isHeard(peer) || nowMs - peer.askedMs < settings.peerSilentMs) continue;
+      // A peer that has fallen silent meanwhile is about to count as down, and no permission is to blame.
+      if (nowMs - (peer.heardMs ?? nowMs) > (settings.heartbeatMs + settings.peerSilentMs) / 2) continue;
       peer.isOneWay = true;
-      const what = `This member hears ${member}, but gets no answers from it, so the two cannot decide anything together. Messages are lost in one direction: check the NATS permissions of both, and the routes between their servers.`;
+      const what = `This member hears ${member}, but gets no answers from it, so the two cannot decide anything together. Unless its disk is slow, messages are lost in one direction: check the NATS permissions of both, and the routes between their servers.`;
       emit({ type: 'trouble', what, runbook: runbookOf('cut-off') });
     }
   }

@@ -112,7 +112,7 @@ export class Member {
       this.#markMover.wake();
     });
     const messenger = new Messenger(context, peers, acceptor);
-    const proposer = new Proposer(context, messenger, learner, acceptor);
+    const proposer = new Proposer(context, messenger, learner, acceptor, () => this.isSpread);
     const regions = new Regions(context, { peers, inCharge, proposer });
     const tasks = new Tasks(context, new Passer(context, { proposer, messenger, learner, openers: regions }));
     const reader = new QuorumReader(context, messenger, learner, tasks);

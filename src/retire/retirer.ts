@@ -150,10 +150,7 @@ function previewIn(draft: EntryDraft, rule: Retirement): RetireResult {
   return typeof verdict === 'boolean' ? { outcome: 'dry-run', mark: draft.outlookOf(rule) } : verdict;
 }
 
-const NO_MAJORITY = refused(
-  503,
-  'No majority of the members answered in time. This request retired nothing: send it again.',
-);
+const NO_MAJORITY = refused(503, 'The members did not answer in time. This request retired nothing: send it again.');
 const STOPPED = refused(
   503,
   'This member stops, or the members are changing. This request retired nothing: send it again.',

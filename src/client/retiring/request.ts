@@ -89,7 +89,7 @@ const REPLIES: ReplyForm = { isOfService: ({ data }) => OUTCOMES.has(Object(json
 function attemptOf({ data }: Message): Attempt {
   const result = jsonIn(data) as RetireResult;
   if (result.outcome === 'refused') return refusedWith(result.code, result.error);
-  if (result.outcome === 'unknown') return inDoubt('No majority of the members confirmed it in time.', true);
+  if (result.outcome === 'unknown') return inDoubt('The members did not confirm it in time.', true);
   return { type: 'answered', outcome: 'retired', ballot: '', winner: '', bytes: data, tooLarge: undefined };
 }
 

@@ -8,8 +8,8 @@ import type { DiskSpeed } from '../disk-speed.ts';
  * quarter of the phase timeout, and slow from half of it. The syncs of a slow disk do not count, since a smaller batch needs
  * them too.
  *
- * On a thin link, large batches delay everything behind them, until passers run rounds of their own and add to the load. A
- * limit that is too low only costs more messages and commits.
+ * Only regions need it. On a thin link, large batches delay everything behind them, until passers run rounds of their own
+ * and add to the load. Elsewhere, batches are slow because a member is busy, and smaller ones would get less done.
  */
 
 /** The initial limit, and the lowest. */
@@ -27,15 +27,18 @@ interface BatchWindowContext {
 export class BatchWindow {
   readonly #context: BatchWindowContext;
   readonly #window: Window;
+  readonly #isSpread: () => boolean;
 
-  constructor(context: BatchWindowContext) {
+  /** @param isSpread returns whether the members are in several regions. */
+  constructor(context: BatchWindowContext, isSpread = () => true) {
+    this.#isSpread = isSpread;
     this.#context = context;
     this.#window = new Window({ min: REGISTERS_MIN, max: context.settings.batchRegistersMax });
   }
 
   /** The number of registers that the next batch may hold. */
   get batchRegistersMax(): number {
-    return this.#window.size;
+    return this.#isSpread() ? this.#window.size : this.#context.settings.batchRegistersMax;
   }
 
   /** Runs a batch, and learns from its duration. */

@@ -38,7 +38,14 @@ export class Proposer {
   /** The highest floor that other members have reported, or that this one has asked for. */
   #reportedFloor = NO_BALLOT;
 
-  constructor(context: MemberContext, messenger: Messenger, learner: Learner, acceptor: { readonly floor: Ballot }) {
+  /** @param isSpread see `BatchWindow`. */
+  constructor(
+    context: MemberContext,
+    messenger: Messenger,
+    learner: Learner,
+    acceptor: { readonly floor: Ballot },
+    isSpread = () => false,
+  ) {
     const { self, settings, transport, store, rules } = context;
     this.#context = context;
     this.#lifetime = context.lifetime.child();
@@ -49,7 +56,7 @@ export class Proposer {
     if (rules.isHome(self, store.identity.members)) this.openAt(rules.openingBallot(self, store.identity.incarnation));
     this.#ballots = rules.newBallotSource(self, store.identity.incarnation);
     this.#freeWorker = workerPool(context, 'proposer', proposerMachine);
-    const batchWindow = new BatchWindow(context);
+    const batchWindow = new BatchWindow(context, isSpread);
     this.#openings = new BatchQueue(
       openingLimits(settings, transport, batchWindow),
       (task) => task.bytes,
@@ -57,7 +64,7 @@ export class Proposer {
       context,
       settings.gatherDelayMs,
     );
-    const roundWindow = new BatchWindow(context);
+    const roundWindow = new BatchWindow(context, isSpread);
     this.#proposals = new BatchQueue(
       roundLimits(settings, roundWindow),
       (task) => task.bytes,

@@ -221,5 +221,5 @@ const DAMAGED = refused(
 );
 const UNREAD = refused(
   503,
-  'No majority of the members answered in time, so some registers could not be read. Send the same request again.',
+  'The members did not answer in time, so some registers could not be read. Send the same request again.',
 );

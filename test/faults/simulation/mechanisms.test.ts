@@ -81,7 +81,7 @@ test('a burst that a slow link cannot carry within one phase wins', async () => 
 });
 
 test('openings grow when the majority is 100 ms away', async () => {
-  const largest = await measure({ wayMs: [50, 50] }, async (scene) => {
+  const largest = await measure({ regions: 3, wayMs: [50, 50] }, async (scene) => {
     const openings = openingsOf(scene);
     for (const prefix of ['a', 'b']) await timedWrites(scene, prefix, { count: 400 });
     return Math.max(...openings);

@@ -107,7 +107,7 @@ test('a lost opening costs one phase timeout', () =>
   }));
 
 test('slow commits neither keep openings small nor count as overload', () =>
-  measure(AS_SHIPPED, async (scene) => {
+  measure({ ...AS_SHIPPED, regions: 3 }, async (scene) => {
     setDisks(scene, 450, 450, 450);
     await writeFor(scene, 5);
     const writes: ReturnType<Scene['beginWrite']>[] = [];
