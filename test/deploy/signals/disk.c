@@ -1,7 +1,8 @@
 /*
- * Makes the disk of a process hang or fill up, without the privileges that a real file system needs. It is preloaded
+ * Makes the disk of a process hang, fill up or slow down, without the privileges that a real file system needs. It is preloaded
  * (LD_PRELOAD), and stands between SQLite and the C library. DISK_HUNG and DISK_FULL each name a file: while the first
- * exists writes wait, as on a frozen file system, and while the second exists they fail.
+ * exists writes wait, as on a frozen file system, and while the second exists they fail. While the file DISK_SLOW
+ * exists, each sync takes 600 ms longer.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -12,6 +13,11 @@
 static int is_set(const char *variable) {
   const char *path = getenv(variable);
   return path != NULL && access(path, F_OK) == 0;
+}
+
+int fsync(int file) {
+  if (is_set("DISK_SLOW")) usleep(600000);
+  return ((__typeof__(&fsync))dlsym(RTLD_NEXT, "fsync"))(file);
 }
 
 ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t offset) {

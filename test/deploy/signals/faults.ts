@@ -13,6 +13,8 @@ export interface Fault {
   readonly cause: (site: Site) => Promise<unknown>;
   /** All alerts that fire while it lasts. The first is the one whose entry in the runbook must help. */
   readonly alerts: readonly [string, ...string[]];
+  /** The counters that keep rising while it lasts. */
+  readonly rising?: RegExp;
   /** The step of that entry that `mend` takes. */
   readonly step: RegExp;
   /** The process whose log names the cause, and the words. */
@@ -277,7 +279,43 @@ const OF_DISKS: readonly Fault[] = [
   },
 ];
 
-export const FAULTS: readonly Fault[] = [...OF_NATS, ...OF_MEMBERS, ...OF_MAJORITIES, ...OF_DISKS];
+const OF_SPEED: readonly Fault[] = [
+  {
+    name: "the home's disk is slow",
+    cause: async (site) => {
+      await site.setDisk('n1', 'slow', true);
+      await site.writeDuring(() =>
+        expect.poll(() => site.page('n1', '/metrics')).toMatch(/^stele_takes_writes\S* 0$/m),
+      );
+    },
+    alerts: ['SteleCommitsSlow'],
+    rising: /^stele_commit_duration_seconds_bucket.*"n1"/,
+    step: /Move other load away from that disk/,
+    log: ['n1', /The disk of this member is slow.*a commit takes \d+ ms/],
+    status: /^n1 +serving .*its disk is slow.*\nn2 .*takes the writes for n1/m,
+    hasQuorum: true,
+    mend: (site) => site.setDisk('n1', 'slow', false),
+  },
+  {
+    name: 'clients send more than the members take',
+    cause: async (site) => {
+      site.extraFlags = ['--setting', 'pendingOperationsMax=20'];
+      await restartAll(site);
+      await site.untilReady(...MEMBERS);
+      await expect.poll(() => site.write(100).then(() => site.logOf('n1'))).toContain('overloaded');
+    },
+    alerts: ['SteleClientsRefused'],
+    rising: /^stele_refused_total.*"busy"/,
+    step: /It should pause/,
+    log: ['n1', /This member is overloaded\. Requests refused with 429: \d+/],
+    status: /^quorum: yes, 3 of 3/m,
+    hasQuorum: true,
+    // The client has paused already.
+    mend: async () => undefined,
+  },
+];
+
+export const FAULTS: readonly Fault[] = [...OF_NATS, ...OF_MEMBERS, ...OF_MAJORITIES, ...OF_DISKS, ...OF_SPEED];
 
 /** The large registers that are written at once. */
 const BALLAST_STEP = 20;

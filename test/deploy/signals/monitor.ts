@@ -11,7 +11,7 @@ const SCRAPES_PER_MINUTE = 60 / INTERVAL_SECONDS;
 const OFFSETS = [0, 2, 4, 6, 8, 10, 12, 14];
 
 /** The alerts on the speed and the free space of the machine. Here they would judge the one that runs the tests. */
-const OF_MACHINE = 'SteleWritesSlow|SteleCommits(Very)?Slow|SteleEventLoopLag|SteleDiskLow|SteleDiskFullSoon';
+const OF_MACHINE = 'SteleWritesSlow|SteleCommitsVerySlow|SteleEventLoopLag|SteleDiskLow|SteleDiskFullSoon';
 const FIRING = `ALERTS{alertstate="firing",alertname!~"${OF_MACHINE}"}`;
 
 /** The value of each series at one moment. */
@@ -31,9 +31,12 @@ export class Monitor {
   readonly #rulesFile: string;
   /** The names in the rules, but for the histograms of speed. Other series would only slow `promtool` down. */
   readonly #used: ReadonlySet<string>;
+  readonly #rising: RegExp | undefined;
   readonly #scrapes: Scrape[] = [];
 
-  constructor(site: Site, rulesFile: string) {
+  /** @param rising the counters that a lasting fault raises in each interval by as much as they have now. */
+  constructor(site: Site, rulesFile: string, rising?: RegExp) {
+    this.#rising = rising;
     this.#site = site;
     this.#rulesFile = rulesFile;
     this.#used = new Set(
@@ -61,7 +64,7 @@ export class Monitor {
       [12, `${FIRING} and ALERTS{alertname=~"${names.join('|')}"}`, names],
       ...[20, 30, 40, 50, 60].map((minutes): Expectation => [minutes, FIRING, names]),
     ];
-    const problem = this.#problemWith(this.#scrapes, lasting(alerts));
+    const problem = this.#problemWith(this.#scrapes, lasting(alerts), '1m', this.#rising);
     const others = alerts.filter((name) => name !== 'SteleScrapeFails');
     if (problem !== undefined || others.length === alerts.length) return problem;
     return this.#problemWith(this.#scrapes.map(withoutFailedTargets), lasting(others));
@@ -105,7 +108,9 @@ export class Monitor {
     const text = await this.#site.page(id, '/metrics');
     const series = [...seriesIn(text ?? '')].flatMap(([key, value]): [string, number][] => {
       const [, name = '', labels] = /^(\w+)(?:\{(.*)\})?$/.exec(key) ?? [];
-      return this.#used.has(name) ? [[`${name}{${labels === undefined ? target : `${labels},${target}`}}`, value]] : [];
+      return this.#used.has(name) || this.#rising?.test(key)
+        ? [[`${name}{${labels === undefined ? target : `${labels},${target}`}}`, value]]
+        : [];
     });
     return [[`up{${target}}`, Number(text !== undefined)], ...series];
   }
@@ -115,8 +120,9 @@ export class Monitor {
     seen: readonly Scrape[],
     expectations: readonly Expectation[],
     evaluatedEvery = '1m',
+    rising?: RegExp,
   ): string | undefined {
-    const scrapes = [...seen, ...repeatLast(seen, Math.max(...expectations.map(([minutes]) => minutes)))];
+    const scrapes = [...seen, ...repeatLast(seen, Math.max(...expectations.map(([minutes]) => minutes)), rising)];
     const keys = new Set(seen.flatMap((scrape) => [...scrape.keys()]));
     const production = Array.from(keys, (series) => ({ series, values: valuesOf(series, scrapes) }));
     const staging = Array.from(seen[0] ?? [], ([series, value]) => ({
@@ -137,8 +143,11 @@ export class Monitor {
   }
 }
 
-function repeatLast(scrapes: readonly Scrape[], minutes: number): Scrape[] {
-  return Array.from({ length: minutes * SCRAPES_PER_MINUTE }, () => scrapes.at(-1) ?? new Map());
+function repeatLast(scrapes: readonly Scrape[], minutes: number, rising?: RegExp): Scrape[] {
+  const last: Scrape = scrapes.at(-1) ?? new Map();
+  const times = (factor: number) =>
+    new Map(Array.from(last, ([series, value]) => [series, rising?.test(series) ? factor * value : value]));
+  return Array.from({ length: minutes * SCRAPES_PER_MINUTE }, (_, at) => (rising === undefined ? last : times(at + 2)));
 }
 
 function withoutFailedTargets(scrape: Scrape): Scrape {

@@ -42,10 +42,10 @@ async function untilHealthy(site: Site): Promise<void> {
   for (const id of MEMBERS) await expect.poll(() => site.page(id, '/metrics')).not.toMatch(trouble);
 }
 
-async function monitoredSite(natsServers?: number): Promise<{ site: Site; monitor: Monitor }> {
+async function monitoredSite(natsServers?: number, rising?: RegExp): Promise<{ site: Site; monitor: Monitor }> {
   const site = await Site.start(kit, natsServers);
   await untilHealthy(site);
-  const monitor = new Monitor(site, rulesFile);
+  const monitor = new Monitor(site, rulesFile, rising);
   await monitor.scrape();
   monitor.hold(2);
   return { site, monitor };
@@ -92,7 +92,7 @@ const named = (faults: readonly Fault[]) => faults.map((fault) => [fault.name, f
 const RUN = FAULTS.filter(({ isInCi }) => isInCi || RUNS_ALL);
 
 test.each(named(RUN))('every signal tells that %s', { timeout: 900_000 }, async (_, fault) => {
-  const { site, monitor } = await monitoredSite();
+  const { site, monitor } = await monitoredSite(1, fault.rising);
   await fault.cause(site);
   await expectSignals(fault, site, monitor);
   if (fault.hasQuorum) await site.write(10);

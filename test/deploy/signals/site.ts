@@ -45,6 +45,8 @@ export class Site {
   /** The command lines of the members that run another release from their next start on. */
   readonly releases = new Map<string, string>();
   /** The port of each NATS server. */
+  /** Further flags for the members that start from now on. */
+  extraFlags: readonly string[] = [];
   readonly natsPorts: readonly number[];
   readonly #kit: Kit;
   readonly #directory: string;
@@ -117,10 +119,20 @@ export class Site {
       const address = this.targets.get(id) ?? `127.0.0.1:${await freePort()}`;
       this.targets.set(id, address);
       const role = id === OBSERVER ? ['--observer'] : [];
-      const args = ['node', '--data', this.path(id), '--http', address, ...role, ...this.#flagsOf(id)];
+      const args = [
+        'node',
+        '--data',
+        this.path(id),
+        '--http',
+        address,
+        ...role,
+        ...this.extraFlags,
+        ...this.#flagsOf(id),
+      ];
       const running = startScript(this.releases.get(id) ?? this.#kit.main, args, {
         LD_PRELOAD: join(this.#kit.directory, 'disk.so'),
         DISK_HUNG: this.path(`${id}.hung`),
+        DISK_SLOW: this.path(`${id}.slow`),
         DISK_FULL: this.path(`${id}.full`),
       });
       undo.add(() => running.process.kill('SIGKILL') && running.ended);
@@ -138,7 +150,7 @@ export class Site {
   }
 
   /** Turns a fault of a member's disk on or off: see `disk.c`. */
-  async setDisk(id: string, fault: 'hung' | 'full', isOn: boolean): Promise<void> {
+  async setDisk(id: string, fault: 'hung' | 'full' | 'slow', isOn: boolean): Promise<void> {
     const flag = this.path(`${id}.${fault}`);
     await (isOn ? writeFile(flag, '') : rm(flag));
   }
