@@ -44,7 +44,10 @@ test('without a majority, writes are unknown and reads unavailable for as long a
     rawRead(connection, 'seats.1C'),
     rawWrite(connection, 'before', 'other', 'late'),
   ]);
-  expect(failure).toMatchObject({ code: 'STELE_UNKNOWN', message: expect.stringMatching(/no majority/i) });
+  expect(failure).toMatchObject({
+    code: 'STELE_UNKNOWN',
+    message: expect.stringMatching(/whether members are slow or down/),
+  });
   expect(plain.map(({ outcome }) => outcome)).toEqual(['unknown', 'unavailable', 'lost']);
   cluster.start('n2');
   expect(await registers.write('seats.1A', 'alice', { opId: 'op', timeoutMs: 20_000 })).toMatchObject({
