@@ -64,7 +64,9 @@ describe('a write without a decision', () => {
 
   test.each([true, false])('names a missing majority only if the member hears none: %s', async (hearsMajority) => {
     const result = await world({ type: 'timeout', isProposed: true }, hearsMajority).write();
-    expect(problemOf(result as WriteResult, 'v')?.error).toMatch(hearsMajority ? /^The members took too long/ : /^No majority/);
+    expect(problemOf(result as WriteResult, 'v')?.error).toMatch(
+      hearsMajority ? /^The members took too long/ : /^No majority/,
+    );
   });
 
   test('is never told that its register is empty', async () => {

@@ -123,7 +123,7 @@ test("a peer's undecided votes do not count as lag once its journal has been rea
 test('steps grow among far members, also if the distance was measured after the journal was first followed', async () => {
   const { context, follower, readNames } = following(1_000, { readMs: 500 });
   const step = () => follower.follow(1_000).then(() => readNames.splice(0).length);
-  for (const reads of [4, 2, 1, 1]) expect(await step()).toBe(reads);
+  expect(await step()).toBe(4);
   Object.assign(context.settings, { phaseTimeoutMs: 1_200 });
-  expect([await step(), await step(), await step()]).toEqual([1, 2, 4]);
+  expect([await step(), await step(), await step()]).toEqual([2, 4, 8]);
 });

@@ -37,6 +37,8 @@ test('no timer of a member, of the library or of the command line can end the pr
   expect((await strayCalls('.', TIMERS)).sort()).toEqual([
     // `Listeners` is the guard for foreign code, and catches the errors of each listener itself.
     './observe/listeners.ts: setImmediate(',
+    // It only resolves promises, and sets the next timer.
+    './recipes/http/attempt.ts: setTimeout(',
     // Recipes cannot import the guard. These only resolve a promise, set a field, or add listeners to a stream and resume it.
     './recipes/http/drain.ts: setTimeout(',
     './recipes/http/guard.ts: setTimeout(',

@@ -16,7 +16,12 @@ export const EXCEPTIONS = {
 } satisfies Record<string, readonly RegExp[]>;
 
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
-export const CORRECTED: readonly Correction[] = [];
+export const CORRECTED: readonly Correction[] = [
+  {
+    tests: /refusals.test.ts without a majority, writes are unknown/,
+    why: 'It matches the words of an error, which blamed the majority for every timeout.',
+  },
+];
 
 /** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [

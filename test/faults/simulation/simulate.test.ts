@@ -5,27 +5,20 @@ import { explain, Tally } from './report.ts';
 import { type Run, simulate } from './simulate.ts';
 
 const SEEDS = IS_LONG ? 24 : 4;
+/** Further runs, without aimed faults and retiring. For particular situations, see `regressions.test.ts`. */
+const UNAIMED_SEEDS = [920_134, 941_602, 960_020, 100_533, 100_544, 401_474, 3_000_274, 6_001_242];
 
 afterEach(() => vi.restoreAllMocks());
 
 describe('simulated clusters keep every promise', () => {
-  // In the last ones a member must stand in soon for a home that was gone before, or answered while the member was suspended; and all
-  // must join again after a change of members that they had to end over a long way. Timeouts and probes must follow such a way.
-  it.each([
-    ...Array.from({ length: SEEDS }, (_, index) => index + 1),
-    920_134,
-    941_602,
-    960_020,
-    100_533,
-    100_544,
-    401_474,
-    3_000_274,
-    6_001_242,
-  ])('with faults, seed %i', async (seed) => {
-    const run = await simulate(seed <= SEEDS ? drawOptions(seed) : withoutRetirement(drawUnaimed(seed)));
-    expect([...explain(run)]).toEqual([]);
-    expect(run.calls.length).toBeGreaterThan(100);
-  });
+  it.each([...Array.from({ length: SEEDS }, (_, index) => index + 1), ...(IS_LONG ? UNAIMED_SEEDS : [])])(
+    'with faults, seed %i',
+    async (seed) => {
+      const run = await simulate(seed <= SEEDS ? drawOptions(seed) : withoutRetirement(drawUnaimed(seed)));
+      expect([...explain(run)]).toEqual([]);
+      expect(run.calls.length).toBeGreaterThan(100);
+    },
+  );
 
   it('with an observer, which answers reads and lists', async () => {
     const runs: Run[] = [];
