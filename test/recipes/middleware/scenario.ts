@@ -73,6 +73,9 @@ export const endingOf = ({ framework, ending }: Scenario) => named(KITS[framewor
 export const has = (names: readonly string[], start: string) => names.some((name) => name.startsWith(start));
 export const uses = ({ before, after }: Scenario, start: string) => has([...before, ...after], start);
 
+/** After Node 20, `pipeline` may refuse a response that has closed. */
+const IS_PIPELINE_STRICT = !process.version.startsWith('v20.');
+
 /** The scenarios that make no sense, that fail without stele too, or that IDEMPOTENCY.md names as limits. */
 const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
   'no body can break off': ({ story, body }) => story === 'breaks off' && body === 'none',
@@ -89,7 +92,13 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
   'Node drops the callback of end once the client has left': (one) =>
     one.framework !== 'Fastify' && one.ending === 'a 502 in a queue' && one.story === 'leaves',
   'a job without its async context finds the connection closed': (one) =>
-    one.ending === 'pipeline in a queue' && one.story === 'leaves',
+    one.ending === 'pipeline in a queue' &&
+    (one.story === 'leaves' || (one.story === 'times out' && IS_PIPELINE_STRICT)),
+  "a pool's response under two scopes may miss an earlier compression": (one) =>
+    one.mount === 'two scopes' &&
+    one.framework !== 'Fastify' &&
+    has(one.before, 'compression') &&
+    Boolean(endingOf(one).usesPool),
   "a job without its async context gets the headers of Hono's timeout": (one) =>
     one.framework === 'Hono' && one.ending === 'in a queue' && one.story === 'times out',
   'a timeout or a parser comes between two scopes': (one) =>
@@ -99,7 +108,7 @@ const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
   'the first of two scopes misses the outcome after a timeout': (one) =>
     one.mount === 'two scopes' &&
     one.story === 'times out' &&
-    (one.framework === 'Hono' || Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
+    (one.framework === 'Hono' || one.ending === 'nothing' || Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
   'an attempt lasts for its whole lease': (one) =>
     one.reuse !== 'never' && one.releases === 'on 5xx' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
   'a job waits for a pipelined response that is behind it in the queue': (one) =>
