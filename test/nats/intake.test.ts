@@ -23,7 +23,15 @@ function world() {
   const pass = (forMs: number) => {
     nowMs += forMs;
   };
-  return { handled, refused, failures, take, pass };
+  const sent: number[] = [];
+  const sendRefusal = (number: number, data: Uint8Array) => {
+    const send = () => {
+      sent.push(number);
+      nowMs += 0.25;
+    };
+    intake.sendRefusal({ data } as Msg, send, handler.onFailure);
+  };
+  return { handled, refused, sent, failures, take, sendRefusal, pass };
 }
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
@@ -78,4 +86,27 @@ test('a waiting request that throws is reported, and those behind it are handled
   await nextTurn();
   expect(failures).toEqual([new Error('broken')]);
   expect(handled.join('')).toBe('abcd');
+});
+
+test('a few refusals are sent at once, and the others leave most of each turn to requests', async () => {
+  const { handled, sent, take, sendRefusal } = world();
+  for (let refusal = 1; refusal <= 5; refusal += 1) sendRefusal(refusal, new Uint8Array(1));
+  take('a');
+  expect({ sent, handled }).toEqual({ sent: [1, 2], handled: ['a'] });
+  await nextTurn();
+  expect(sent).toEqual([1, 2, 3, 4]);
+  await nextTurn();
+  expect(sent).toEqual([1, 2, 3, 4, 5]);
+});
+
+const CHUNK = new Uint8Array(65_536);
+
+test.each([
+  { limit: 'their number', room: 65_536, payload: () => CHUNK.subarray(0, 1) },
+  { limit: 'the buffers that they keep alive', room: 256, payload: () => CHUNK.slice().subarray(0, 1) },
+])('the refusals that wait are limited by $limit, and none is lost', async ({ room, payload }) => {
+  const { sent, sendRefusal } = world();
+  for (let refusal = 1; refusal <= 3 + room; refusal += 1) sendRefusal(refusal, payload());
+  expect(sent).toEqual([1, 2, 3 + room]);
+  await expect.poll(() => sent.length).toBe(3 + room);
 });

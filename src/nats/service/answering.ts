@@ -40,25 +40,44 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
   // Built once, because a flooded member has no time for more.
   const busy = { result: BUSY, reply: options.refuse(BUSY) };
   const inDoubt = { result: REFUSAL_IN_DOUBT, reply: options.refuse(REFUSAL_IN_DOUBT) };
+  const end = (results: readonly Answered[], receivedMs: number): void => {
+    onAnswered(results, performance.now() - receivedMs);
+    underWay.end();
+  };
+  /** Counts a refusal at once, and lets its reply wait. */
+  const endWithRefusal = (message: Msg, results: readonly Answered[], receivedMs: number, send: () => void): void => {
+    onAnswered(results, performance.now() - receivedMs);
+    const sendAndEnd = () => {
+      send();
+      underWay.end();
+    };
+    intake.sendRefusal(message, sendAndEnd, onFailure);
+  };
   const refuse = (message: Msg, receivedMs: number): void => {
     const { result, reply } = hasDuplicates?.() ? inDoubt : busy;
-    replies.send(message, reply.headers === undefined ? reply : { ...reply, headers: copyOf(reply.headers) });
-    if (reply.headers !== undefined && replies.isWanted(message)) onProblem(reply.headers);
-    onAnswered([result], performance.now() - receivedMs);
-    underWay.end();
+    const send = () => {
+      replies.send(message, reply.headers === undefined ? reply : { ...reply, headers: copyOf(reply.headers) });
+      if (reply.headers !== undefined) onProblem(reply.headers);
+    };
+    if (replies.isWanted(message)) endWithRefusal(message, [result], receivedMs, send);
+    else end([result], receivedMs);
+  };
+  const sendReply = (message: Msg, make: () => ServiceReply, first: Answered | undefined): void => {
+    const reply = replyOf(make, brokenReply, onFailure);
+    replies.send(message, reply);
+    if (reply.headers !== undefined && !isSuccess(first)) onProblem(reply.headers);
   };
   const handle = (message: Msg, receivedMs: number): void => {
     let isAnswered = false;
     const answer: SendReply = (make, results) => {
       if (isAnswered) return;
       isAnswered = true;
-      if (replies.isWanted(message)) {
-        const reply = replyOf(make, brokenReply, onFailure);
-        replies.send(message, reply);
-        if (reply.headers !== undefined && !isSuccess(results[0])) onProblem(reply.headers);
-      } else published?.lost.addResults(results);
-      onAnswered(results, performance.now() - receivedMs);
-      underWay.end();
+      const [first] = results;
+      if (!replies.isWanted(message)) published?.lost.addResults(results);
+      // The reply to a batch does not wait: it stands for many operations, and holds their memory.
+      else if (results.length > 1 || !isOverload(first)) sendReply(message, make, first);
+      else return endWithRefusal(message, results, receivedMs, () => sendReply(message, make, first));
+      end(results, receivedMs);
     };
     try {
       carryOut(message, answer);
@@ -77,6 +96,10 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
 
 function isSuccess(result: Answered | undefined): boolean {
   return result?.outcome === 'won' || result?.outcome === 'decided' || result?.outcome === 'empty';
+}
+
+function isOverload(result: Answered | undefined): boolean {
+  return result?.outcome === 'refused' && result.code === 429;
 }
 
 const BUSY = refused(

@@ -1,11 +1,9 @@
 import type { Msg } from 'nats';
-import { attempt, type OnFailure } from '../../timing/timers.ts';
+import type { OnFailure } from '../../timing/timers.ts';
+import { type Item, Portions } from './portions.ts';
 
-/** The time for requests in one turn of the event loop. */
-const PORTION_MS = 10;
-/** The requests that may wait for a later turn, and the bytes of their payloads. Further ones are refused. */
-const REQUESTS_MAX = 32_768;
-const BYTES_MAX = 33_554_432;
+const REQUESTS = { portionMs: 10, itemsMax: 32_768, bytesMax: 33_554_432 };
+const REFUSALS = { portionMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
 /** The longest wait. Older requests are refused, because their clients may have given up. */
 const WAIT_MAX_MS = 1_000;
 
@@ -20,7 +18,7 @@ export interface Handler {
   readonly onFailure: OnFailure;
 }
 
-interface Waiting {
+interface Request extends Item {
   readonly handler: Handler;
   readonly message: Msg;
   readonly receivedMs: number;
@@ -28,32 +26,28 @@ interface Waiting {
 
 /**
  * Handles the requests of clients in portions. Many can arrive in one turn of the event loop. Handled in that turn,
- * they would delay the votes and commits that all earlier requests wait for, until these time out.
+ * they would delay the votes and commits that all earlier requests wait for.
  */
 export class Intake {
   readonly #now: () => number;
-  #waiting: Waiting[] = [];
-  /** The index of the request that has waited longest. */
-  #first = 0;
-  #bytes = 0;
-  /** The time spent on requests since the last pause. */
-  #spentMs = 0;
-  #isPaused = false;
+  readonly #requests: Portions<Request>;
+  readonly #refusals: Portions<Item & { readonly send: () => void }>;
+  #lastRefused: ArrayBufferLike | undefined;
 
   constructor(now = () => performance.now()) {
     this.#now = now;
+    this.#requests = new Portions(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
+      if (nowMs - receivedMs > WAIT_MAX_MS) handler.refuse(message, receivedMs);
+      else handler.handle(message, receivedMs);
+    });
+    this.#refusals = new Portions(REFUSALS, now, ({ send }) => send());
   }
 
-  /** Handles a request at once, or after those that wait. */
+  /** Handles a request at once, or after those that wait. Refuses it if too many do. */
   take(handler: Handler, message: Msg): void {
     const receivedMs = this.#now();
-    if (!this.#isPaused) this.#spend(handler, message, receivedMs, receivedMs);
-    else if (this.#waiting.length - this.#first >= REQUESTS_MAX || this.#bytes >= BYTES_MAX) {
-      handler.refuse(message, receivedMs);
-    } else {
-      this.#bytes += message.data.length;
-      this.#waiting.push({ handler, message, receivedMs });
-    }
+    const request = { handler, message, receivedMs, bytes: message.data.length, onFailure: handler.onFailure };
+    if (!this.#requests.offer(request, receivedMs)) handler.refuse(message, receivedMs);
   }
 
   /** Does some work in the place of a request. It is never refused, and must not throw. */
@@ -61,33 +55,15 @@ export class Intake {
     this.take({ handle: work, refuse: work, onFailure }, NO_MESSAGE);
   }
 
-  #spend({ handle, refuse, onFailure }: Handler, message: Msg, receivedMs: number, beganMs: number): void {
-    const work = beganMs - receivedMs > WAIT_MAX_MS ? refuse : handle;
-    try {
-      work(message, receivedMs);
-    } catch (error) {
-      onFailure(error);
-    }
-    this.#spentMs += this.#now() - beganMs;
-    if (this.#spentMs < PORTION_MS) return;
-    this.#isPaused = true;
-    setImmediate(attempt, () => this.#goOn(), onFailure);
-  }
-
-  #goOn(): void {
-    this.#isPaused = false;
-    this.#spentMs = 0;
-    while (!this.#isPaused) {
-      const waiting = this.#waiting[this.#first];
-      if (waiting === undefined) break;
-      const { handler, message, receivedMs } = waiting;
-      this.#first += 1;
-      this.#bytes -= message.data.length;
-      this.#spend(handler, message, receivedMs, this.#now());
-    }
-    // Frees handled requests, at a cost that does not depend on the number of waiting ones.
-    if (2 * this.#first < this.#waiting.length) return;
-    this.#waiting = this.#waiting.slice(this.#first);
-    this.#first = 0;
+  /**
+   * Sends a refusal for overload in the time that other work leaves, or at once if too many wait. A refusal costs about
+   * half as much as a small write, and frees its client to send more. A flooded member that sent them first would do
+   * nothing else.
+   */
+  sendRefusal({ data: { buffer } }: Msg, send: () => void, onFailure: OnFailure): void {
+    // The payload is a view of everything that arrived with it, and keeps all that in memory.
+    const bytes = buffer === this.#lastRefused ? 0 : buffer.byteLength;
+    if (this.#refusals.offer({ send, bytes, onFailure }, this.#now())) this.#lastRefused = buffer;
+    else send();
   }
 }
