@@ -25,13 +25,26 @@ const SYSTEM = [
   SLOW,
 ];
 
+/** The system tests that `.ci/long` runs in place of CI. Most take a tested feature to a larger size, or to another setting. */
+const EXTENDED = [
+  'test/store/{erasing-costs,erasing-traces,old-damage,round-trip,snapshots,start-checks}.slow.test.ts',
+  'test/system/{catch-up,damaged-block,floors,members-verify,publish-burst,retire-slips}.test.ts',
+  'test/{client/long-lives,node/embedded/long-lives,nats-libraries/pulse}.slow.test.ts',
+  'test/{nats/stream-erasure,nats/stream-failed-overwrite,recipes/middleware/earlier-release}.slow.test.ts',
+  'test/compatibility/upgrade/{floor,members-verify,next-version,recovery,regions,retire,strict-marks}.test.ts',
+  'test/faults/{torture/regions,power-cut/erasing}.test.ts',
+  'test/deploy/{features-dev,image,regions,runbook-systemd}.test.ts',
+  'test/{package/runners,package/second-copy,cli/driver-missing,cli/export-rules}.test.ts',
+  'test/{page/simulated-page,bench/network,bench/regions}.test.ts',
+];
+
 function filesWithLongTests(): string[] {
   return readdirSync(join(import.meta.dirname, 'test'), { recursive: true, encoding: 'utf8' })
     .flatMap((path) => (path.endsWith('.test.ts') ? `test/${path}` : []))
     .filter((path) => readFileSync(join(import.meta.dirname, path), 'utf8').includes('/support/long.ts'));
 }
 
-/** These projects run files of the three tiers again, in another way. Each exists only if `--project` names it. */
+/** These projects run files of the tiers again, in another way. Each exists only if `--project` names it. */
 const VARIANTS: Record<string, () => ProjectConfig> = {
   long: () => ({ include: filesWithLongTests(), env: { LONG_TESTS: '1' } }),
   // The store on Node's own driver. The keydir uses no SQLite.
@@ -114,7 +127,8 @@ export default defineConfig({
       { name: 'unit', include: UNIT, exclude: SYSTEM, ...shared },
       // `npm test` adds all the rest: one part at a time, with a real server and real files.
       { name: 'integration', include: ['test/**/*.test.ts'], exclude: [...UNIT, ...SYSTEM], ...withRealParts },
-      { name: 'system', include: SYSTEM, ...withRealParts },
+      { name: 'system', include: SYSTEM, exclude: EXTENDED, ...withRealParts },
+      { name: 'extended', include: EXTENDED, ...withRealParts },
       ...Object.entries(VARIANTS)
         .filter(([name]) => namedProjects?.includes(name))
         .map(([name, settings]) => ({ name, ...settings(), ...withRealParts })),

@@ -60,6 +60,7 @@ export const STEPS: readonly Step[] = [
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   whole('signals', 60, read.tests, newest('test:signals')),
+  whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
   whole('repetitions', 60, read.tests, newest('test:long')),
   whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
   whole(
