@@ -71,6 +71,17 @@ describe('a found decision', () => {
     announcer.onFound([decide('old'), decide('new')]);
     expect(await during(10_000)).toEqual(['new']);
   });
+
+  test('stays old for a second read, after the first has saved it, but its writer still gets it announced', async () => {
+    const { announcer, during, facts } = await world();
+    facts.oldVotes = ['old'];
+    announcer.onFound([decide('old')]);
+    facts.oldVotes = [];
+    announcer.onFound([decide('old')]);
+    expect(await during(10_000)).toEqual([]);
+    announcer.onWon('old', decide('old').decision);
+    expect(await during(10_000)).toEqual(['old']);
+  });
 });
 
 describe('a member that may lack a rule of retirement', () => {

@@ -1,4 +1,5 @@
 import type { Stamp } from '../../contract/announcement-stamp.ts';
+import { RecentNames } from '../../contract/recent-names.ts';
 import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
 import type { MemberStatus } from '../../contract/status.ts';
 import type { Announcing, Clock, Random, Store } from '../../ports.ts';
@@ -63,6 +64,8 @@ export class Announcer implements Announcing {
   readonly #absence: Absence;
   readonly #samples = new Samples();
   #announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
+  /** Old votes that were found decided. The store saves that, and so would call them new when an overlapping read ends. */
+  readonly #oldVotes = new RecentNames(ANNOUNCED_NAMES);
   /** The found decisions, the oldest first. */
   readonly #waiting = new Map<string, Found>();
   #waitingBytes = 0;
@@ -113,9 +116,16 @@ export class Announcer implements Announcing {
     for (const decide of decides) {
       if (isOfSystem(decide.name)) continue;
       if (this.#isOwn(decide.decision)) this.#areOwnAnnounced = false;
-      // A crash can lose the flag "decided" of old registers, and whoever reads one finds it again.
-      if ((kind !== 'away' || this.#isSpread) && !this.#parts.isOldVote(decide.name)) this.#wait(decide, kind);
+      if ((kind !== 'away' || this.#isSpread) && !this.#isHistory(decide.name)) this.#wait(decide, kind);
     }
+  }
+
+  /** A crash can lose the flag "decided" of old registers, and whoever reads one finds it again. */
+  #isHistory(name: string): boolean {
+    if (this.#oldVotes.has(name)) return true;
+    const isOld = this.#parts.isOldVote(name);
+    if (isOld) this.#oldVotes.add(name);
+    return isOld;
   }
 
   onWon(name: string, decision: Decision): void {
