@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
@@ -58,6 +58,9 @@ async function transplant(folder: string): Promise<void> {
   await writeFile(join(folder, 'transplanted.config.ts'), CONFIG);
   const manifest = JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'));
   await writeFile(join(folder, 'package.json'), JSON.stringify({ ...manifest, version: VERSION }));
+  // Some of its tests build still earlier releases from the history.
+  const history = execFileSync('git', ['rev-parse', '--absolute-git-dir'], { cwd: ROOT, encoding: 'utf8' });
+  await writeFile(join(folder, '.git'), `gitdir: ${history}`);
   // A build there would bring the release back.
   await writeFile(join(folder, 'scripts/build.mjs'), '');
 }
