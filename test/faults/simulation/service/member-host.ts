@@ -52,7 +52,7 @@ export class MemberHost {
     if (this.#process?.isAlive) return;
     const process = this.#world.spawn(this.name);
     this.#process = process;
-    const store = openUnjudged(this.#disk, process, this.#world.wayMs);
+    const store = openUnjudged(this.#disk, process, () => this.#world.wayMs + this.#world.nats.meanLateMs);
     this.disk.attach(store, process);
     process.enter(() => {
       this.#run(store, { ...this.#world.settings, ...changed })

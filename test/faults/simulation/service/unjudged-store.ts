@@ -20,9 +20,9 @@ const JITTER_MS = 45;
 
 /**
  * Opens a simulated store outside of a `World`, in a new incarnation. No judge watches it, and no commit fails.
- * @param wayMs the time to its peers. Its pages grow with that, or nobody could read them as fast as they are written.
+ * @param wayMs returns the time to its peers. Its pages grow with that, or nobody could read them as fast as they are written.
  */
-export function openUnjudged(disk: Disk, process: StoreProcess, wayMs = 0): SimulatedStore {
+export function openUnjudged(disk: Disk, process: StoreProcess, wayMs = () => 0): SimulatedStore {
   const { timeline, dice } = process;
   const nothing = () => undefined;
   const life = {
@@ -39,7 +39,9 @@ export function openUnjudged(disk: Disk, process: StoreProcess, wayMs = 0): Simu
     conduct: { onLoad: () => nothing, onSaved: nothing, onPeerSaved: nothing },
     faults: NO_FAULTS,
     tampering: {},
-    options: { jitterMs: JITTER_MS, wayMs: [wayMs, wayMs] },
+    get options() {
+      return { jitterMs: JITTER_MS, wayMs: [wayMs(), wayMs()] };
+    },
     trace: { note: nothing },
     count: nothing,
     onPeerSaved: nothing,

@@ -8,6 +8,8 @@ import { SimulatedJetStream } from './simulated-jetstream.ts';
 import { Socket } from './socket.ts';
 import { deliveryOf, greeting, matcherOf, noResponders, type Operation, PONG, type Published } from './wire.ts';
 
+const LATE_MS_MAX = 400;
+
 export interface Subscriber {
   readonly socket: Socket;
   readonly id: string;
@@ -118,7 +120,12 @@ export class SimulatedNats {
     const { dice, count } = this.#options;
     if (!dice.chance(this.lateShare)) return 0;
     count(fault);
-    return dice.between(0, 400);
+    return dice.between(0, LATE_MS_MAX);
+  }
+
+  /** The mean of `lateMs`. Messages wait behind a late operation on their connection. */
+  get meanLateMs(): number {
+    return (this.lateShare * LATE_MS_MAX) / 2;
   }
 
   handle(socket: Socket, operation: Operation): void {
