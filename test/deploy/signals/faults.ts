@@ -42,7 +42,7 @@ async function restartAll(site: Site, meanwhile?: () => Promise<unknown>): Promi
 }
 
 /** What a deaf member may still subscribe to. Without it, a newer NATS server ends its service, and it exits. */
-const ONLY_STATUS = '"_register.*.status.get"';
+const ONLY_SERVICE = '"_register.*.status.get", "_register.@.prefix.read.*"';
 
 const OF_NATS: readonly Fault[] = [
   {
@@ -131,7 +131,7 @@ const OF_MEMBERS: readonly Fault[] = [
   },
   {
     name: 'a member is deaf',
-    cause: (site) => site.setRoles((roles) => roles.replace(/"_register\.n3\.>"\s+"_register\.@\.>"/, ONLY_STATUS)),
+    cause: (site) => site.setRoles((roles) => roles.replace(/"_register\.n3\.>"\s+"_register\.@\.>"/, ONLY_SERVICE)),
     alerts: ['SteleMemberCutOff'],
     step: /connected but do not hear each other/,
     log: ['n3', /does not permit this member to subscribe to _register/],
@@ -227,7 +227,7 @@ const OF_MAJORITIES: readonly Fault[] = [
   },
   {
     name: 'all members hear broadcasts, and no answers',
-    cause: (site) => site.setRoles((roles) => roles.replaceAll(/"_register\.n\d\.>"/g, ONLY_STATUS)),
+    cause: (site) => site.setRoles((roles) => roles.replaceAll(/"_register\.n\d\.>"/g, ONLY_SERVICE)),
     alerts: ['SteleNoQuorum'],
     step: /check NATS.*`\/readyz`/,
     log: ['n1', /hears n2, but gets no answers from it/],
