@@ -9,7 +9,7 @@ import { FULL } from './parts/run.ts';
 const MORE = `
 Each part is saved when it ends. A marked table of README.md or docs/PERFORMANCE.md is written again once all its parts
 are saved, and stays as it is until then. A later run keeps the finished parts of the same version of stele, on the same
-machine and servers. A part that fails does not stop the others. The part slow has one round of ten seconds by default.
+machine and servers. A part that fails does not stop the others.
 With --quick, copies of the pages go below --out, and the checkout stays as it is.
 
 Close all other programs first. bench/peers/README.md says how to get the servers.

@@ -7,7 +7,7 @@ import { aside } from '../growth/clusters.ts';
 import { canSyncAlways, machineWords, versionOf } from '../harness/machine.ts';
 import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
-import { measureSlow, SLOW_EXTENT } from '../slow/measure.ts';
+import { measureSlow } from '../slow/measure.ts';
 import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
 import { measureLead, measureMiddleware } from './parts/recipes.ts';
@@ -55,7 +55,7 @@ export async function measureRelease(site: Site, options: Options): Promise<void
   };
   const failed: Part[] = [];
   for (const part of options.parts ?? (await unfinished())) {
-    const run = await runOf(site, options, part === 'slow' ? SLOW_EXTENT : {});
+    const run = await runOf(site, options);
     const figures = await measurePart(run, part);
     const { rounds, seconds } = run.extent;
     const result = figures && { ...stamp, commit, rounds, ...(!UNTIMED.includes(part) && { seconds }), figures };

@@ -26,21 +26,23 @@ interface Write {
   readonly wonAfterMs: number | undefined;
 }
 
-/** Measures the systems with these disks. They mostly wait, so all of them run at once. */
+/** Measures rounds that follow each other under one fault. The systems mostly wait, so all of them run at once. */
 export async function measureDisks(run: Run, systems: readonly SystemId[], disks: Disks): Promise<Sample[]> {
   const prepared = [];
   for (const contender of await startAll(run, systems)) prepared.push(await prepare(run, contender, disks));
-  const durationMs = (disks.mayAdapt ? ADAPT_MS : 0) + run.extent.seconds * 1_000;
-  return Promise.all(
-    prepared.map(async ({ system, store, strike }) => {
-      await writeFor(run, store, CALM_MS);
-      await strike();
-      const writes = await writeFor(run, store, durationMs);
-      const later = disks.mayAdapt ? writes.filter(({ begunMs }) => begunMs >= ADAPT_MS) : [];
-      const wonPercent = (100 * latenciesOf(writes).length) / writes.length;
-      return { system, figures: { wonPercent, p50Ms: p50Of(writes), laterP50Ms: p50Of(later) } };
-    }),
-  );
+  const { rounds, seconds } = run.extent;
+  const startOf = (round: number) => (disks.mayAdapt ? ADAPT_MS : 0) + round * seconds * 1_000;
+  const measured = prepared.map(async ({ system, store, strike }) => {
+    await writeFor(run, store, CALM_MS);
+    await strike();
+    const writes = await writeFor(run, store, startOf(rounds));
+    const between = (fromMs: number, toMs: number) =>
+      figuresOf(writes.filter(({ begunMs }) => begunMs >= fromMs && begunMs < toMs));
+    const early = disks.mayAdapt ? [{ earlyWonPercent: between(0, ADAPT_MS).wonPercent }] : [];
+    const later = Array.from({ length: rounds }, (_, round) => between(startOf(round), startOf(round + 1)));
+    return [...early, ...later].map((figures) => ({ system, figures }));
+  });
+  return (await Promise.all(measured)).flat();
 }
 
 /** Connects to the servers that will stay up. `strike` causes the fault. */
@@ -75,11 +77,8 @@ async function writeFor({ site }: Run, store: Store, durationMs: number): Promis
   return writes;
 }
 
-function latenciesOf(writes: readonly Write[]): number[] {
-  return writes.flatMap(({ wonAfterMs }) => wonAfterMs ?? []);
-}
-
-function p50Of(writes: readonly Write[]): number | undefined {
-  const latenciesMs = latenciesOf(writes);
-  return latenciesMs.length === 0 ? undefined : median(latenciesMs);
+function figuresOf(writes: readonly Write[]) {
+  const latenciesMs = writes.flatMap(({ wonAfterMs }) => wonAfterMs ?? []);
+  const wonPercent = (100 * latenciesMs.length) / writes.length;
+  return { wonPercent, p50Ms: latenciesMs.length === 0 ? undefined : median(latenciesMs) };
 }

@@ -4,10 +4,10 @@ import { machineWords } from '../harness/machine.ts';
 import { beforeOption, commonOptions, etcdOption, words } from '../harness/options.ts';
 import { json, save } from '../harness/save.ts';
 import { onSite } from '../harness/site.ts';
-import { type RunOptions, runOf, withBefore } from '../release/parts/run.ts';
+import { FULL, type RunOptions, runOf, withBefore } from '../release/parts/run.ts';
 import { COLUMNS_WITH_BEFORE, isFinished, SYSTEMS } from '../release/results.ts';
 import { tableOf } from '../release/tables.ts';
-import { measureSlow, SLOW_EXTENT } from './measure.ts';
+import { measureSlow } from './measure.ts';
 import { linesOf, ROWS } from './rows.ts';
 
 const NAMES = Object.keys(ROWS);
@@ -35,13 +35,13 @@ const program = new Command('npm run bench -- slow')
   .addOption(etcdOption())
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
-for (const option of commonOptions('slow', SLOW_EXTENT)) if (option.long !== '--in-flight') program.addOption(option);
+for (const option of commonOptions('slow', FULL)) if (option.long !== '--in-flight') program.addOption(option);
 
 const options = program.parse().opts<RunOptions & { rows: string[]; only?: SystemId[] }>();
 process.exitCode = await onSite(options.work, async (site) => {
   const systems = options.only ?? withBefore(options, SYSTEMS);
   const rows = pick(ROWS, options.rows);
-  const run = await runOf(site, options, SLOW_EXTENT, systems);
+  const run = await runOf(site, options, systems);
   const figures = await measureSlow(run, rows, systems);
   const machine = machineWords();
   const report = `${tableOf(['', linesOf(rows)], figures, pick(COLUMNS_WITH_BEFORE, systems))}\n\n${machine}.\n`;

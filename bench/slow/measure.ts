@@ -1,16 +1,12 @@
 import { asError } from '../../src/contract/thrown.ts';
 import { aside } from '../growth/clusters.ts';
 import type { SystemId } from '../harness/gather.ts';
-import { inOrderOf } from '../harness/turns.ts';
 import { type Run, withBefore } from '../release/parts/run.ts';
 import { type Figures, record, SYSTEMS } from '../release/results.ts';
 import { cellOf } from '../release/tables.ts';
 import { measureDisks } from './disks.ts';
 import { measureFlood } from './floods.ts';
 import { linesOf, ROWS, type Sample } from './rows.ts';
-
-/** A round needs new clusters, and time for their queues to fill. */
-export const SLOW_EXTENT = { rounds: 1, seconds: 10 };
 
 /** Measures slow disks and overload. A row that fails does not stop the others. */
 export async function measureSlow(run: Run, rows = ROWS, systems = withBefore(run, SYSTEMS)): Promise<Figures> {
@@ -27,11 +23,8 @@ export async function measureSlow(run: Run, rows = ROWS, systems = withBefore(ru
           for (const id of ids) record(figures, figure, id, [Number.NaN]);
       }
     };
-    for (let round = 0; round < run.extent.rounds; round += 1) {
-      if ('syncsMs' in row) await add(systems, (own) => measureDisks(own, systems, row));
-      else
-        for (const id of inOrderOf(round, systems)) await add([id], async (own) => [await measureFlood(own, id, row)]);
-    }
+    if ('syncsMs' in row) await add(systems, (own) => measureDisks(own, systems, row));
+    else for (const id of systems) await add([id], (own) => measureFlood(own, id, row));
   }
   return figures;
 }

@@ -15,7 +15,7 @@ export interface Flood {
   readonly inFlight: number;
 }
 
-/** The figures of one system in one round of a row. A latency is undefined if no write won. */
+/** Some figures of one system in a row, with one value each. A latency is undefined if no write won. */
 export interface Sample {
   readonly system: string;
   readonly figures: Readonly<Record<string, number | undefined>>;
@@ -53,6 +53,6 @@ function wordsOf(row: Disks | Flood): Record<string, string> {
       memoryMib: 'peak memory of one server, MiB',
     };
   }
-  const later = row.mayAdapt && { laterP50Ms: 'their p50 after ten seconds, ms' };
-  return { wonPercent: `**${row.title}**: writes won, %`, p50Ms: 'their p50, ms', ...later };
+  const early = row.mayAdapt && { earlyWonPercent: 'writes won in the ten seconds before the rounds, %' };
+  return { wonPercent: `**${row.title}**: writes won, %`, p50Ms: 'their p50, ms', ...early };
 }

@@ -2,7 +2,7 @@ import type { Setting } from '../../growth/clusters.ts';
 import { buildClient } from '../../harness/client-build.ts';
 import { gather, NO_ETCD_LIBRARY, type SystemId } from '../../harness/gather.ts';
 import { KEYS, QUICK_KEYS } from '../../harness/large-loads.ts';
-import type { CommonOptions, Extent } from '../../harness/options.ts';
+import type { CommonOptions } from '../../harness/options.ts';
 import type { Server } from '../../harness/servers.ts';
 import { type Site, until } from '../../harness/site.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
@@ -23,20 +23,12 @@ export interface Run extends Setting {
 
 export type RunOptions = CommonOptions & Pick<Run, 'etcd' | 'before'>;
 
-/**
- * Builds the load client, and settles the sizes of a part.
- * @param own the defaults in which this part differs from the others.
- */
-export async function runOf(
-  site: Site,
-  options: RunOptions,
-  own: Partial<Extent>,
-  systems: readonly SystemId[] = SYSTEMS,
-): Promise<Run> {
+/** Builds the load client, and settles the sizes of a part. */
+export async function runOf(site: Site, options: RunOptions, systems: readonly SystemId[] = SYSTEMS): Promise<Run> {
   const wantsEtcd = systems.includes('etcd');
   const { client, speaksEtcd } = await buildClient(site.tell, wantsEtcd);
   if (wantsEtcd && !speaksEtcd) throw new Error(`No etcd: ${NO_ETCD_LIBRARY}`);
-  const sizes = options.quick ? QUICK : { ...FULL, ...own };
+  const sizes = options.quick ? QUICK : FULL;
   const { stele, before, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
   const extent = { inFlight: [], rounds, seconds, warmupSeconds: sizes.warmupSeconds };
   return { ...sizes, site, client, stele, natsServer, etcd, extent, ...(before === undefined ? {} : { before }) };
