@@ -23,7 +23,7 @@ export const CORRECTED: readonly Correction[] = [
   },
 ];
 
-/** Edits of that release's tests, where their setup depends on its internals. What they expect stays as it is. */
+/** Edits of that release's tests, where their setup depends on its internals or on chance. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
   // `node_modules` is a link to this checkout, where the bundle would find the wrong package.
   { file: 'test/support/command.ts', from: 'node_modules/.cache/stele/command', to: 'bundle' },
@@ -33,6 +33,8 @@ export const ADAPTED: readonly { readonly file: string; readonly from: string; r
     from: 'exposed.sort()',
     to: 'exposed.filter((name) => documented.includes(name)).sort()',
   },
+  // A process warns once for each route, so this file failed after others with the same route.
+  { file: 'test/middleware/fastify-hooks.test.ts', from: "'/pay', handler).ready()", to: "'/pay*', handler).ready()" },
   // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },
   {

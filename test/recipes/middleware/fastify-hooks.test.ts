@@ -27,7 +27,8 @@ async function start(handler: RouteHandlerMethod, { options, earlier, later }: S
   await earlier?.(app);
   await app.register(recipes.fastifyIdempotency(registers, { ...OPTIONS, ...options }));
   await later?.(app);
-  await app.post('/pay', handler).ready();
+  // A process warns once for each route, and other files use `/pay`.
+  await app.post('/pay*', handler).ready();
   return await clientOf(app.routing);
 }
 
