@@ -33,7 +33,7 @@ export const ADAPTED: readonly { readonly file: string; readonly from: string; r
     from: 'exposed.sort()',
     to: 'exposed.filter((name) => documented.includes(name)).sort()',
   },
-  // A process warns once for each route, so this file failed after others with the same route.
+  // A process warns once for each route, and other files use `/pay`.
   { file: 'test/middleware/fastify-hooks.test.ts', from: "'/pay', handler).ready()", to: "'/pay*', handler).ready()" },
   // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },
