@@ -16,11 +16,17 @@ export interface HonoContext {
 export type Next = () => Promise<void>;
 export type Handler = (context: object, next: Next) => unknown;
 
+export interface Route {
+  readonly method: string;
+  readonly path: string;
+  readonly handler: Handler;
+}
+
 /** What a `Context` has beyond `HonoContext`, which a test double may lack. */
 export interface FullContext extends HonoContext {
   readonly req: HonoContext['req'] & {
     readonly routeIndex?: number;
-    readonly matchedRoutes?: readonly { method: string; path: string; handler: Handler }[];
+    readonly matchedRoutes?: readonly Route[];
   };
   readonly env?: { readonly incoming?: { readonly rawHeaders?: string[] } };
   readonly finalized?: boolean;

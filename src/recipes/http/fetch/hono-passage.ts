@@ -3,7 +3,7 @@ import { divert } from '../divert.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
 import { type Answer, type HeaderPairs, readResponse, toResponse } from '../responses.ts';
 import type { FullContext, HonoContext, Next } from './hono-context.ts';
-import { spareContext, watchLaterMiddleware } from './hono-internals.ts';
+import { type Reached, spareContext, watchLaterMiddleware, watchRoutes } from './hono-internals.ts';
 
 /** The outcome of a handler that has returned nothing. Hono reports that by itself. */
 export class NoResponse extends Error {}
@@ -38,6 +38,7 @@ export class HonoPassage {
   async run(next: Next, onAnswered: () => void): Promise<Answer> {
     const context = this.#context;
     const ownIndex = context.req.routeIndex;
+    const reached = watchRoutes(context.req);
     watchLaterMiddleware(context, (later) => this.#enter(later));
     divert(context, MEMBERS, (access) => this.#targetOf(access));
     await this.#enter(next);
@@ -51,7 +52,7 @@ export class HonoPassage {
       const isMissing = ([name]: HeaderPairs[number]) => !source.res.headers.has(name);
       response.headers.push(...(this.#handlersHead?.headers.filter(isMissing) ?? []));
     } else if (context.error === undefined) setResponse(context, response); // A timeout must not find its body used.
-    return response.status === 404 && !isRouted(context.req, ownIndex) ? { ...response, isUnrouted: true } : response;
+    return response.status === 404 && !isRouted(reached(), ownIndex) ? { ...response, isUnrouted: true } : response;
   }
 
   #enter(next: Next): Promise<void> {
@@ -99,9 +100,8 @@ export function setResponse(context: HonoContext, response: Answer): void {
 }
 
 /** Returns whether the request ended in a route, and not in middleware or a catch-all. */
-function isRouted({ matchedRoutes, routeIndex = 0 }: FullContext['req'], ownIndex?: number): boolean {
-  const last = matchedRoutes?.[routeIndex];
-  if (last === undefined) return true;
-  if (last.path.includes('*')) return last.method !== 'ALL' && routeIndex !== ownIndex;
-  return last.method !== 'ALL' || last.handler.length < 2;
+function isRouted({ route, index }: Reached, ownIndex?: number): boolean {
+  if (route === undefined) return true;
+  if (route.path.includes('*')) return route.method !== 'ALL' && index !== ownIndex;
+  return route.method !== 'ALL' || route.handler.length < 2;
 }
