@@ -224,10 +224,13 @@ export interface Store {
    * are to registers that nobody has written before, and those are known at once.
    */
   find(names: readonly string[]): ReadonlyMap<string, RegisterState> | undefined;
-  /** Loads the states of registers. A name that is missing from the result is untouched. */
-  load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>>;
+  /**
+   * Loads the states of registers. A name that is missing from the result is untouched.
+   * @param onProgress may be called whenever the disk has delivered a part.
+   */
+  load(names: readonly string[], onProgress?: () => void): Promise<ReadonlyMap<string, RegisterState>>;
   /** Loads states like `load`, for work that another member can do instead. A damaged block fails only this call. */
-  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>>;
+  loadForCopy(names: readonly string[], onProgress?: () => void): Promise<ReadonlyMap<string, RegisterState>>;
   /**
    * Lists the registers that were saved after a commit, in the order of the journal and one page at a time.
    * `load` has their latest states. At the end of the journal, `upTo` is that commit and there are no names.

@@ -16,7 +16,7 @@ export class DiskWatch {
     this.#clock = clock;
   }
 
-  /** How long the oldest call has waited; 0 if none does. */
+  /** The longest that a call has waited without progress; 0 if none waits. */
   get waitingMs(): number {
     const nowMs = this.#clock.now();
     return [...this.#calls].reduce((longestMs, { sinceMs }) => Math.max(longestMs, nowMs - sinceMs), 0);
@@ -68,8 +68,8 @@ export class DiskWatch {
       // These two can take long on a healthy disk, and the member takes no requests meanwhile.
       listUndecided: () => store.listUndecided(),
       close: () => store.close(),
-      load: (names) => this.#time(store.load(names)),
-      loadForCopy: (names) => this.#time(store.loadForCopy(names)),
+      load: (names) => this.#timeInParts((onProgress) => store.load(names, onProgress)),
+      loadForCopy: (names) => this.#timeInParts((onProgress) => store.loadForCopy(names, onProgress)),
       savedAfter: (commit, last) => this.#time(store.savedAfter(commit, last)),
       namesAfter: (range) => this.#time(store.namesAfter(range), 'list'),
       save: (changes) => this.#time(store.save(changes), 'save'),
@@ -82,7 +82,15 @@ export class DiskWatch {
   }
 
   #time<Result>(answer: Promise<Result>, kind: Kind = 'other'): Promise<Result> {
+    return this.#timeInParts(() => answer, kind);
+  }
+
+  /** Times a call from its last progress. Loading many registers can take seconds on a disk that answers all the time. */
+  #timeInParts<Result>(begin: (onProgress: () => void) => Promise<Result>, kind: Kind = 'other'): Promise<Result> {
     const call = { sinceMs: this.#clock.now(), kind };
+    const answer = begin(() => {
+      call.sinceMs = this.#clock.now();
+    });
     const end = () => {
       this.#calls.delete(call);
       if (kind !== 'other') for (const next of this.#calls) if (next.kind === kind) next.sinceMs = this.#clock.now();

@@ -199,13 +199,13 @@ export class Commits {
    * Reads the states of registers.
    * @throws StoreCorruptError if a block is missing or damaged.
    */
-  async readStates(wanted: readonly Wanted[]): Promise<Map<string, RegisterState>> {
-    const found = await this.#findSaved(wanted);
+  async readStates(wanted: readonly Wanted[], onProgress?: () => void): Promise<Map<string, RegisterState>> {
+    const found = await this.#findSaved(wanted, onProgress);
     const earlier: number[] = [];
     for (const { accepted, proposal } of found.values()) {
       if (accepted !== null && proposal === undefined) earlier.push(accepted.at.commit);
     }
-    const blocks = earlier.length === 0 ? NO_BLOCKS : await this.#journal.read(earlier);
+    const blocks = earlier.length === 0 ? NO_BLOCKS : await this.#journal.read(earlier, onProgress);
     const states = new Map<string, RegisterState>();
     for (const [name, { promised, decided, accepted: held, proposal: own }] of found) {
       // A rule may have come during the reads, and the proposal may be erased by now.
@@ -224,13 +224,13 @@ export class Commits {
   }
 
   /** Finds each register in the latest block that names it. If all its blocks name other registers, it has no state. */
-  async #findSaved(wanted: readonly Wanted[]): Promise<Map<string, Found>> {
+  async #findSaved(wanted: readonly Wanted[], onProgress?: () => void): Promise<Map<string, Found>> {
     const found = new Map<string, Found>();
     let open = wanted;
     for (let attempt = 0; open.length > 0; attempt += 1) {
       open = open.filter(({ locations }) => locations.length > attempt);
       const commitOf = ({ locations }: Wanted) => (locations[attempt] as Location).commit;
-      const blocks = await this.#journal.read(open.map(commitOf));
+      const blocks = await this.#journal.read(open.map(commitOf), onProgress);
       open = open.filter((one) => {
         const block = blocks.get(commitOf(one)) as Block;
         const index = block.find(one.name);

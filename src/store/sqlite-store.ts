@@ -214,15 +214,15 @@ export class SqliteStore implements Store {
     return this.#isUsable && !this.#commits.mayFind(names) ? NOTHING : undefined;
   }
 
-  load(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
-    return this.#load(names, 'ends the store');
+  load(names: readonly string[], onProgress?: () => void): Promise<ReadonlyMap<string, RegisterState>> {
+    return this.#load(names, 'ends the store', onProgress);
   }
 
-  loadForCopy(names: readonly string[]): Promise<ReadonlyMap<string, RegisterState>> {
-    return this.#load(names, 'fails the call');
+  loadForCopy(names: readonly string[], onProgress?: () => void): Promise<ReadonlyMap<string, RegisterState>> {
+    return this.#load(names, 'fails the call', onProgress);
   }
 
-  async #load(names: readonly string[], damage: DamageEffect): Promise<ReadonlyMap<string, RegisterState>> {
+  async #load(names: readonly string[], damage: DamageEffect, onProgress: (() => void) | undefined) {
     this.#requireUsable();
     const wanted = this.#commits.search(names);
     if (wanted.length === 0) return NOTHING;
@@ -231,7 +231,7 @@ export class SqliteStore implements Store {
       const isWritten = wanted.every(({ locations }) => locations.every(({ commit }) => commit <= this.commits));
       if (!isWritten) await this.#writeQueue.idle();
       if (this.#writeQueue.failure !== undefined) throw this.#writeQueue.failure;
-      return await this.#commits.readStates(wanted);
+      return await this.#commits.readStates(wanted, onProgress);
     });
   }
 

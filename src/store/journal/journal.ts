@@ -7,7 +7,7 @@ import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
 import { type Outline, outlineOf } from './outline.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
-const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?))';
+const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?)) AND length(block) <= ?';
 const STEP = 'SELECT id, block FROM journal WHERE id > ? ORDER BY id LIMIT ?';
 /** SQLite finds the length of a block without reading it. */
 const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
@@ -15,10 +15,10 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
   FROM (SELECT id, length(block) AS bytes FROM journal WHERE id > ? ORDER BY id LIMIT ?)
 ) WHERE total <= ?`;
 
-/** The number of blocks that one statement reads, so that a commit never waits long behind a look-up. */
+/** The most blocks that a look-up reads in one statement. */
 const READ_BLOCKS = 16;
-/** The number of bytes that `after` reads ahead, or one block. */
-const STEP_BYTES = 4_194_304;
+/** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
+const STEP_BYTES = 1_048_576;
 const STEP_BLOCKS_MAX = 1_024;
 /** The memory for a block beside its bytes. */
 const BLOCK_BYTES = 1_024;
@@ -90,9 +90,10 @@ export class Journal {
 
   /**
    * Reads the blocks of commits, or the holes that stand for them.
+   * @param onProgress called for each block that came from the disk.
    * @throws StoreCorruptError if one is missing or damaged.
    */
-  async read(commits: Iterable<number>): Promise<ReadonlyMap<number, Block>> {
+  async read(commits: Iterable<number>, onProgress?: () => void): Promise<ReadonlyMap<number, Block>> {
     const blocks = new Map<number, Block | undefined>();
     const missing: number[] = [];
     for (const commit of new Set(commits)) {
@@ -103,14 +104,16 @@ export class Journal {
     for (let from = 0; from < missing.length; from += READ_BLOCKS) {
       const wanted = missing.slice(from, from + READ_BLOCKS);
       const version = this.#version;
-      const rows = await this.#rows(Math.min(...wanted) - 1, READ, JSON.stringify(wanted));
+      const bytesMax = STEP_BYTES / wanted.length;
+      const rows = await this.#rows(Math.min(...wanted) - 1, READ, JSON.stringify(wanted), bytesMax);
       const found = new Map(rows.map((row) => [row.id, row.block]));
       for (const commit of wanted) {
-        // Without a row of its own, the commit must be in a hole.
+        // Without a row here, the commit has a large block, or is in a hole.
         const bytes = found.get(commit) ?? (await this.#rows(commit - 1, STEP, commit - 1, 1))[0]?.block;
         const block = readBlock(this.#file, commit, bytes, this.#parse);
         blocks.set(commit, block);
         if (version === this.#version) this.keepInMemory(block);
+        onProgress?.();
       }
     }
     return blocks as ReadonlyMap<number, Block>;
