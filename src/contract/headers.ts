@@ -91,6 +91,8 @@ class ReadyHeaders implements MsgHdrs {
   }
 
   get(name: string, match?: unknown): string {
+    // The statistics read every error, so a flooded member would parse the headers of each refusal.
+    if (this.#parsed === undefined && match === undefined) return valueIn(this.#lines, name);
     return this.#firstOf(name, match)?.[0] ?? '';
   }
 
@@ -149,6 +151,15 @@ const isAnyCase = (match: unknown) => match === 2 || match === 'insensitive';
 /** Capitalizes a name like MIME: `Nats-Msg-Id`. */
 function canonical(name: string): string {
   return name.toLowerCase().replace(/(^|-)[a-z]/g, (start) => start.toUpperCase());
+}
+
+/** Returns the first value of a header, or an empty string. */
+function valueIn(lines: string, name: string): string {
+  for (let start = 0, end = lines.indexOf('\r\n'); end >= 0; start = end + 2, end = lines.indexOf('\r\n', start)) {
+    const colon = lines.indexOf(':', start);
+    if (lines.slice(start, colon) === name) return lines.slice(colon + 1, end).trim();
+  }
+  return '';
 }
 
 function parse(lines: string): Map<string, string[]> {

@@ -16,7 +16,10 @@ function world() {
       handled.push(subject);
       nowMs += 4;
     },
-    refuse: ({ subject }: Msg) => void refused.push(subject),
+    refuse: ({ subject }: Msg) => {
+      refused.push(subject);
+      nowMs += 4;
+    },
   };
   const take = (subject: string | number, bytes = 1) =>
     intake.take(handler, { subject: String(subject), data: { length: bytes } } as Msg);
@@ -78,6 +81,16 @@ test('what has waited for a second is refused, and what came later is handled', 
   await nextTurn();
   expect(refused).toEqual(['old']);
   expect(handled.join(' ')).toBe('a b c new');
+});
+
+test('refusing old requests leaves the whole portion to the others', async () => {
+  const { handled, refused, take, pass } = world();
+  for (let request = 0; request < 3 + 10; request += 1) take('old');
+  pass(1_001);
+  for (const request of 'abcd') take(request);
+  await nextTurn();
+  expect(refused).toHaveLength(10);
+  expect(handled.slice(3).join('')).toBe('abc');
 });
 
 test('a waiting request that throws is reported, and those behind it are handled', async () => {

@@ -63,6 +63,7 @@ export class Proposer {
       (tasks) => batchWindow.run(tasks.length, () => this.#openBatch(tasks)),
       context,
       settings.gatherDelayMs,
+      (task) => task.dueMs,
     );
     const roundWindow = new BatchWindow(context, isSpread);
     this.#proposals = new BatchQueue(

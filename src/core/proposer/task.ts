@@ -42,6 +42,8 @@ export class Task {
   readonly waiters = new Set<Waiter>();
   /** The highest ballot that beat the task. */
   highestBallot: Ballot = NO_BALLOT;
+  /** When its latest waiter times out. */
+  dueMs = Number.POSITIVE_INFINITY;
   /** The number of rounds that have begun. */
   rounds = 0;
   /** When the latest round began. */

@@ -72,6 +72,7 @@ export class Tasks {
     const waiter: Waiter = { task, proposal, joinedAt: task.rounds, settle };
     task.waiters.add(waiter);
     waiter.deadline = this.#deadlines.add(waiter);
+    task.dueMs = waiter.deadline.dueMs;
     if (existing !== undefined) return undefined;
     this.#tasks.set(name, task);
     return task;

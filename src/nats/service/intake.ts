@@ -37,10 +37,12 @@ export class Intake {
   constructor(now = () => performance.now()) {
     this.#now = now;
     this.#requests = new Portions(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
-      if (nowMs - receivedMs > WAIT_MAX_MS) handler.refuse(message, receivedMs);
-      else handler.handle(message, receivedMs);
+      if (nowMs - receivedMs <= WAIT_MAX_MS) return void handler.handle(message, receivedMs);
+      handler.refuse(message, receivedMs);
+      // If these used up the portion, the requests behind them would grow too old in turn, and none would be handled.
+      return 'free';
     });
-    this.#refusals = new Portions(REFUSALS, now, ({ send }) => send());
+    this.#refusals = new Portions(REFUSALS, now, ({ send }) => void send());
   }
 
   /** Handles a request at once, or after those that wait. Refuses it if too many do. */

@@ -15,11 +15,14 @@ interface Limits {
   readonly bytesMax: number;
 }
 
+/** Works on an item. Returns `'free'` if its time does not count towards the portion. */
+type Work<Waiting> = (item: Waiting, nowMs: number) => 'free' | undefined;
+
 /** Works on items in order, for a limited time in each turn of the event loop. */
 export class Portions<Waiting extends Item> {
   readonly #limits: Limits;
   readonly #now: () => number;
-  readonly #work: (item: Waiting, nowMs: number) => void;
+  readonly #work: Work<Waiting>;
   #waiting: (Waiting | undefined)[] = [];
   /** The index of the item that has waited longest. */
   #first = 0;
@@ -28,7 +31,7 @@ export class Portions<Waiting extends Item> {
   #spentMs = 0;
   #isPaused = false;
 
-  constructor(limits: Limits, now: () => number, work: (item: Waiting, nowMs: number) => void) {
+  constructor(limits: Limits, now: () => number, work: Work<Waiting>) {
     this.#limits = limits;
     this.#now = now;
     this.#work = work;
@@ -47,7 +50,7 @@ export class Portions<Waiting extends Item> {
 
   #spend(item: Waiting, beganMs: number): void {
     try {
-      this.#work(item, beganMs);
+      if (this.#work(item, beganMs) === 'free') return;
     } catch (error) {
       item.onFailure(error);
     }

@@ -178,7 +178,7 @@ export function decisionLines({ ballot, proposal }: Decision, outcome?: string):
  * character, and some libraries drop all headers of a message if one is not ASCII.
  */
 function oneLine(text: string): string {
-  return inAscii(text.replace(/\p{Cc}+/gu, ' ')).trim();
+  return (/[^ -~]/.test(text) ? inAscii(text.replace(/\p{Cc}+/gu, ' ')) : text).trim();
 }
 
 /** Builds the answer to a request for the status of this member. */

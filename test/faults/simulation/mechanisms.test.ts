@@ -71,6 +71,15 @@ test('under lasting overload, the writes that a member takes still win', async (
   expect(timesMs.slice(-400).filter((tookMs) => tookMs < 1_000).length).toBeGreaterThan(100);
 });
 
+test('at the start of an overload, writes are not sent just too late', async () => {
+  const timesMs = await measure({ settings: { ...DEFAULT_SETTINGS, batchRegistersMax: 8 } }, async (scene) => {
+    for (const { disk } of scene.world.hosts) disk.commitDelayMs = 80;
+    return await timedWrites(scene, 'a', { count: 1_200, everyMs: 2.5 });
+  });
+  // The disks carry 100 writes a second, and the last write times out after 4.5 s.
+  expect(timesMs.filter(Number.isFinite).length).toBeGreaterThan(0.75 * 450);
+});
+
 test('a burst that a slow link cannot carry within one phase wins', async () => {
   const timesMs = await measure({}, async (scene) => {
     for (const { disk } of scene.world.hosts) disk.commitDelayMs = 50;
