@@ -4,7 +4,7 @@ import type { SystemId } from '../harness/gather.ts';
 import { median } from '../harness/median.ts';
 import { freshPrefix } from '../harness/prepare.ts';
 import type { Contender } from '../harness/systems/contender.ts';
-import { leaderOf, type Run, startAll } from '../release/parts/run.ts';
+import { leaderOf, type Run, startWarm } from '../release/parts/run.ts';
 import { throughLibrary } from '../service/contenders.ts';
 import { connectWriter, VALUE } from '../service/load/libraries.ts';
 import type { Store } from '../service/load/store.ts';
@@ -14,7 +14,7 @@ import { slowSyncs } from './slow-syncs.ts';
 const WRITES_PER_SECOND = 20;
 /** The default timeout of the libraries of stele and JetStream. */
 const PATIENCE_MS = 5_000;
-/** The time for which a new cluster takes writes before the fault. */
+/** The time for which the measured load runs before the fault. */
 const CALM_MS = 2_000;
 /** The time that a system gets to move its writes away from a slow leader. */
 const ADAPT_MS = 10_000;
@@ -29,7 +29,7 @@ interface Write {
 /** Measures rounds that follow each other under one fault. The systems mostly wait, so all of them run at once. */
 export async function measureDisks(run: Run, systems: readonly SystemId[], disks: Disks): Promise<Sample[]> {
   const prepared = [];
-  for (const contender of await startAll(run, systems)) prepared.push(await prepare(run, contender, disks));
+  for (const contender of await startWarm(run, systems)) prepared.push(await prepare(run, contender, disks));
   const { rounds, seconds } = run.extent;
   const startOf = (round: number) => (disks.mayAdapt ? ADAPT_MS : 0) + round * seconds * 1_000;
   const measured = prepared.map(async ({ system, store, strike }) => {

@@ -5,13 +5,11 @@ import { median } from '../harness/median.ts';
 import { freshPrefix } from '../harness/prepare.ts';
 import { endedOf } from '../harness/servers.ts';
 import { until } from '../harness/site.ts';
-import { type Run, startAll } from '../release/parts/run.ts';
+import { type Run, startWarm } from '../release/parts/run.ts';
 import type { Flood, Sample } from './rows.ts';
 
 const TIMES_THE_CAPACITY = 2;
 const IN_FLIGHT_MAX = 40_000;
-/** The long warm-up has small values, since large ones would fill the disk. */
-const WARM_IN_FLIGHT = 64;
 /** A system has worked off a flood when a new write wins within this time. */
 const RECOVERED_SECONDS = 0.5;
 const RECOVERY_MAX_MS = 180_000;
@@ -20,7 +18,7 @@ const MIB_BYTES = 1_048_576;
 /** Measures the capacity of a new cluster, and then sends it twice as many writes, whatever it answers. */
 export async function measureFlood(run: Run, system: SystemId, { valueBytes, inFlight }: Flood): Promise<Sample[]> {
   const { client, site, extent, warmSeconds } = run;
-  const [{ load, servers, replicas = [] }] = await startAll(run, [system]);
+  const [{ load, servers, replicas = [] }] = await startWarm(run, [system]);
   const { rounds, seconds, warmupSeconds } = extent;
   const wonPerSecond = async (
     skipped: number,
@@ -33,7 +31,7 @@ export async function measureFlood(run: Run, system: SystemId, { valueBytes, inF
   };
   const hasRecovered = async () => (await wonPerSecond(0, RECOVERED_SECONDS, { inFlight: 1 })) > 0 || undefined;
 
-  await wonPerSecond(0, 2 * warmSeconds, { inFlight: WARM_IN_FLIGHT });
+  await wonPerSecond(0, warmSeconds - warmupSeconds, { valueBytes, inFlight });
   // All of these come first: a capacity that a flood has lowered would flatter the share.
   const capacities: number[] = [];
   while (capacities.length < rounds)

@@ -33,6 +33,7 @@ type engine struct {
 	failed   chan error
 	failOnce sync.Once
 	driver   driver
+	free     chan int // the slots that wait for the next tick, in a flood at a given rate
 }
 
 // sample is an operation that has ended.
@@ -63,6 +64,10 @@ func (e *engine) run(d driver) (*result, error) {
 	go e.endWhenAsked()
 	cpuBefore := cpuSeconds()
 	e.live.Store(int64(e.inFlight))
+	if e.flood && e.rate > 0 {
+		e.free = make(chan int, e.inFlight)
+		go e.sendInTicks()
+	}
 	for slot := 0; slot < e.inFlight; slot++ {
 		e.start(slot)
 	}
@@ -93,6 +98,10 @@ func (e *engine) endWhenAsked() {
 // start begins a slot's next operation, or lets the slot rest for ever. At a given rate an operation has a time at which
 // it is due, and its latency counts from then: a client would have waited, too.
 func (e *engine) start(slot int) {
+	if e.free != nil {
+		e.free <- slot
+		return
+	}
 	now := e.now()
 	n := e.next.Add(1) - 1
 	due := now

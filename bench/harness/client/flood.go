@@ -2,6 +2,19 @@ package main
 
 import "time"
 
+const floodTick = 10 * time.Millisecond
+
+// sendInTicks sends the requests that are due together. With a timer and a packet for each, the client and the kernel
+// would take processor time from the servers that they do not take while the capacity is measured.
+func (e *engine) sendInTicks() {
+	var sent int64
+	for range time.Tick(floodTick) {
+		for now := e.now(); sent < now*e.rate/int64(time.Second); sent++ {
+			e.startDue(<-e.free, sent, now)
+		}
+	}
+}
+
 // countRightAnswers measures a flood. It does not wait for the last answers, because an overloaded system may drop requests.
 func (e *engine) countRightAnswers() (*result, error) {
 	time.Sleep(time.Duration(e.from - e.now()))

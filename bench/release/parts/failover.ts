@@ -9,11 +9,11 @@ import { pauseOf } from '../../network/regions/pauses.ts';
 import { throughLibrary } from '../../service/contenders.ts';
 import { connectWriter, VALUE } from '../../service/load/libraries.ts';
 import { type Figures, record, SYSTEMS } from '../results.ts';
-import { leaderOf, type Run, startAll, withBefore } from './run.ts';
+import { leaderOf, type Run, startWarm, withBefore } from './run.ts';
 
 export const FAILOVER_IN_FLIGHT = 256;
 const PROBE_MS = 20;
-/** The time for which a new cluster takes writes before the kill. */
+/** The time for which the measured load runs before the kill. */
 const CALM_MS = 2_000;
 /** The load goes on for this long after the kill. If the answers have not resumed by then, there is no figure. */
 const AFTER_MS = 4_000;
@@ -39,7 +39,7 @@ export async function measureFailover(run: Run): Promise<Figures> {
 /** Returns the time from the kill until a write that began after it has succeeded. */
 async function pauseMs(run: Run, system: SystemId, victim: 'leader' | 'nats'): Promise<number> {
   const { signal, undo } = run.site;
-  const [contender] = await startAll(run, [system]);
+  const [contender] = await startWarm(run, [system]);
   const { place, server: leader } = await leaderOf(run, contender);
   const server =
     victim === 'leader' ? leader : contender.servers.filter(({ name }) => name.startsWith(NATS_SERVER))[place];
@@ -65,7 +65,7 @@ async function pauseMs(run: Run, system: SystemId, victim: 'leader' | 'nats'): P
 /** Returns the slowest write of stele under load, where the client has to repeat those that the home took with it. */
 async function slowestMs(run: Run, build: SystemId): Promise<number> {
   const { client, site } = run;
-  const [stele] = await startAll(run, [build]);
+  const [stele] = await startWarm(run, [build]);
   const { server } = await leaderOf(run, stele);
   const work = { operation: 'create', prefix: freshPrefix(), inFlight: FAILOVER_IN_FLIGHT, retry: true } as const;
   const times = { ...LIBRARY_TRIES, warmup: `${CALM_MS / 2}ms`, duration: `${CALM_MS / 2 + AFTER_MS}ms` };

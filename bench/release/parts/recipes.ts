@@ -4,7 +4,7 @@ import { measureChanges } from '../../lead/measure.ts';
 import { behindRoute, ROUTE_IN_FLIGHT } from '../../service/contenders.ts';
 import { type Figures, record } from '../results.ts';
 import { figuresOf, startTurns, throughService } from './requests.ts';
-import { type Run, startAll, withBefore } from './run.ts';
+import { type Run, startWarm, withBefore } from './run.ts';
 
 const LEASE_MS = 5_000;
 
@@ -13,7 +13,7 @@ export async function measureLead(run: Run): Promise<Figures> {
   const figures: Figures = {};
   for (const system of ['stele', 'etcd'] as const) {
     const changes = await aside(run, async (own) => {
-      const [contender] = await startAll(own, [system]);
+      const [contender] = await startWarm(own, [system]);
       return measureChanges(own.site, contender, { leaseMs: LEASE_MS, rounds: run.extent.rounds });
     });
     for (const name of ['resignMs', 'killMs', 'freezeMs'] as const)

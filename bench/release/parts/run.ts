@@ -1,15 +1,19 @@
 import type { Setting } from '../../growth/clusters.ts';
+import { drive } from '../../harness/client.ts';
 import { buildClient } from '../../harness/client-build.ts';
 import { gather, NO_ETCD_LIBRARY, type SystemId } from '../../harness/gather.ts';
 import { KEYS, QUICK_KEYS } from '../../harness/large-loads.ts';
 import type { CommonOptions } from '../../harness/options.ts';
+import { freshPrefix } from '../../harness/prepare.ts';
 import type { Server } from '../../harness/servers.ts';
 import { type Site, until } from '../../harness/site.ts';
 import type { Contender } from '../../harness/systems/contender.ts';
+import { COLD_FACTOR } from '../../harness/turns.ts';
 import { SYSTEMS } from '../results.ts';
 
 export const FULL = { rounds: 5, seconds: 5, warmupSeconds: 1, warmSeconds: 5, keys: KEYS };
 const QUICK = { rounds: 1, seconds: 1, warmupSeconds: 0.1, warmSeconds: 1, keys: QUICK_KEYS };
+const WARM_IN_FLIGHT = 64;
 
 /** The surroundings and sizes of each part. */
 export interface Run extends Setting {
@@ -44,6 +48,16 @@ export async function startAll(run: Run, systems: readonly SystemId[], hasGatewa
   const { contenders, missing } = await gather(run.site, systems, { ...run, speaksEtcd: true, hasGateways });
   if (missing.length > 0) throw new Error(missing.join('\n'));
   return contenders as readonly [Contender, ...Contender[]];
+}
+
+/** Like `startAll`, and gives each system the warm-up for new servers. It has small values, as large ones would fill the disk. */
+export async function startWarm(run: Run, systems: readonly SystemId[]) {
+  const contenders = await startAll(run, systems);
+  const duration = `${COLD_FACTOR * run.warmSeconds}s`;
+  const writes = { operation: 'create', inFlight: WARM_IN_FLIGHT, flood: true, warmup: '0s', duration } as const;
+  for (const { load } of contenders)
+    await drive(run.client, { ...load, ...writes, prefix: freshPrefix() }, run.site.signal);
+  return contenders;
 }
 
 /** Waits until a replica leads the writes. */
