@@ -17,11 +17,15 @@ const UNIT = [
   'test/*.test.ts',
 ];
 
+/** The system tests that run whole programs of the manual, or the cluster of `stele/testing`. */
+const PROGRAMS = 'test/{docs/pages,recipes/examples,recipes/languages,testing/cluster}.test.ts';
+
 /** `npm run test:system`: the fault tools, clusters of processes, the command line, deployments and upgrades. */
 const SYSTEM = [
-  'test/faults/{simulation,explore,torture,power-cut}/**/!(smoke).test.ts',
+  'test/faults/{simulation,explore,torture,power-cut,doubles/store}/**/!(smoke).test.ts',
   'test/{system,deploy,compatibility/upgrade,compatibility/releases,package,page,bench}/**/*.test.ts',
   `test/cli/**/!(${PURE_CLI}).test.ts`,
+  PROGRAMS,
   SLOW,
 ];
 
@@ -60,6 +64,8 @@ const VARIANTS: Record<string, () => ProjectConfig> = {
       'test/client/{deleted-pending,loops}.slow.test.ts',
       'test/system/{decisions-stream,erased,leaf-regions,stream-backup}.test.ts',
       'test/{cli/dev,cli/tls,deploy/cluster,deploy/pings}.test.ts',
+      // A new user runs these on whatever the machine has.
+      PROGRAMS,
     ],
   }),
   // Everything that takes a caller's connection, over connections that add tracing headers.
