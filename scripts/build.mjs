@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
@@ -40,8 +40,8 @@ function runNode(...args) {
 }
 
 /** Replaces the import of package.json in `src/version.ts` by the version itself. */
-function writeVersion() {
-  const version = JSON.stringify(JSON.parse(readFileSync('package.json', 'utf8')).version);
+function writeVersion(manifest) {
+  const version = JSON.stringify(manifest.version);
   writeFileSync('dist/version.js', `export const VERSION = ${version};\n`);
   writeFileSync('dist/version.cjs', `exports.VERSION = ${version};\n`);
   rmSync('dist/version.js.map', { force: true });
@@ -55,7 +55,10 @@ if (!isCurrent || !process.argv.includes('--if-changed')) {
   rmSync(STAMP, { force: true });
   runNode(createRequire(import.meta.url).resolve('typescript/bin/tsc'), '-p', 'tsconfig.build.json');
   runNode('--import', 'tsx', 'scripts/build-commonjs.ts');
-  writeVersion();
+  const manifest = JSON.parse(readFileSync('package.json', 'utf8'));
+  writeVersion(manifest);
+  // npx does this only the first time that it links a directory, and not for a new clone in the same place.
+  chmodSync(manifest.bin.stele, 0o755);
   runNode('--import', 'tsx', 'scripts/build-page.ts');
   writeFileSync(STAMP, sources);
 }
