@@ -45,6 +45,15 @@ test('an interrupted step did not finish, even if its tool exits with 0', async 
   expect(cells()[0]).toBe('did not finish');
 });
 
+test.each([
+  ['true', 'passed', 'two engines'],
+  ['false', 'failed', ''],
+])('a fixed description is shown only if the step has passed: %s', async (command, ...shown) => {
+  const step = { ...STEP, command, read: read.always('two engines') };
+  await run(step);
+  expect(cellsOf(step, runs(), SOURCE).slice(0, 2)).toEqual(shown);
+});
+
 test('a run that passes does not hide one that failed', async () => {
   for (const command of [FAIL, PASS]) await run({ command });
   expect(cells()[0]).toBe('passed, after 1 that failed');

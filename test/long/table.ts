@@ -33,8 +33,10 @@ export function cellsOf(step: Step, runs: readonly Run[], { tree }: Source): str
 function findingsOf(step: Step, run: Run): string[] {
   const { covered, mistakes, violations } = step.read(run.output);
   const hasPassed = outcomeOf(step, run) === 'passed';
+  // A fixed description, which is not read from the output, holds only for a run that has passed.
+  const shown = hasPassed || step.read('').covered === '' ? covered : '';
   return [
-    step.isTimed && hasPassed ? `${run.minutes} min from seed ${run.seed}: ${covered}` : covered,
+    step.isTimed && hasPassed ? `${run.minutes} min from seed ${run.seed}: ${shown}` : shown,
     mistakes?.planted ? `${mistakes.caught} of ${mistakes.planted}` : '',
     // A run that ended badly may have had violations that it did not print.
     violations === 0 && !hasPassed ? 'unknown' : `${violations ?? ''}`,
