@@ -151,6 +151,7 @@ async function cutAt(
   let { moment } = cutting;
   let done = 0;
   for (const at of places) {
+    if (lab.endMs !== undefined && performance.now() >= lab.endMs) break;
     moment = movedOn(moment, operations.slice(done, at));
     done = at;
     for (const ending of endings) {

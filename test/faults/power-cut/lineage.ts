@@ -52,6 +52,8 @@ export interface Lab {
   readonly source: string;
   readonly retires?: boolean;
   readonly compacts?: boolean;
+  /** No cut of a series begins after this time of `performance.now()`. A whole series can take many minutes. */
+  readonly endMs?: number;
 }
 
 /** The moment after these operations more. */

@@ -43,7 +43,7 @@ Exit codes: 0 no violation, 1 a violation or a planted mistake that was not foun
 
 const flags = new Command('power-cut')
   .description('Cuts the power under a store at the level of the file, at every operation, and looks at what is left.')
-  .option('--minutes <number>', 'for how long to begin new rounds', nonNegative, 5)
+  .option('--minutes <number>', 'for how long to begin new cuts', nonNegative, 5)
   .option('--seed <number>', 'the seed of the first round; the next ones follow', nonNegative, 1)
   .option('--controls', 'plant mistakes instead: every one must be found', false)
   .addHelpText('after', MORE)
@@ -67,9 +67,10 @@ async function runRounds(recorder: Recorder, { minutes, seed }: Flags): Promise<
   let round = seed;
   do {
     for (const { explore, edits } of waysOf(round)) {
+      const inTime: typeof explore = (lab, ...others) => explore({ ...lab, endMs }, ...others);
       const violation = await exploreWith(
         recorder,
-        { name: 'hurried', edits, explore, saves: 1 + (round % 6), seed: round },
+        { name: 'hurried', edits, explore: inTime, saves: 1 + (round % 6), seed: round },
         tally,
       );
       if (violation !== undefined) {
