@@ -9,6 +9,7 @@ export const COMMITS = {
   '0.4.1': '0beb4de',
   '0.5.0': '267912a8',
   '0.6.0': 'dd85f044',
+  '0.7.0': '0563f246',
 } as const;
 
 export type Version = keyof typeof COMMITS;
