@@ -219,6 +219,8 @@ export interface Store {
    * register may still be decided.
    */
   recall(name: string): Decision | undefined;
+  /** Guesses from memory whether a register is decided. It may be wrong either way, so no answer may rest on it. */
+  seemsDecided?(name: string): boolean;
   /**
    * Returns the same as `load` if that is possible without waiting, and undefined otherwise. Most writes
    * are to registers that nobody has written before, and those are known at once.

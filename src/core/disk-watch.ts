@@ -61,6 +61,7 @@ export class DiskWatch {
         return store.followed;
       },
       recall: (name) => store.recall(name),
+      seemsDecided: (name) => store.seemsDecided?.(name) === true,
       find: (names) => store.find(names),
       markDecided: (names) => store.markDecided(names),
       noteFollowed: (member, followed) => store.noteFollowed(member, followed),

@@ -27,6 +27,8 @@ type OnWritten = (result: WriteResult | undefined) => void;
 type Room = Pick<Backlog, 'hasRoom'>;
 
 const ALWAYS_ROOM: Room = { hasRoom: () => true };
+/** A retry adds no work, but holds its value in memory. So it may exceed the limits on pending requests by this factor. */
+const RETRY_ALLOWANCE = 2;
 
 /**
  * Handles the requests of clients. Answers those with a known decision, refuses those that may not start,
@@ -42,6 +44,9 @@ export class Requests {
   readonly pending = { count: 0, bytes: 0 };
   readonly #writes: Backlog;
   readonly #reads: Backlog;
+  /** The number of writes that have waited for a decision, and got it. */
+  #decided = 0;
+  #expiredMs = Number.NEGATIVE_INFINITY;
   /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
 
@@ -83,22 +88,51 @@ export class Requests {
       return;
     }
     const bytes = proposal.value.length;
-    const answer = this.#refusal(room) ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
+    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownOutcome(name, proposal);
     if (answer !== undefined) {
       done(answer);
+      return;
+    }
+    const busy = this.#tasks.has(name) ? this.#ifBusy(ALWAYS_ROOM, RETRY_ALLOWANCE) : this.#ifBusy(room);
+    if ((busy !== undefined || this.#isOverloaded) && this.#mayLookUp(name)) {
+      this.#lookUp(name, proposal, done);
+      return;
+    }
+    if (busy !== undefined) {
+      done(busy);
       return;
     }
     this.pending.count += 1;
     this.pending.bytes += bytes;
     this.#writes.begin();
+    const decidedBefore = this.#decided;
     this.#tasks.write(name, proposal, (result) => {
       this.#writes.end(result.type === 'decided');
       this.#finish(bytes);
       if (result.type === 'moved') return done(undefined);
-      if (result.type !== 'decided') return done(this.#resultWithoutDecision(name, result, room === ALWAYS_ROOM));
+      if (result.type !== 'decided')
+        return done(this.#resultWithoutDecision(name, result, room === ALWAYS_ROOM, decidedBefore));
+      this.#decided += 1;
       const answer = this.#outcomeOf(name, proposal, result.decision);
       if (answer.outcome === 'lost') this.#decisions.add(name, result.decision);
       done(answer);
+    });
+  }
+
+  /** Whether a write has lately timed out before its turn came. */
+  get #isOverloaded(): boolean {
+    return this.#context.clock.now() - this.#expiredMs < this.#context.settings.operationTimeoutMs;
+  }
+
+  #mayLookUp(name: string): boolean {
+    return this.#context.store.seemsDecided?.(name) === true && !this.#ifBusy(this.#reads, RETRY_ALLOWANCE);
+  }
+
+  /** Answers the write of a decided register by a read, which does not wait behind other writes. It proposes nothing. */
+  #lookUp(name: string, proposal: Proposal, done: OnWritten): void {
+    this.#read(name, proposal.value.length, (result) => {
+      if (result === undefined || result.outcome === 'refused') done(result);
+      else done(result.outcome === 'decided' ? this.#outcomeOf(name, proposal, result.decision) : this.#busy());
     });
   }
 
@@ -111,16 +145,19 @@ export class Requests {
       done(undefined);
       return;
     }
-    const answer = this.#refusal(this.#reads) ?? this.#ifRetired(name) ?? this.#knownRead(name);
-    if (answer !== undefined) {
-      done(answer);
-      return;
-    }
+    const answer = this.#ifNotServing() ?? this.#ifRetired(name) ?? this.#knownRead(name) ?? this.#ifBusy(this.#reads);
+    if (answer === undefined) this.#read(name, 0, done);
+    else done(answer);
+  }
+
+  /** @param bytes the memory that the request holds. */
+  #read(name: string, bytes: number, done: (result: ReadResult | undefined) => void): void {
     this.pending.count += 1;
+    this.pending.bytes += bytes;
     this.#reads.begin();
     this.#reader.read(name, (result) => {
       this.#reads.end(result?.outcome === 'decided' || result?.outcome === 'empty');
-      this.#finish(0);
+      this.#finish(bytes);
       if (result?.outcome === 'decided') this.#decisions.add(name, result.decision);
       const isSlow =
         result?.outcome === 'unavailable' && result.heldBytes === undefined && this.#around.peers.hearsMajority;
@@ -130,7 +167,7 @@ export class Requests {
 
   /** Returns why no read may start now; undefined if it may. */
   refusalOfRead(): Refused | undefined {
-    return this.#refusal(this.#reads);
+    return this.#ifNotServing() ?? this.#ifBusy(this.#reads);
   }
 
   /** Refuses new requests, and lets the member stop once none is pending. */
@@ -150,8 +187,8 @@ export class Requests {
     if (life.state === 'draining' && this.pending.count === 0) life.send({ type: 'DRAINED' });
   }
 
-  #refusal(backlog: Room): Refused | undefined {
-    const { self, rules, life, settings } = this.#context;
+  #ifNotServing(): Refused | undefined {
+    const { self, rules, life } = this.#context;
     const { clash } = this.#around.prefix;
     if (life.state !== 'serving') {
       return refused(
@@ -165,9 +202,19 @@ export class Requests {
         `${clash} Until then both refuse all requests, so nothing was started: send it again once that is mended.`,
       );
     }
+    return undefined;
+  }
+
+  #ifBusy(backlog: Room, allowance = 1): Refused | undefined {
+    const { pendingOperationsMax, pendingBytesMax } = this.#context.settings;
     const { count, bytes } = this.pending;
-    if (count < settings.pendingOperationsMax && bytes < settings.pendingBytesMax && backlog.hasRoom())
-      return undefined;
+    const hasRoom =
+      count < allowance * pendingOperationsMax && bytes < allowance * pendingBytesMax && backlog.hasRoom();
+    return hasRoom ? undefined : this.#busy();
+  }
+
+  #busy(): Refused {
+    const { self } = this.#context;
     return refused(
       429,
       `Member ${self} has as much under way as it may. Nothing was started: send it again after a pause.`,
@@ -200,6 +247,7 @@ export class Requests {
     name: string,
     result: Exclude<TaskResult, { type: 'decided' | 'moved' }>,
     isPassed: boolean,
+    decidedBefore: number,
   ): WriteResult {
     const { self, rules } = this.#context;
     const { hearsMajority, isStalled } = this.#around.peers;
@@ -207,8 +255,9 @@ export class Requests {
     if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return unknown;
     if (result.type === 'retired') return refusedAsRetired(name);
     // The write waited behind others that got no votes. The cause is the same, and is not overload. A passer,
-    // however, must be told that nothing is in flight.
-    if (!isPassed && (!hearsMajority || isStalled)) return unknown;
+    // however, must be told that nothing is in flight. Slow disks delay probes too, but writes are still decided.
+    if (!isPassed && (!hearsMajority || (isStalled && this.#decided === decidedBefore))) return unknown;
+    this.#expiredMs = this.#context.clock.now();
     return refused(
       429,
       `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,

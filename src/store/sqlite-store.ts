@@ -201,6 +201,10 @@ export class SqliteStore implements Store {
     return this.#isUsable ? this.#commits.recall(name) : undefined;
   }
 
+  seemsDecided(name: string): boolean {
+    return this.#parts.keydir.isMarked(name);
+  }
+
   /**
    * Returns whether the latest state of a register was saved before the store was opened, and lacks the flag "decided". It
    * reads no block, so a name whose hash looks like that of such a register passes too.

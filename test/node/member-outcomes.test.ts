@@ -151,6 +151,33 @@ describe('a member that has as much under way as it may', () => {
     expect(write('c', 'v')).toEqual([]);
   });
 
+  test('lets retries join their write, up to twice the limit', async () => {
+    const { write, accept } = await home({ pendingOperationsMax: 1 });
+    const attempts = [write('a', 'v'), write('a', 'v'), write('a', 'v')];
+    await settled();
+    await accept();
+    expect(attempts).toMatchObject([[{ outcome: 'won' }], [{ outcome: 'won' }], [BUSY]]);
+  });
+
+  test('answers from the decisions in its memory', async () => {
+    const { write, read, store } = await home({ pendingOperationsMax: 1 });
+    await decide({ store } as never, 'r', { ballot: ballotOf(1), proposal: proposal('a') });
+    write('pending', 'v');
+    const outcomes = [write('r', 'a'), write('r', 'b'), read('r')].map(([result]) => result?.outcome);
+    expect(outcomes).toEqual(['won', 'lost', 'decided']);
+  });
+
+  test('looks up a decision that is only on its disk, and starts nothing if the store guessed wrong', async () => {
+    const { write, store, clock, askedOf } = await home({ pendingOperationsMax: 2 });
+    await decide({ store } as never, 'r', { ballot: ballotOf(1), proposal: proposal('a') });
+    Object.assign(store, { recall: () => undefined, seemsDecided: () => true });
+    const [, , old, guessed] = ['a', 'b', 'r', 'new'].map((name) => write(name, 'a'));
+    await settled();
+    await clock.pass(operationTimeoutMs);
+    expect([old, guessed]).toMatchObject([[{ outcome: 'won' }], [BUSY]]);
+    expect(JSON.stringify(askedOf('open'))).not.toContain('"new"');
+  });
+
   test('counts the bytes of values as well', async () => {
     const { write, accept } = await home({ pendingBytesMax: 10 });
     write('a', '0123456789');

@@ -36,6 +36,10 @@ export class Tasks {
     });
   }
 
+  has(name: string): boolean {
+    return this.#tasks.has(name);
+  }
+
   /**
    * Gets a register decided. Its writers share one task, which proposes the value of the one that has
    * waited longest.

@@ -178,6 +178,11 @@ export class SimulatedStore implements Store {
     return state.decided ? (state.accepted ?? undefined) : undefined;
   }
 
+  /** Takes any vote for a decision, so that the judges see wrong guesses too. */
+  seemsDecided(name: string): boolean {
+    return this.#disk.registers.get(name)?.accepted != null;
+  }
+
   /** Gives far fewer commits than the real store, so that short journals have many pages: more where each takes longer. */
   savedAfter(commit: number, last = this.commits): Promise<JournalPage> {
     if (this.#isClosed) return Promise.reject(new Error(CLOSED));
