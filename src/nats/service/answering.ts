@@ -86,7 +86,7 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
       answer(brokenReply, [ifBroken]);
     }
   };
-  const handler = { handle, refuse, onFailure };
+  const handler = { handle, refuse, drop: (refusal: Answered) => end([refusal], performance.now()), onFailure };
   return (message: Msg): void => {
     underWay.begin();
     if (published === undefined || replies.isWanted(message)) intake.take(handler, message);

@@ -71,6 +71,11 @@ export class KeptService {
     await this.#service?.stop();
   }
 
+  /** See `RegisterService`. */
+  abandon(): void {
+    this.#service?.abandon();
+  }
+
   async #start(): Promise<void> {
     const service = await startRegisterService(this.#options);
     this.#service = service;

@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import { type MemberApi, refused, type WriteResult } from '../../contract/outcomes.ts';
+import { type MemberApi, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import { outcomeOf, type Proposal } from '../../protocol/register.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../settings.ts';
 import { after, attempt, type OnFailure } from '../../timing/timers.ts';
@@ -30,8 +30,13 @@ export interface PublishedWritesOptions {
   readonly onFailure: OnFailure;
 }
 
+interface PublishedHandler extends Handler {
+  /** Ends a message without parsing it, for another reason than overload. */
+  readonly drop: (refusal: Refused) => void;
+}
+
 interface Waiting {
-  readonly handler: Handler;
+  readonly handler: PublishedHandler;
   readonly message: Msg;
   readonly bytes: number;
   next?: Waiting;
@@ -67,9 +72,10 @@ export class PublishedWrites {
   }
 
   /** Handles a message at once, or after those that wait. The handler must start its writes with `write`. */
-  take(handler: Handler, message: Msg): void {
+  take(handler: PublishedHandler, message: Msg): void {
     if (this.#waitingBytes >= WAITING_BYTES_MAX) {
-      this.#drop({ handler, message }, NO_ROOM);
+      this.#options.lost.addMessage(NO_ROOM);
+      handler.refuse(message, performance.now());
       return;
     }
     // The payload is a view of everything that arrived with it, and keeps all that in memory.
@@ -97,6 +103,13 @@ export class PublishedWrites {
   /** Goes on only until the member refuses to serve, and then drops the rest. */
   stop(): void {
     this.#isStopping = true;
+  }
+
+  /** Drops all writes. A member that has ended never answers those under way. */
+  abandon(): void {
+    this.stop();
+    this.#dropWaiting();
+    for (const name of [...this.#underWay.keys()]) this.#settle(name, STOPPED);
   }
 
   /** The number of further messages that may start. */
@@ -144,7 +157,7 @@ export class PublishedWrites {
     const onResult = (result: WriteResult) => {
       const code = result.outcome === 'refused' ? result.code : undefined;
       if (code === 503 && this.#isStopping) {
-        for (let waiting = this.#shift(); waiting; waiting = this.#shift()) this.#drop(waiting, STOPPED.error);
+        this.#dropWaiting();
         this.#settle(name, STOPPED);
       } else if (result.outcome === 'unknown' || code === 429 || code === 503) {
         after(RETRY_MS, () => this.#attempt(name, proposal), onFailure);
@@ -169,8 +182,10 @@ export class PublishedWrites {
     this.#wake();
   }
 
-  #drop({ handler, message }: Pick<Waiting, 'handler' | 'message'>, reason: string): void {
-    this.#options.lost.addMessage(reason);
-    handler.refuse(message, performance.now());
+  #dropWaiting(): void {
+    for (let waiting = this.#shift(); waiting; waiting = this.#shift()) {
+      this.#options.lost.addMessage(STOPPED.error);
+      waiting.handler.drop(STOPPED);
+    }
   }
 }

@@ -69,6 +69,8 @@ export interface RegisterService {
   takeReads(takes: boolean): void;
   /** Stops taking requests. Resolves once all earlier ones are answered. The connection stays open. */
   stop(): Promise<void>;
+  /** Reports the unfinished writes without a reply subject as dropped. Call it once the member has ended. */
+  abandon(): void;
 }
 
 /**
@@ -184,6 +186,10 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     open,
     takeWrites: (takes) => service.turn('write', takes),
     takeReads: (takes) => service.turn('read', takes),
+    abandon: () => {
+      published.writes.abandon();
+      lost.flush();
+    },
     stop: async () => {
       published.writes.stop();
       await service.stop();

@@ -57,7 +57,11 @@ export async function wireService(
         ),
   );
   const stop = () => service.stop();
-  endings.push(stop, () => subscriptions.set('takesRules', false));
+  endings.push(
+    () => service.abandon(),
+    stop,
+    () => subscriptions.set('takesRules', false),
+  );
   const open = () => {
     service.open();
     endings.push(serveChanges(tools, store.identity.member, (epoch, change) => member.change(epoch, change)));
