@@ -34,7 +34,7 @@ import { reportDamage, reportHungDisk } from './wiring/disk.ts';
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
-import { reportOverload, reportSlowDisk } from './wiring/slowness.ts';
+import { reportLongCommits, reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
 import { type Endings, endAll, type Wiring } from './wiring/wiring.ts';
 
@@ -165,6 +165,7 @@ export async function assemble(
   endings.push(machine.watchDeletion((error) => member.current.abort(error)));
   reportHungDisk(wiring);
   reportSlowDisk(wiring);
+  reportLongCommits(wiring);
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   const service = await wireService(wiring, { tracer, metrics, queueCheck });
