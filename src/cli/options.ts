@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from '../admin/cluster/answers.ts';
 import { firstNotAllowed } from '../contract/characters.ts';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { problemWithPrefix } from '../contract/names.ts';
@@ -80,6 +81,14 @@ export function timeoutOption(awaited: string, defaultMs: number): Option {
   return new Option('--timeout <ms>', `the time to wait for ${awaited}, in milliseconds`)
     .default(defaultMs)
     .argParser(wholeNumber(1, TIMEOUT_MS_MAX));
+}
+
+/** Creates `--timeout` for a command that asks the members for their status. Without it, the wait adapts. */
+export function statusTimeoutOption(): Option {
+  const usually = `${STATUS_TIMEOUT_MS}, or up to ${STATUS_PATIENCE_MS} if they are slow`;
+  const option = timeoutOption('members to answer', STATUS_TIMEOUT_MS).default(undefined);
+  option.description += ` (by default ${usually})`;
+  return option;
 }
 
 /** Creates a parser for a whole number between two bounds, inclusive. */

@@ -153,6 +153,15 @@ describe('what keeps it from an answer is named, and the service is not called a
     expect(stderr).not.toContain('service is not');
   });
 
+  test('members that listen, and do not answer (3)', async () => {
+    const { url } = await natsServer();
+    const frozen = await connectTo(url);
+    frozen.subscribe('$SRV.STATS.register');
+    await frozen.flush();
+    const { code, stderr } = await run(['status', '--nats', url, '--timeout', '200']);
+    expect([code, stderr]).toEqual([3, expect.stringMatching(/No member answered within 200 ms.*may be slow/)]);
+  });
+
   test('a user who may not hear the answers', async () => {
     const { port } = await natsServer(
       'authorization { users: [ { user: u, password: u, permissions: { subscribe: ["x"] } } ] }',
@@ -186,6 +195,19 @@ describe('what keeps it from an answer is named, and the service is not called a
     wire.cut();
     await expect(gathering).rejects.toThrow(/connection to NATS was lost/);
   });
+});
+
+test.each([[[]], [['n1']]])('members that need over a second are awaited, if %j answer at once', async (near) => {
+  const { url, port } = await natsServer();
+  const wire = await openWire(port);
+  const all = ['n1', 'n2', 'n3'];
+  const peers = all.map((member) => ({ member, up: true, incarnation: 1, silentMs: 0 }));
+  await cluster(url, 'register', { peers }, near);
+  await cluster(wire.url, 'register', { peers }, all.slice(near.length));
+  wire.set({ delayMs: 600 });
+  const { stdout } = await run(['status', '--nats', url]);
+  wire.heal();
+  expect(stdout).toContain('quorum: yes, 3 of 3 members up');
 });
 
 test('--watch shows the status again and again, also after a time without an answer, until it is asked to end', async () => {

@@ -8,13 +8,13 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import type { MembershipChange, Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { sleep } from '../../timing/timers.ts';
+import { STATUS_PATIENCE_MS } from '../cluster/answers.ts';
 import { hasSilentDisk, lookAt, type Present, type Where } from '../cluster/present.ts';
 import { type ChangeKind, needsLearner, requireDisks, requireName, requireSense } from './checks.ts';
 import { Readiness } from './readiness.ts';
 
 /** The interval of requests for the state of the members. */
 const LOOK_DELAY_MS = 200;
-const ANSWER_TIMEOUT_MS = 1_000;
 /** The number of attempts to find a learner, which may be starting. Each takes a second without an answer. */
 const LEARNER_LOOKS = 15;
 
@@ -160,7 +160,7 @@ async function askToChange(
   const request: ChangeRequest = { epoch, remove: [...remove], add: [...add], ...(home === undefined ? {} : { home }) };
   const subject = subjectsOf(prefix).changeOf(by.member);
   try {
-    const options = { timeout: ANSWER_TIMEOUT_MS };
+    const options = { timeout: STATUS_PATIENCE_MS };
     const answer = await ask(connection, () => connection.request(subject, JSON.stringify(request), options));
     return CHANGE_ANSWER.parse(answer.json()).problem ?? undefined;
   } catch (error) {

@@ -4,6 +4,8 @@ import { NO_EPOCH } from '../../protocol/epochs.ts';
 
 /** The time for the members to report their status. */
 export const STATUS_TIMEOUT_MS = 1_000;
+/** That time while nothing has answered, or a member is missing that the others hear. */
+export const STATUS_PATIENCE_MS = 4_000;
 
 /**
  * Returns the answers of one cluster on one prefix.
@@ -36,9 +38,11 @@ export function silence(
 ): UnavailableError {
   const whose = cluster === undefined ? 'No member' : `No member of the cluster ${cluster}`;
   const others = distinct(all.map((answer) => `--prefix ${answer.prefix} --cluster ${answer.cluster}`));
-  const elsewhere = others.length === 0 ? '' : ` Others did: ${others.join('; ')}.`;
+  // NATS reports that nobody listens only if no other cluster does.
+  const finding =
+    others.length === 0 ? ': NATS is up, but the service is not.' : ` in time. Others did: ${others.join('; ')}.`;
   return new UnavailableError(
-    `${whose} answered on the prefix ${prefixes.join(' or ')}: NATS is up, but the service is not.${elsewhere} All registers are on the members' disks. Start them with \`stele node\`, or a whole cluster with \`stele dev\`.`,
+    `${whose} answered on the prefix ${prefixes.join(' or ')}${finding} All registers are on the members' disks. If the members are down, start them with \`stele node\`, or a whole cluster with \`stele dev\`.`,
   );
 }
 

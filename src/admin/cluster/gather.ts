@@ -6,7 +6,8 @@ import type { ServiceStatus } from '../../contract/status.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
 import { listenToEnd } from '../../nats-libraries/guarded-callbacks.ts';
 import { send } from '../../nats-libraries/sending.ts';
-import { after } from '../../timing/timers.ts';
+import { after, every } from '../../timing/timers.ts';
+import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from './answers.ts';
 
 const SUBJECT = '$SRV.STATS.register';
 /** The time for a second process of the same name to answer, after the last member has. */
@@ -94,11 +95,41 @@ export interface GatherOptions {
 export async function gatherStatus(
   connection: NatsConnection,
   timeoutMs: number,
-  { inboxPrefix, prefixes = [], isEnough = () => true }: GatherOptions = {},
+  options: GatherOptions = {},
 ): Promise<MemberAnswer[]> {
+  return (await gather(connection, timeoutMs, timeoutMs, options)) ?? [];
+}
+
+/**
+ * Like `gatherStatus`, for a tool that draws conclusions. Without `timeoutMs`, it waits longer for members that may only
+ * be slow.
+ * @throws UnavailableError also if nothing answers, not even NATS to say that nobody listens.
+ */
+export async function askForStatus(
+  connection: NatsConnection,
+  options: GatherOptions,
+  timeoutMs?: number,
+): Promise<MemberAnswer[]> {
+  const longestMs = timeoutMs ?? STATUS_PATIENCE_MS;
+  const answers = await gather(connection, timeoutMs ?? STATUS_TIMEOUT_MS, longestMs, options);
+  if (answers !== undefined) return answers;
+  throw new UnavailableError(
+    `No member answered within ${longestMs} ms, and NATS did not report that none listens. The members may be slow, frozen, cut off or down: see their logs, or run \`stele status\` with a longer --timeout.`,
+  );
+}
+
+/** Waits in steps, until no further answer is likely. Returns undefined if there was no reply at all. */
+async function gather(
+  connection: NatsConnection,
+  stepMs: number,
+  longestMs: number,
+  { inboxPrefix, prefixes = [], isEnough = () => true }: GatherOptions,
+): Promise<MemberAnswer[] | undefined> {
+  let hasReply = false;
   const answers: MemberAnswer[] = [];
   const reply = createInbox(inboxPrefix);
   const { ended, stop } = listenToEnd(connection, reply, ({ data }) => {
+    hasReply = true;
     // The server itself answers without data if no member listens.
     if (data.length === 0) return stop();
     answers.push(...statusesIn(data));
@@ -106,7 +137,12 @@ export async function gatherStatus(
     stopTimer();
     stopTimer = after(QUIET_MS, stop, () => undefined);
   });
-  let stopTimer = after(timeoutMs, stop, () => undefined);
+  let waitedMs = 0;
+  const onStep = () => {
+    waitedMs += stepMs;
+    if (waitedMs >= longestMs || (hasReply && (answers.length === 0 || hasEveryone(answers, heardBy)))) stop();
+  };
+  let stopTimer = every(stepMs, onStep, () => undefined);
   let failure = send(connection, SUBJECT, undefined, { reply });
   if (failure !== undefined) stop();
   const stopFollowing = followStatus(connection, ({ type, data }) => {
@@ -122,17 +158,24 @@ export async function gatherStatus(
   }
   if (connection.isClosed()) failure ??= new UnavailableError(LOST);
   if (answers.length === 0 && failure !== undefined) throw failure;
-  return answers.sort((a, b) => (a.member < b.member ? -1 : 1));
+  return hasReply ? answers.sort((a, b) => (a.member < b.member ? -1 : 1)) : undefined;
 }
 
-/** Returns whether all members of each cluster that answered have done so, and the learners that they hear. */
-function hasEveryone(answers: readonly ServiceStatus[]): boolean {
+function heardBy({ peers }: ServiceStatus): readonly string[] {
+  return peers.filter(({ up }) => up).map(({ member }) => member);
+}
+
+/**
+ * Returns whether the members of each cluster that answered have done so, and the learners that they hear.
+ * @param awaitedBy returns the members that count, given one answer. By default all.
+ */
+function hasEveryone(answers: readonly ServiceStatus[], awaitedBy = ({ members }: ServiceStatus) => members): boolean {
   const keyOf = ({ prefix, cluster }: ServiceStatus, member: string) => JSON.stringify([prefix, cluster, member]);
   const heard = new Set(answers.map((answer) => keyOf(answer, answer.member)));
   const stores = new Set(answers.map(({ storeId }) => storeId));
   return (
     answers.length > 0 &&
-    answers.every((answer) => answer.members.every((id) => heard.has(keyOf(answer, id)))) &&
+    answers.every((answer) => awaitedBy(answer).every((id) => heard.has(keyOf(answer, id)))) &&
     answers.every(({ learners = [] }) => learners.every(({ storeId }) => stores.has(storeId)))
   );
 }

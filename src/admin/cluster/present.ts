@@ -3,8 +3,8 @@ import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
-import { answersOf, isObserver, STATUS_TIMEOUT_MS } from './answers.ts';
-import { gatherStatus } from './gather.ts';
+import { answersOf, isObserver } from './answers.ts';
+import { askForStatus } from './gather.ts';
 
 export interface Where {
   readonly prefix: string;
@@ -65,7 +65,7 @@ export async function askCluster(
 ): Promise<readonly ServiceStatus[]> {
   const learns = ({ member, epoch }: ServiceStatus) => epoch === NO_EPOCH && member === learner;
   const isEnough = (all: readonly ServiceStatus[]) => learner === undefined || all.some(learns);
-  return answersOf(await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, isEnough }), prefix);
+  return answersOf(await askForStatus(connection, { inboxPrefix, isEnough }), prefix);
 }
 
 /** Finds the voters of the latest epoch, and the learners, in the answers of one cluster. */

@@ -7,7 +7,7 @@ import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
-import { answersOf, STATUS_TIMEOUT_MS, votersAmong } from '../cluster/answers.ts';
+import { answersOf, votersAmong } from '../cluster/answers.ts';
 import { CREATE_AGAIN } from './advice.ts';
 
 const PAGE_TIMEOUT_MS = 60_000;
@@ -47,8 +47,8 @@ export async function compareJournals(
   options: JournalOptions,
 ): Promise<{ readonly journals: readonly JournalReport[]; readonly hasRules: boolean }> {
   const { connection, subjects, inboxPrefix } = options;
-  const { gatherStatus } = await import('../cluster/gather.ts');
-  const statuses = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix });
+  const { askForStatus } = await import('../cluster/gather.ts');
+  const statuses = await askForStatus(connection, { inboxPrefix });
   const { serving, size } = votersAmong(answersOf(statuses, subjects.prefix));
   const members = serving.map(({ member }) => member);
   if (members.length < majority(size)) {

@@ -6,8 +6,7 @@ import { type StreamInfo, storageOf } from '../../contract/stream-storage.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
-import { STATUS_TIMEOUT_MS } from '../cluster/answers.ts';
-import { gatherStatus } from '../cluster/gather.ts';
+import { askForStatus } from '../cluster/gather.ts';
 import {
   type ErasureAnswer,
   type Needed,
@@ -41,7 +40,7 @@ export async function announceStream(
   inboxPrefix: string | undefined,
 ): Promise<void> {
   const { prefix } = subjects;
-  const all = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix, prefixes: [prefix] }).catch(() => []);
+  const all = await askForStatus(connection, { inboxPrefix, prefixes: [prefix] }).catch(() => []);
   await askMembers(
     connection,
     subjects,

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import { answersOf } from '../../admin/cluster/answers.ts';
 import type { ExportedRegister } from '../../admin/export/parse-line.ts';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
@@ -105,8 +105,8 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
  * @throws BadInputError if NATS distributes the prefix over groups. Nobody knows whether all of them are up.
  */
 async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promise<readonly ServiceStatus[]> {
-  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
-  const gathered = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);
+  const { askForStatus } = await import('../../admin/cluster/gather.ts');
+  const gathered = await askForStatus(connection, flags);
   const answers = gathered.filter(({ prefix }) => prefix === flags.prefix);
   const { groupsBehind } = await import('../status/groups.ts');
   const groups = answers.length === 0 ? await groupsBehind(connection, flags) : [];

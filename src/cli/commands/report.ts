@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { arch, availableParallelism, freemem, release, totalmem, type } from 'node:os';
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import { answersOf } from '../../admin/cluster/answers.ts';
 import { byteLines } from '../../admin/files/byte-lines.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { VERSION } from '../../version.ts';
@@ -117,10 +117,10 @@ interface ReportFlags extends ServiceFlags {
 async function collect(flags: ReportFlags): Promise<object> {
   const { factsOf } = await import('../../store/verify.ts');
   const { connectClient } = await import('../connect/connection.ts');
-  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus } = await import('../../admin/cluster/gather.ts');
   const { data, log, prefix } = flags;
   const ofMembers = async (connection: NatsConnection) => {
-    const members = await gatherStatus(connection, STATUS_TIMEOUT_MS, flags);
+    const members = await askForStatus(connection, flags);
     return { ...(await found('status', async () => ({ status: reportOf(answersOf(members, prefix)) }))), members };
   };
   const ofCluster = async () => {

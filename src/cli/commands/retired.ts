@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf, STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
+import { answersOf } from '../../admin/cluster/answers.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithRetiredName, Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
+import { addServiceFlags, checked, type ServiceFlags, statusTimeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { describeOverview, overviewOf } from '../retirement/overview.ts';
 
@@ -39,7 +39,7 @@ Exit codes:
      or does not permit it`;
 
 interface RetiredFlags extends ServiceFlags {
-  readonly timeout: number;
+  readonly timeout?: number;
 }
 
 export function addRetiredCommand(program: Command): void {
@@ -47,7 +47,7 @@ export function addRetiredCommand(program: Command): void {
     .command('retired')
     .description('Show the retired names, and how far each store has erased them')
     .argument('[name]', 'show only the rules that concern this name', checked(problemWithRetiredName))
-    .addOption(timeoutOption('members to answer', STATUS_TIMEOUT_MS))
+    .addOption(statusTimeoutOption())
     .option('--json', 'print the rules and the stores as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.unavailable, retired));
@@ -84,9 +84,9 @@ async function retired(name: string | undefined, flags: RetiredFlags): Promise<n
 /** @throws BadInputError if NATS distributes the prefix over groups, and the errors of `answersOf`. */
 async function statusesOf(connection: NatsConnection, flags: RetiredFlags): Promise<readonly ServiceStatus[]> {
   const { prefix, inboxPrefix, timeout } = flags;
-  const { gatherStatus } = await import('../../admin/cluster/gather.ts');
+  const { askForStatus } = await import('../../admin/cluster/gather.ts');
   const { groupsBehind } = await import('../status/groups.ts');
-  const answers = await gatherStatus(connection, timeout, { inboxPrefix, prefixes: [prefix] });
+  const answers = await askForStatus(connection, { inboxPrefix, prefixes: [prefix] }, timeout);
   const groups = answers.some((answer) => answer.prefix === prefix) ? [] : await groupsBehind(connection, flags);
   if (groups.length === 0) return answersOf(answers, prefix);
   throw new BadInputError(

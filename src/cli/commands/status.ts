@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, Option } from 'commander';
 import type { NatsConnection } from 'nats';
-import { answersOf, STATUS_TIMEOUT_MS, silence } from '../../admin/cluster/answers.ts';
+import { answersOf, silence } from '../../admin/cluster/answers.ts';
 import type { MemberAnswer } from '../../admin/cluster/gather.ts';
 import { UnavailableError } from '../../contract/errors.ts';
 import { counted } from '../../contract/mark-words.ts';
@@ -11,7 +11,7 @@ import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, type NatsFlags, timeoutOption } from '../options.ts';
+import { addServiceFlags, checked, type NatsFlags, statusTimeoutOption } from '../options.ts';
 import { onReaderGone, printLine, say, writeOut } from '../output.ts';
 import { straysAmong } from '../status/faults.ts';
 import { regionLines } from '../status/regions.ts';
@@ -88,7 +88,7 @@ Exit codes:
 interface StatusFlags extends NatsFlags {
   readonly prefix: readonly string[];
   readonly json?: true;
-  readonly timeout: number;
+  readonly timeout?: number;
   readonly cluster?: string;
   readonly watch?: true;
 }
@@ -98,7 +98,7 @@ export function addStatusCommand(program: Command): void {
     .command('status')
     .description('Show each member, and whether there is a quorum')
     .option('--cluster <name>', 'the cluster to show, if several share the prefix')
-    .addOption(timeoutOption('members to answer', STATUS_TIMEOUT_MS))
+    .addOption(statusTimeoutOption())
     .option('--watch', 'repeat until Ctrl-C')
     .option('--json', 'print the report as JSON, one line each')
     .addHelpText('after', MORE)
@@ -119,8 +119,8 @@ async function status(flags: StatusFlags): Promise<number> {
 
 async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise<number> {
   const { prefix, cluster, timeout, json, inboxPrefix } = flags;
-  const { gatherStatus, silentOf } = await import('../../admin/cluster/gather.ts');
-  const answers = await gatherStatus(connection, timeout, { inboxPrefix, prefixes: prefix });
+  const { askForStatus, silentOf } = await import('../../admin/cluster/gather.ts');
+  const answers = await askForStatus(connection, { inboxPrefix, prefixes: prefix }, timeout);
   const prefixes = prefix === UNGIVEN ? prefixesAmong(answers, cluster) : prefix;
   const silent = silentOf(prefixes, answers);
   const reports = prefixes

@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
-import { STATUS_TIMEOUT_MS } from '../../admin/cluster/answers.ts';
-import { gatherStatus } from '../../admin/cluster/gather.ts';
+import { STATUS_PATIENCE_MS } from '../../admin/cluster/answers.ts';
+import { askForStatus } from '../../admin/cluster/gather.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import type { ServiceFlags } from '../options.ts';
@@ -22,7 +22,7 @@ export async function groupsBehind(
   connection: NatsConnection,
   { prefix, inboxPrefix }: Pick<ServiceFlags, 'prefix' | 'inboxPrefix'>,
 ): Promise<string[]> {
-  const statuses = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix }).catch(() => []);
+  const statuses = await askForStatus(connection, { inboxPrefix }).catch(() => []);
   const prefixes = [...new Set(statuses.map((status) => status.prefix))].sort();
   if (prefixes.length === 0 || prefixes.includes(prefix)) return [];
   return (await answersReads(connection, subjectsOf(prefix).readOf)) ? prefixes : [];
@@ -35,7 +35,10 @@ export async function isGroup(connection: NatsConnection, prefix: string): Promi
 }
 
 async function answersReads(connection: NatsConnection, subjectOf: (name: string) => string): Promise<boolean> {
-  const options = { timeout: STATUS_TIMEOUT_MS };
+  const options = { timeout: STATUS_PATIENCE_MS };
   const reads = PROBES.map((name) => ask(connection, () => connection.request(subjectOf(name), undefined, options)));
-  return (await Promise.allSettled(reads)).some(({ status }) => status === 'fulfilled');
+  return await Promise.any(reads).then(
+    () => true,
+    () => false,
+  );
 }
