@@ -46,16 +46,17 @@ export class ClientOperations {
     this.#writes = new Outbox({
       ...options,
       subjectOf: subjects.batchWriteOf,
-      sendAlone: ({ name, opId, value }, timeoutMs) => {
+      sendAlone: ({ name, opId, value }, timeoutMs, interest) => {
         // The id is printable, so it contains no line break.
         const headers = readyHeaders(`${OP_ID_HEADER}: ${opId}\r\n`);
-        return requester.attempt(subjects.writeOf(name), value, { timeoutMs, headers });
+        return requester.attempt(subjects.writeOf(name), value, { timeoutMs, interest, headers });
       },
     });
     this.#reads = new Outbox({
       ...options,
       subjectOf: subjects.batchReadOf,
-      sendAlone: ({ name }, timeoutMs) => requester.attempt(subjects.readOf(name), NOTHING, { timeoutMs }),
+      sendAlone: ({ name }, timeoutMs, interest) =>
+        requester.attempt(subjects.readOf(name), NOTHING, { timeoutMs, interest }),
     });
   }
 
@@ -76,6 +77,7 @@ export class ClientOperations {
       tryTimeoutMs: this.#options.tryTimeoutMs,
       firstTry: this.#options.firstTry,
       signal,
+      onTimeUp: this.#writes.onTimeUp,
       hasOwnId: opId !== undefined,
       realm: this.#options.requester.realm,
       retired: () => this.#onRetired(name),

@@ -65,7 +65,10 @@ export interface RegistersOptions {
   readonly jetstreamDomain?: string | undefined;
   /** The time for an operation with all retries. 5,000 ms by default. */
   readonly timeoutMs?: number;
-  /** The time for one attempt. By default 1,000 ms, and 800 ms for the first one while answers are quick. */
+  /**
+   * The time after which a request is sent again. A later answer to it still counts. By default 1,000 ms, and 800 ms
+   * for the first attempt while answers are quick. Under overload it can double.
+   */
   readonly tryTimeoutMs?: number;
   /** The size of the cache of decided registers, in bytes. No cache by default. */
   readonly cacheBytesMax?: number;

@@ -52,10 +52,12 @@ export class FaultyRequester extends PatientRequester {
     if (fault === undefined) return await super.attempt(...request);
     if (fault.outcome === 'refused') return REFUSED;
     if (!fault.takesEffect) return UNKNOWN;
-    const attempt = await super.attempt(...request);
+    const [subject, payload, options] = request;
+    // A late answer would reach the caller without the fault.
+    const attempt = await super.attempt(subject, payload, { ...options, interest: undefined });
     if (attempt.type === 'answered') return UNKNOWN;
     // It has not taken effect yet, so the fault waits for the next attempt on this register.
-    const name = SUBJECTS.nameIn(request[0]);
+    const name = SUBJECTS.nameIn(subject);
     if (attempt.type !== 'aborted' && attempt.failure.isTransient)
       this.#planned.unshift({ fault, matches: matcherOf(name) });
     return attempt;

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, type Msg } from 'nats';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Requester } from '../../src/client/requests/requester.ts';
 import { decodeEntries } from '../../src/contract/frame.ts';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { PATIENT, unhurried } from '../support/patient.ts';
@@ -98,14 +99,22 @@ describe('calls', () => {
 
   test('that wait in the client for longer than a try may take are sent once, each with the time of a whole try', async () => {
     world.member.writeMs = 100;
-    const connection = unhurried(world.client);
-    const request = vi.spyOn(connection, 'request');
-    const patient = createRegisters(connection, { timeoutMs: 180_000, tryTimeoutMs: 50 });
+    const { attemptBatch } = Requester.prototype;
+    const unhurriedly = vi.spyOn(Requester.prototype, 'attemptBatch').mockImplementation(function (
+      this: Requester,
+      subject,
+      frame,
+      options,
+    ) {
+      return attemptBatch.call(this, subject, frame, { ...options, timeoutMs: PATIENT.timeoutMs });
+    });
+    onTestFinished(() => unhurriedly.mockRestore());
+    const patient = createRegisters(world.client, { timeoutMs: 180_000, tryTimeoutMs: 50 });
     const many = names(10_000);
     const results = await Promise.all(many.map((name) => patient.write(name, 1)));
     expect(results.filter(({ outcome }) => outcome === 'won')).toHaveLength(many.length);
     expect(world.member.writes).toHaveLength(many.length);
-    expect(new Set(request.mock.calls.map(([, , options]) => options?.timeout))).toEqual(new Set([50]));
+    expect(new Set(unhurriedly.mock.calls.map(([, , { timeoutMs }]) => timeoutMs))).toEqual(new Set([50]));
   });
 
   test('that have just enough time to travel with others are sent, although the program is busy for a moment', async () => {

@@ -5,9 +5,8 @@ import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { untilAborted } from '../abort.ts';
 import type { CallOptions } from '../options.ts';
-import { overlapping } from '../requests/overlapping.ts';
 import type { Requester } from '../requests/requester.ts';
-import { settle } from '../requests/settle.ts';
+import { settle, type TryTime } from '../requests/settle.ts';
 
 export interface PagesOptions {
   readonly requester: Requester;
@@ -57,7 +56,7 @@ export class Pages {
     const [list, [scope]] = [this.#pattern, this.#scopes];
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
     const payload = new TextEncoder().encode(JSON.stringify({ list, after, limit }));
-    const ask = overlapping((leftMs) => requester.attempt(subject, payload, { timeoutMs: leftMs }));
+    const ask = ({ tryMs, interest }: TryTime) => requester.attempt(subject, payload, { timeoutMs: tryMs, interest });
     try {
       const { bytes } = await settle((time) => (signal === undefined ? ask(time) : untilAborted(signal, ask(time))), {
         timeoutMs,

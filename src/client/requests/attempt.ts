@@ -1,12 +1,19 @@
 import type { FrameEntry } from '../../contract/frame.ts';
 
 /** The result of one attempt. */
-export type Attempt =
-  | Answer
+export type Attempt = Answer | Unanswered<Answer>;
+
+/** The result of a request that has brought no `Reply`. */
+export type Unanswered<Reply> =
   /** The attempt started nothing. */
   | { readonly type: 'not-started'; readonly status: number; readonly failure: Failure }
   /** The attempt may have started the operation, and its outcome is unknown. */
-  | { readonly type: 'in-doubt'; readonly failure: Failure }
+  | {
+      readonly type: 'in-doubt';
+      readonly failure: Failure;
+      /** The final result, if the attempt is only overdue. Never rejects. */
+      readonly late?: Promise<Reply | Unanswered<Reply>>;
+    }
   /** The caller aborted it. */
   | { readonly type: 'aborted'; readonly isSent: boolean };
 
@@ -33,14 +40,13 @@ export interface Failure {
   readonly cause?: unknown;
 }
 
-/** By default an attempt ends before a member gives up and says why, so the client cannot know the cause. */
 export const NO_ANSWER = 'There was no answer in time. "stele status" shows whether members are slow or down.';
 
-export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Attempt {
+export function inDoubt(reason: string, isTransient: boolean, cause?: unknown): Unanswered<never> {
   return { type: 'in-doubt', failure: { reason, isTransient, cause } };
 }
 
-export function notStarted(status: number, reason: string, isTransient: boolean, cause?: unknown): Attempt {
+export function notStarted(status: number, reason: string, isTransient: boolean, cause?: unknown): Unanswered<never> {
   return { type: 'not-started', status, failure: { reason, isTransient, cause } };
 }
 
@@ -48,8 +54,39 @@ export function notStarted(status: number, reason: string, isTransient: boolean,
 const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([429, 503]);
 
 /** Returns the attempt for a refusal by the service. */
-export function refusedWith(status: number, reason: string): Attempt {
+export function refusedWith(status: number, reason: string): Unanswered<never> {
   return notStarted(status, reason, TRANSIENT_STATUSES.has(status));
+}
+
+/** Tells a request for how long its reply is wanted. It is much cheaper than an `AbortSignal`. */
+export class Interest {
+  /** The end of the operation, by `performance.now()`. */
+  readonly deadlineMs: number;
+  hasEnded = false;
+  /** Set by whatever waits for the reply. */
+  onEnd: (() => void) | undefined;
+
+  constructor(deadlineMs: number) {
+    this.deadlineMs = deadlineMs;
+  }
+
+  /** Returns an interest that lasts for as long as any of these does. */
+  static ofAny(all: readonly Interest[]): Interest {
+    const shared = new Interest(Math.max(...all.map(({ deadlineMs }) => deadlineMs)));
+    let left = all.length;
+    const onEnd = () => {
+      left -= 1;
+      if (left === 0) shared.end();
+    };
+    for (const one of all) one.onEnd = onEnd;
+    return shared;
+  }
+
+  end(): void {
+    if (this.hasEnded) return;
+    this.hasEnded = true;
+    this.onEnd?.();
+  }
 }
 
 /** An attempt of one operation, which may share a message with others. */
@@ -57,29 +94,41 @@ export class Call implements FrameEntry {
   readonly name: string;
   readonly opId: string;
   readonly value: Uint8Array;
-  readonly deadlineMs: number;
-  /** The time between sending it and giving it up. */
+  readonly interest: Interest;
+  /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
+  /** See `TryTime`. */
+  readonly unstartedTimeoutMs: number | undefined;
+  readonly queuedMs = performance.now();
   /** Resolves with the result. Never rejects. */
   readonly attempt: Promise<Attempt>;
   settle!: (attempt: Attempt | Promise<Attempt>) => void;
   #isSent = false;
-  #isAbandoned = false;
 
-  constructor({ name, opId, value }: FrameEntry, deadlineMs: number, tryMs: number) {
+  constructor(
+    { name, opId, value }: FrameEntry,
+    interest: Interest,
+    tryMs: number,
+    unstartedTimeoutMs: number | undefined,
+  ) {
     this.name = name;
     this.opId = opId;
     this.value = value;
-    this.deadlineMs = deadlineMs;
+    this.interest = interest;
     this.tryMs = tryMs;
+    this.unstartedTimeoutMs = unstartedTimeoutMs;
     this.attempt = new Promise((resolve) => {
       this.settle = resolve;
     });
   }
 
+  get deadlineMs(): number {
+    return this.interest.deadlineMs;
+  }
+
   /** Whether its caller has stopped waiting. */
   get isAbandoned(): boolean {
-    return this.#isAbandoned;
+    return this.interest.hasEnded;
   }
 
   /**
@@ -87,7 +136,7 @@ export class Call implements FrameEntry {
    * @returns false if it was abandoned, and must not be sent.
    */
   send(): boolean {
-    this.#isSent = !this.#isAbandoned;
+    this.#isSent = !this.isAbandoned;
     return this.#isSent;
   }
 
@@ -96,7 +145,7 @@ export class Call implements FrameEntry {
    * @returns whether it was already sent.
    */
   abandon(): boolean {
-    this.#isAbandoned = true;
+    this.interest.end();
     return this.#isSent;
   }
 }

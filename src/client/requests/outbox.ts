@@ -2,10 +2,11 @@ import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntr
 import { isWithin } from '../../contract/names.ts';
 import { attempt } from '../../timing/timers.ts';
 import { untilAborted } from '../abort.ts';
-import { type Answer, type Attempt, Call, inDoubt, notStarted, refusedWith } from './attempt.ts';
+import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
+import { Overload } from './overload.ts';
 import { Refetches } from './refetches.ts';
-import type { Requester } from './requester.ts';
+import type { BatchAttempt, Requester } from './requester.ts';
 import type { TryTime } from './settle.ts';
 
 /** The time after which more messages may be sent, so that one slow register does not block the others. */
@@ -38,7 +39,7 @@ const DENIED_MAX = 1_000;
 interface OutboxOptions {
   readonly requester: Requester;
   /** Sends one operation as a request of its own. */
-  readonly sendAlone: (entry: FrameEntry, timeoutMs: number) => Promise<Attempt>;
+  readonly sendAlone: (entry: FrameEntry, timeoutMs: number, interest: Interest) => Promise<Attempt>;
   readonly tryTimeoutMs: number;
   /** Returns the subject for batches of a scope. */
   readonly subjectOf: (scope: string) => string;
@@ -50,6 +51,8 @@ interface OutboxOptions {
 interface Shared {
   readonly refetches: Refetches;
   readonly window: MessageWindow;
+  readonly overload: Overload;
+  readonly sendAlone: (call: Call) => Promise<Attempt>;
 }
 
 /** Sends operations of one kind, together if there are several of one scope. */
@@ -59,9 +62,13 @@ export class Outbox {
   /** Scopes whose batches NATS does not permit. */
   readonly #denied = new Set<string>();
   readonly #shared: Shared = {
-    refetches: new Refetches((call) => sendAlone(this.#options, call)),
+    refetches: new Refetches((call) => this.#sendAlone(call)),
     window: new MessageWindow(),
+    overload: new Overload(),
+    sendAlone: (call) => this.#sendAlone(call),
   };
+  /** See `Overload`. */
+  readonly onTimeUp = this.#shared.overload.onTimeUp;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
@@ -70,17 +77,27 @@ export class Outbox {
   /** Tries an operation once. It never rejects. */
   attempt(
     entry: FrameEntry,
-    { tryMs, leftMs, doubts = 0 }: TryTime,
+    { tryMs, interest, doubts = 0, unstartedTimeoutMs }: TryTime,
     signal: AbortSignal | undefined,
   ): Promise<Attempt> {
     const scope = this.#scopeOf(entry.name, tryMs);
-    if (scope === undefined) {
-      const attempt = this.#options.sendAlone(entry, tryMs);
-      return signal === undefined ? attempt : untilAborted(signal, attempt);
-    }
-    const call = new Call(entry, performance.now() + leftMs, tryMs);
-    this.#gatheringOf(scope, doubts).add(call);
+    const call = new Call(entry, interest, tryMs, unstartedTimeoutMs);
+    if (this.#shared.overload.sheds(call, call.queuedMs)) call.settle(TOO_LATE);
+    else if (scope !== undefined) this.#gatheringOf(scope, doubts).add(call);
+    else if (call.send()) call.settle(this.#sendAlone(call));
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
+  }
+
+  async #sendAlone(call: Call): Promise<Attempt> {
+    const { overload } = this.#shared;
+    const sentMs = performance.now();
+    const result = await this.#options.sendAlone(
+      call,
+      tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
+      call.interest,
+    );
+    overload.note(result, sentMs);
+    return result;
   }
 
   /** Returns the scope of a call. Undefined if it travels alone. */
@@ -117,7 +134,7 @@ export class Outbox {
  */
 class Gathering {
   readonly #options: OutboxOptions;
-  readonly #refetches: Refetches;
+  readonly #shared: Shared;
   readonly #window: MessageWindow;
   readonly #subject: string;
   readonly #onDenied: () => void;
@@ -136,7 +153,7 @@ class Gathering {
    */
   constructor(options: OutboxOptions, shared: Shared, scope: string, onDenied: () => void, onIdle: () => void) {
     this.#options = options;
-    this.#refetches = shared.refetches;
+    this.#shared = shared;
     this.#window = shared.window;
     this.#subject = options.subjectOf(scope);
     this.#onDenied = onDenied;
@@ -216,7 +233,8 @@ class Gathering {
     const { requester, tryTimeoutMs } = this.#options;
     const { payloadBytesMax } = requester;
     const entriesMax = Math.min(ENTRIES_MAX, frameEntriesMax(payloadBytesMax));
-    const soonestMs = performance.now() + tryTimeoutMs * SENDING_SHARE_MIN;
+    const nowMs = performance.now();
+    const soonestMs = nowMs + tryTimeoutMs * SENDING_SHARE_MIN;
     const calls: Call[] = [];
     const bytesMax = Math.min(BYTES_MAX, payloadBytesMax);
     let bytes = 0;
@@ -224,20 +242,23 @@ class Gathering {
     for (const call of this.#waiting) {
       const more = entryBytes(call);
       if (calls.length > 0 && (bytes + more > bytesMax || calls.length >= entriesMax)) break;
-      bytes += more;
       passed += 1;
-      if (call.deadlineMs < soonestMs) call.settle(TOO_LATE);
-      else if (call.send()) calls.push(call);
+      if (call.isAbandoned) continue;
+      if (call.deadlineMs < soonestMs || this.#shared.overload.sheds(call, nowMs)) call.settle(TOO_LATE);
+      else if (call.send()) {
+        calls.push(call);
+        bytes += more;
+      }
     }
     this.#waiting.splice(0, passed);
     return { calls, bytes };
   }
 
-  /** Sends calls, and resolves once all are answered or given up. Never rejects. */
+  /** Sends calls, and resolves once all are answered or overdue. Never rejects. */
   async #carry(calls: readonly Call[]): Promise<Ending> {
     const [only] = calls;
     if (only === undefined || calls.length > 1) return await this.#carryTogether(calls);
-    const result = await sendAlone(this.#options, only);
+    const result = await this.#shared.sendAlone(only);
     only.settle(result);
     return result.type === 'answered' ? endingOf([result]) : 'failed';
   }
@@ -247,18 +268,31 @@ class Gathering {
       (soonestMs, { deadlineMs }) => Math.min(soonestMs, deadlineMs),
       Number.POSITIVE_INFINITY,
     );
-    const timeoutMs = tryMsUntil(Math.max(...calls.map(({ tryMs }) => tryMs)), endsMs);
-    const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), { timeoutMs });
-    if (!('type' in results)) {
-      for (const [index, call] of calls.entries()) call.settle(this.#attemptOf(call, results[index]));
-      return endingOf(results);
+    const { overload } = this.#shared;
+    const timeoutMs = tryMsUntil(overload.tryMs(Math.max(...calls.map(({ tryMs }) => tryMs))), endsMs);
+    const interest = Interest.ofAny(calls.map((call) => call.interest));
+    const sentMs = performance.now();
+    const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), {
+      timeoutMs,
+      interest,
+    });
+    overload.note(results, sentMs);
+    for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));
+    return 'type' in results ? 'failed' : endingOf(results);
+  }
+
+  /** Returns the result of one call in a message. */
+  #partOf(results: BatchAttempt, call: Call, index: number): Attempt | Promise<Attempt> {
+    if (call.isAbandoned) return { type: 'aborted', isSent: true };
+    if (!('type' in results)) return this.#attemptOf(call, results[index]);
+    if (results.type === 'in-doubt') {
+      const { late, ...doubt } = results;
+      return late === undefined ? doubt : { ...doubt, late: late.then((all) => this.#partOf(all, call, index)) };
     }
     const status = results.type === 'not-started' ? results.status : undefined;
     if (status === 403) this.#onDenied();
     // A tracing agent may add headers to a message that was full.
-    const mayGoAlone = status === 403 || status === 413;
-    for (const call of calls) call.settle(mayGoAlone && !call.isAbandoned ? sendAlone(this.#options, call) : results);
-    return 'failed';
+    return status === 403 || status === 413 ? this.#shared.sendAlone(call) : results;
   }
 
   #attemptOf(call: Call, result: FrameResult | undefined): Attempt | Promise<Attempt> {
@@ -269,7 +303,7 @@ class Gathering {
       case 'lost':
       case 'decided':
         // The reply had no room for the value.
-        if (code === 413) return this.#refetches.fetch(call);
+        if (code === 413) return this.#shared.refetches.fetch(call);
         return { type: 'answered', outcome, ballot, winner, bytes: body, tooLarge: undefined };
       case 'won':
       case 'empty':
@@ -285,10 +319,6 @@ class Gathering {
 function endingOf(results: readonly Pick<Answer | FrameResult, 'outcome'>[]): Ending {
   if (results.some(({ outcome }) => outcome === 'won' || outcome === 'empty')) return 'majority';
   return results.some(({ outcome }) => outcome === 'lost' || outcome === 'decided') ? 'known' : 'failed';
-}
-
-function sendAlone(options: OutboxOptions, call: Call): Promise<Attempt> {
-  return options.sendAlone(call, tryMsUntil(call.tryMs, call.deadlineMs));
 }
 
 function tryMsUntil(tryMs: number, deadlineMs: number): number {

@@ -11,56 +11,23 @@ import { asError } from '../../contract/thrown.ts';
 import { problemWithServer } from '../../nats-libraries/connection-status.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { deniedBy, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { type PendingRequest, track } from '../../nats-libraries/pending-request.ts';
 import { Pulse } from '../../nats-libraries/pulse.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
+import { after } from '../../timing/timers.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
-import { type Answer, type Attempt, inDoubt, NO_ANSWER, notStarted, type Outcome, refusedWith } from './attempt.ts';
-
-/**
- * Finds out which requests NATS denied. Its error has a subject but no message id, and the NATS libraries reject the
- * oldest request on that subject, which may have been delivered. So a denial is certain only if all requests that
- * were in flight together were denied: then there were as many errors as requests.
- *
- * A spell is the requests on one subject, from the first one in flight until there are none.
- */
-class Spell {
-  readonly #onOver: () => void;
-  #out = 0;
-  #areAllDenied = true;
-  #waiting: ((areAllDenied: boolean) => void)[] = [];
-
-  constructor(onOver: () => void) {
-    this.#onOver = onOver;
-  }
-
-  /** Records that a request is sent. */
-  begin(): void {
-    this.#out += 1;
-  }
-
-  /** Records that a request has ended. */
-  end(isDenied: boolean): void {
-    this.#out -= 1;
-    this.#areAllDenied &&= isDenied;
-    if (this.#out > 0) return;
-    this.#onOver();
-    for (const tell of this.#waiting) tell(this.#areAllDenied);
-  }
-
-  /** Resolves with whether all were denied. With false after `waitMs`. */
-  areAllDenied(waitMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, waitMs, false);
-      this.#waiting.push((areAllDenied) => {
-        clearTimeout(timer);
-        resolve(areAllDenied);
-      });
-    });
-  }
-}
-
-/** The spells of each connection by their subjects. All registers over a connection share them. */
-const spellsOf = new WeakMap<Connection, Map<string, Spell>>();
+import {
+  type Answer,
+  type Attempt,
+  type Interest,
+  inDoubt,
+  NO_ANSWER,
+  notStarted,
+  type Outcome,
+  refusedWith,
+  type Unanswered,
+} from './attempt.ts';
+import { Spell, spellsOf } from './spell.ts';
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
 
@@ -70,8 +37,11 @@ function isOfService({ headers, data }: Message): boolean {
   return headers !== undefined && (headers.get(OUTCOME_HEADER) !== '' || headers.get(ERROR_CODE_HEADER) !== '');
 }
 
-/** Reads the reply to a frame: the results of its entries, or one result for all. */
-function resultsOf(reply: Message): readonly FrameResult[] | Attempt {
+/** The results of the entries of a frame, or one result for all. */
+export type BatchAttempt = readonly FrameResult[] | Unanswered<readonly FrameResult[]>;
+
+/** Reads the reply to a frame. */
+function resultsOf(reply: Message): BatchAttempt {
   return isFrame(reply.data) ? decodeResults(reply.data) : failureOf(reply);
 }
 
@@ -87,7 +57,7 @@ function attemptOf(reply: Message): Attempt {
 }
 
 /** Reads a reply that says nothing about any register. */
-function failureOf(reply: Message): Attempt {
+function failureOf(reply: Message): Unanswered<never> {
   const reason = headerOf(reply, ERROR_HEADER) || 'The service did not say why.';
   if (headerOf(reply, OUTCOME_HEADER) !== 'refused') return inDoubt(reason, true);
   return refusedWith(Number(headerOf(reply, ERROR_CODE_HEADER)) || 503, reason);
@@ -122,18 +92,31 @@ function streamOf(data: Uint8Array): string | undefined {
 }
 
 /** The form of the replies to one kind of request. */
-export interface ReplyForm<Read = Attempt> {
+export interface ReplyForm<Read = Answer> {
   /** Returns whether a reply is from the service, and not from something else that listens on its subjects. */
   readonly isOfService: (reply: Message) => boolean;
-  readonly read: (reply: Message) => Read;
+  readonly read: (reply: Message) => Read | Unanswered<Read>;
 }
 
 const OF_REGISTER: ReplyForm = { isOfService, read: attemptOf };
-const OF_BATCH: ReplyForm<readonly FrameResult[] | Attempt> = { isOfService, read: resultsOf };
+const OF_BATCH: ReplyForm<readonly FrameResult[]> = { isOfService, read: resultsOf };
 
 interface RequestOptions {
+  /** The time of the attempt. */
   readonly timeoutMs: number;
+  /** Keeps the request open beyond that time, and cancels it. */
+  readonly interest?: Interest | undefined;
   readonly headers?: MessageHeaders;
+}
+
+interface SentRequest extends Omit<RequestOptions, 'headers'> {
+  readonly subject: string;
+  readonly reply: Promise<Message | undefined>;
+  readonly pending: PendingRequest | undefined;
+  /** The number of messages that the connection had sent before. */
+  readonly sentBefore: number | undefined;
+  /** The time for which the connection waits for the reply. */
+  readonly listenMs: number;
 }
 
 /** Sends requests, and classifies their results. */
@@ -170,68 +153,123 @@ export class Requester {
   }
 
   /** Attempts a frame of operations once. Returns the result of each, or one result for all. Never rejects. */
-  attemptBatch(subject: string, frame: Uint8Array, options: RequestOptions): Promise<readonly FrameResult[] | Attempt> {
+  attemptBatch(subject: string, frame: Uint8Array, options: RequestOptions): Promise<BatchAttempt> {
     return this.#ask(subject, frame, options, OF_BATCH);
   }
 
-  async #ask<Read>(
+  #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    options: RequestOptions,
-    { isOfService, read }: ReplyForm<Read>,
-  ): Promise<Read | Attempt> {
+    { timeoutMs, interest, headers }: RequestOptions,
+    form: ReplyForm<Read>,
+  ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
-    if (lack !== undefined) return notStarted(503, lack, false);
+    if (lack !== undefined) return Promise.resolve(notStarted(503, lack, false));
+    const listenMs = Math.max(timeoutMs, interest === undefined ? 0 : interest.deadlineMs - performance.now());
+    const sentBefore = this.#sent;
+    const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
+    const [reply, pending] = track(this.#connection, subject, send);
+    return this.#follow({ subject, reply, pending, sentBefore, timeoutMs, listenMs, interest }, form);
+  }
+
+  /** Waits for the result of a request, or until it is overdue. It does not keep the payload in memory. */
+  #follow<Read>(sent: SentRequest, form: ReplyForm<Read>): Promise<Read | Unanswered<Read>> {
+    const { subject, reply, pending, timeoutMs, listenMs, interest } = sent;
     const pulse = Pulse.of(this.#connection);
     const unwatch = pulse.watch();
-    const sentBefore = this.#sent;
-    const spell = this.#spells.get(subject) ?? new Spell(() => this.#spells.delete(subject));
+    // Undefined once the request is overdue: NATS would have denied it by then.
+    let spell: Spell | undefined = this.#spells.get(subject) ?? new Spell(() => this.#spells.delete(subject));
     this.#spells.set(subject, spell);
     spell.begin();
     let isDenied = false;
-    try {
-      const reply = await this.#request(subject, payload, options, isOfService);
-      if (reply === undefined) return inDoubt(NO_ANSWER, true);
-      if (isOfService(reply)) return read(reply);
-      // A plain request ends with its first reply, from any sender. The next attempt reads more than one.
-      this.#hasCompany = true;
-      return inDoubt(strangerSentence(reply), true);
-    } catch (error) {
+    const onError = (error: unknown) => {
       isDenied = deniedBy(error)?.operation === 'publish';
-      if (isDenied) return attemptOfDenial(error, spell.areAllDenied(options.timeoutMs));
+      if (isDenied) return attemptOfDenial(error, spell?.areAllDenied(timeoutMs));
       if (pulse.isSilent && natsFaultOf(error) === 'timeout') return inDoubt(SILENT, true, error);
-      return attemptOfError(error, sentBefore === undefined || sentBefore !== this.#sent);
-    } finally {
-      unwatch();
-      spell.end(isDenied);
-    }
+      return attemptOfError(error, sent.sentBefore === undefined || sent.sentBefore !== this.#sent);
+    };
+    return new Promise((resolve) => {
+      let report = resolve;
+      const onOverdue = () => {
+        spell?.end(false);
+        spell = undefined;
+        if (pending !== undefined) pending.requestSubject = '';
+        const late = new Promise<Read | Unanswered<Read>>((onLate) => {
+          report = onLate;
+        });
+        const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
+        resolve({ type: 'in-doubt', failure, late });
+      };
+      const timer = listenMs > timeoutMs ? setTimeout(onOverdue, timeoutMs) : undefined;
+      let isOver = false;
+      const end = (result: Parameters<typeof resolve>[0]) => {
+        if (isOver) return;
+        isOver = true;
+        clearTimeout(timer);
+        unwatch();
+        // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
+        if (result === CANCELLED)
+          after(
+            timeoutMs,
+            () => spell?.end(false),
+            () => undefined,
+          );
+        else spell?.end(isDenied);
+        report(result);
+      };
+      reply.then((message) => end(this.#read(message, form))).catch((error: unknown) => isOver || end(onError(error)));
+      const cancel = () => {
+        if (isOver) return;
+        end(CANCELLED);
+        pending?.cancel?.();
+      };
+      if (interest?.hasEnded) cancel();
+      else if (interest !== undefined) interest.onEnd = cancel;
+    });
+  }
+
+  #read<Read>(reply: Message | undefined, { isOfService, read }: ReplyForm<Read>): Read | Unanswered<Read> {
+    if (reply === undefined) return inDoubt(NO_ANSWER, true);
+    if (isOfService(reply)) return read(reply);
+    // A plain request ends with its first reply, from any sender. The next attempt reads more than one.
+    this.#hasCompany = true;
+    return inDoubt(strangerSentence(reply), true);
   }
 
   /** Returns the reply of the service, or another one if the service did not reply. */
   async #request(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, headers }: RequestOptions,
+    timeoutMs: number,
+    headers: MessageHeaders | undefined,
     isOfService: ReplyForm['isOfService'],
   ): Promise<Message | undefined> {
     const connection = this.#connection;
     const more = headers === undefined ? {} : { headers };
     const one = () => connection.request(subject, payload, { timeout: timeoutMs, ...more });
-    if (!this.#hasCompany) return await ask(connection, one);
     const all = () => connection.requestMany(subject, payload, { maxWait: timeoutMs, ...more });
-    let stranger: Message | undefined;
-    for await (const reply of await ask(connection, all)) {
-      if (isOfService(reply)) return reply;
-      stranger = reply;
-    }
-    return stranger;
+    // An `await` would keep the payload in memory.
+    return this.#hasCompany ? replyAmong(ask(connection, all), isOfService) : ask(connection, one);
   }
 }
+
+async function replyAmong(replies: Promise<AsyncIterable<Message>>, isOfService: ReplyForm['isOfService']) {
+  let stranger: Message | undefined;
+  for await (const reply of await replies) {
+    if (isOfService(reply)) return reply;
+    stranger = reply;
+  }
+  return stranger;
+}
+
+const CANCELLED = { type: 'aborted', isSent: true } as const;
+/** Stands in for the timeout of a request that is still open. It has the code of `nats` 2, and the name of `nats-core` 3. */
+const OVERDUE = Object.assign(new Error('TIMEOUT'), { name: 'TimeoutError', code: 'TIMEOUT' });
 
 const SILENT =
   'There was no answer in time: the NATS server of this connection does not respond, and no other one was reached yet.';
 
-async function attemptOfDenial(cause: unknown, areAllDenied: Promise<boolean>): Promise<Attempt> {
+async function attemptOfDenial(cause: unknown, areAllDenied: Promise<boolean> | undefined): Promise<Unanswered<never>> {
   const reason = 'NATS does not permit this connection to publish on the subject of this operation';
   if (await areAllDenied) return notStarted(403, `${reason}.`, false, cause);
   return inDoubt(`${reason}, or on that of another operation that was sent with it.`, true, cause);
@@ -241,7 +279,7 @@ async function attemptOfDenial(cause: unknown, areAllDenied: Promise<boolean>): 
  * Classifies an error of a request.
  * @param mayHaveLeft whether the connection has sent anything since the request was made.
  */
-function attemptOfError(cause: unknown, mayHaveLeft: boolean): Attempt {
+function attemptOfError(cause: unknown, mayHaveLeft: boolean): Unanswered<never> {
   switch (natsFaultOf(cause)) {
     case 'no-responders':
       return notStarted(

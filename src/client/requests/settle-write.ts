@@ -26,7 +26,8 @@ const givenUp = new RecentNames(REMEMBERED_WRITES);
 
 type Write = Pick<FrameEntry, 'name' | 'opId'>;
 
-interface SettleWriteOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'firstTry' | 'signal'> {
+interface SettleWriteOptions
+  extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'firstTry' | 'signal' | 'onTimeUp'> {
   /** Whether the caller chose the operation id. Only then can there be an earlier call for the same write. */
   readonly hasOwnId: boolean;
   /** See `Requester.realm`. */
@@ -39,7 +40,7 @@ interface SettleWriteOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeo
 export function settleWrite(
   write: Write,
   tryOnce: (time: TryTime) => Promise<Attempt>,
-  { timeoutMs, tryTimeoutMs, firstTry, signal, hasOwnId, realm = '', retired }: SettleWriteOptions,
+  { timeoutMs, tryTimeoutMs, firstTry, signal, onTimeUp, hasOwnId, realm = '', retired }: SettleWriteOptions,
 ): Promise<Answer> {
   const key = keyOf(write, realm);
   const options: SettleOptions = {
@@ -47,6 +48,7 @@ export function settleWrite(
     tryTimeoutMs,
     firstTry,
     signal,
+    onTimeUp,
     hasEffects: true,
     onAnswer: ({ outcome }) => {
       if (outcome === 'won') (hasOwnId ? won : wonWithGeneratedId).add(key);

@@ -1,7 +1,7 @@
 import { RefusedError, type SteleError } from '../../contract/errors.ts';
 import { RETIRED_CODE } from '../../contract/retirement.ts';
-import { onAbort } from '../abort.ts';
-import { type Answer, type Attempt, type Failure, NO_ANSWER } from './attempt.ts';
+import { type Answer, type Attempt, type Failure, Interest } from './attempt.ts';
+import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';
 
 export interface SettleOptions {
@@ -17,6 +17,8 @@ export interface SettleOptions {
   readonly wasStartedBefore?: () => boolean;
   /** Called with the answer before the caller gets it. Cheaper than another promise for each operation. */
   readonly onAnswer?: (answer: Answer) => void;
+  /** Called if the operation fails for lack of time. */
+  readonly onTimeUp?: ((timeoutMs: number) => void) | undefined;
   /** The beginning of the sentence for an operation that was not started. */
   readonly notStarted: string;
   /** Creates the error for an operation without a certain answer. */
@@ -31,59 +33,87 @@ export interface SettleOptions {
 
 /** The time limits of an attempt. */
 export interface TryTime {
-  /** The time between sending it and giving it up. */
+  /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
-  /** The time left for the operation. An attempt may wait in the client as long as this allows. */
-  readonly leftMs: number;
+  /** Lasts until the operation ends. An attempt may wait in the client, and then for its reply, as long as this allows. */
+  readonly interest: Interest;
   /** The earlier attempts that may have started the operation. */
   readonly doubts?: number;
+  /** The whole time of a write that only overload has kept from starting. Such a write may be refused early. */
+  readonly unstartedTimeoutMs?: number | undefined;
 }
 
 const PAUSE_MIN_MS = 25;
 const PAUSE_MAX_MS = 500;
 /** The least time for an attempt. With less, it would only turn a known "not started" into an unknown outcome. */
 const TRY_MIN_MS = 100;
+/** Lets a request time out by itself at the deadline, so that the caller gets the error of NATS as the cause. */
+const GRACE_MS = 10;
 
 /**
  * Repeats an operation until it is settled, the time is up, or another attempt cannot help. Every attempt must be the
- * same operation.
+ * same operation. One that is overdue stays open, so the answer to any of them settles it.
  * @throws RefusedError if no attempt started it, and the error of `inDoubt` if one may have.
  * @throws the reason of an aborted signal, unless the operation has effects and may have started.
  */
 export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, options: SettleOptions): Promise<Answer> {
-  const { timeoutMs, firstTry, signal } = options;
+  const { timeoutMs, firstTry, signal, hasEffects } = options;
   const deadlineMs = performance.now() + timeoutMs;
-  let doubt: Failure | undefined;
-  let doubts = 0;
+  let earlier: EarlierAttempts | undefined;
   for (let tries = 1; ; tries += 1) {
     const startedMs = performance.now();
-    const leftMs = Math.max(1, deadlineMs - startedMs);
-    const result = signal?.aborted
-      ? NOT_BEGUN
-      : await tryOnce({ tryMs: Math.min(tryMsOf(tries, options), leftMs), leftMs, doubts });
+    const interest = new Interest(deadlineMs);
+    const tryMs = Math.min(tryMsOf(tries, options), Math.max(1, deadlineMs - startedMs));
+    const unstartedTimeoutMs = hasEffects && earlier?.isHeldBack !== false ? timeoutMs : undefined;
+    const time = { tryMs, interest, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
+    const tried = signal?.aborted ? NOT_BEGUN : tryOnce(time);
+    const attempt = await (earlier?.race(tried) ?? tried);
     firstTry?.note(performance.now() - startedMs);
-    const attempt = inLightOfEarlierCalls(result, options);
-    if (attempt.type === 'answered') {
-      options.onAnswer?.(attempt);
-      return attempt;
+    let answer: Answer | undefined;
+    if (attempt.type === 'answered') answer = attempt;
+    else {
+      earlier ??= new EarlierAttempts((result) => inLightOfEarlierCalls(result, options));
+      earlier.add(attempt, interest);
+      answer = await afterFailure(earlier, jitteredPauseMs(tries), deadlineMs, options);
+      if (answer === undefined) continue;
     }
-    // The last attempt often times out only because it had little time. An earlier answer tells more about the cause.
-    if (attempt.type === 'in-doubt' && (doubt === undefined || attempt.failure.reason !== NO_ANSWER))
-      doubt = attempt.failure;
-    doubts += Number(attempt.type === 'in-doubt');
-    const pauseMs = jitteredPauseMs(tries);
-    const isTransient = attempt.type !== 'aborted' && attempt.failure.isTransient;
-    if (!isTransient || performance.now() + pauseMs + TRY_MIN_MS >= deadlineMs)
-      throw errorIfRetired(attempt, doubt, options) ?? errorOf(attempt, doubt, options);
-    await pause(pauseMs, signal);
+    interest.end();
+    earlier?.close();
+    options.onAnswer?.(answer);
+    return answer;
   }
+}
+
+/**
+ * Pauses before the next attempt, or waits for the overdue ones if there will be none.
+ * @returns the answer, if one arrives meanwhile.
+ * @throws the errors of `settle`.
+ */
+async function afterFailure(earlier: EarlierAttempts, pauseMs: number, deadlineMs: number, options: SettleOptions) {
+  const { signal, hasEffects, tryTimeoutMs } = options;
+  if (!earlier.isFinal && performance.now() + pauseMs + TRY_MIN_MS < deadlineMs) {
+    await earlier.wait(pauseMs, signal, () => earlier.isFinal);
+    if (!earlier.isFinal) return earlier.answer;
+  }
+  const leftMs = Math.max(0, deadlineMs - performance.now()) + GRACE_MS;
+  const isOutOfTime = !earlier.isFinal || earlier.isOverloaded;
+  // After a permanent failure only a write has more to learn, and a lost message must not hold it for all its time.
+  const waitMs = isOutOfTime ? leftMs : Math.min(leftMs, 2 * tryTimeoutMs);
+  if (earlier.hasOverdue && (isOutOfTime || hasEffects)) {
+    await earlier.wait(waitMs, signal, () => !earlier.hasOverdue);
+  }
+  if (earlier.answer !== undefined) return earlier.answer;
+  if (isOutOfTime) options.onTimeUp?.(options.timeoutMs);
+  const attempt = signal?.aborted && earlier.hasOverdue ? ({ type: 'aborted', isSent: true } as const) : earlier.last;
+  earlier.close();
+  throw errorIfRetired(attempt, earlier.doubt, options) ?? errorOf(attempt, earlier.doubt, options);
 }
 
 function tryMsOf(tries: number, { firstTry, tryTimeoutMs, timeoutMs }: SettleOptions): number {
   return tries === 1 && firstTry !== undefined ? firstTry.timeoutMs(tryTimeoutMs, timeoutMs) : tryTimeoutMs;
 }
 
-const NOT_BEGUN: Attempt = { type: 'aborted', isSent: false };
+const NOT_BEGUN = Promise.resolve<Attempt>({ type: 'aborted', isSent: false });
 
 /** Permissions and the largest payload can change, and differ between servers. Other refusals depend on the request. */
 const CHANGEABLE_STATUSES: ReadonlySet<number> = new Set([403, 413]);
@@ -129,16 +159,4 @@ function errorOf(
 function jitteredPauseMs(tries: number): number {
   const longestMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** Math.min(tries, 10));
   return PAUSE_MIN_MS + Math.random() * (longestMs - PAUSE_MIN_MS);
-}
-
-/** Waits for a time, or until the signal is aborted. */
-async function pause(durationMs: number, signal: AbortSignal | undefined): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  let letGo: () => void = () => undefined;
-  await new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, durationMs);
-    letGo = onAbort(signal, resolve);
-  });
-  clearTimeout(timer);
-  letGo();
 }

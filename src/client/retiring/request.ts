@@ -8,7 +8,6 @@ import { untilAborted } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import type { RetireOutcome } from '../outcomes.ts';
 import { type Attempt, inDoubt, notStarted, refusedWith } from '../requests/attempt.ts';
-import { overlapping } from '../requests/overlapping.ts';
 import type { ReplyForm, Requester } from '../requests/requester.ts';
 import { type SettleOptions, settle, type TryTime } from '../requests/settle.ts';
 import type { AskedRule } from './rule.ts';
@@ -30,13 +29,17 @@ export async function requestRetirement(
   const payload = new TextEncoder().encode(JSON.stringify(body));
   /** The number of attempts that may have added the rule. */
   let started = 0;
-  const ask = overlapping(async (leftMs) => {
-    started += 1;
-    const headers = by === undefined ? {} : { headers: readyHeaders(`${SENDER_HEADER}: ${by}\r\n`) };
-    const attempt = await requester.attempt(subject, payload, { timeoutMs: leftMs, ...headers }, REPLIES);
+  const review = (attempt: Attempt): Attempt => {
+    if (attempt.type === 'in-doubt' && attempt.late !== undefined)
+      return { ...attempt, late: attempt.late.then(review) };
     if (attempt.type === 'not-started') started -= 1;
     return explained(attempt, subject, subjects);
-  });
+  };
+  const ask = ({ tryMs, interest }: TryTime) => {
+    started += 1;
+    const headers = by === undefined ? {} : { headers: readyHeaders(`${SENDER_HEADER}: ${by}\r\n`) };
+    return requester.attempt(subject, payload, { timeoutMs: tryMs, interest, ...headers }, REPLIES).then(review);
+  };
   const tryOnce = (time: TryTime) => (signal === undefined ? ask(time) : untilAborted(signal, ask(time)));
   const { bytes } = await settle(tryOnce, {
     timeoutMs,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { offer, quantile } from '../../../../bench/arrivals.ts';
-import { type Attempt, inDoubt, refusedWith } from '../../../../src/client/requests/attempt.ts';
+import { type Attempt, Interest, inDoubt, refusedWith } from '../../../../src/client/requests/attempt.ts';
 import { Outbox } from '../../../../src/client/requests/outbox.ts';
 import type { Requester } from '../../../../src/client/requests/requester.ts';
 import { settle } from '../../../../src/client/requests/settle.ts';
@@ -34,7 +34,11 @@ class Link {
   }
 
   write(value = NOTHING): Promise<Attempt> {
-    return this.#outbox.attempt({ name: 'orders.1', opId: 'op', value }, { tryMs: 1_000, leftMs: 10_000 }, undefined);
+    return this.#outbox.attempt(
+      { name: 'orders.1', opId: 'op', value },
+      { tryMs: 1_000, interest: new Interest(performance.now() + 10_000) },
+      undefined,
+    );
   }
 
   /** Returns the most messages that were in flight at once during some work. */

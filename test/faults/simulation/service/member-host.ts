@@ -87,6 +87,16 @@ export class MemberHost {
     return this.#disk.storeId;
   }
 
+  /** Adds a time to each commit. */
+  slowDown(commitDelayMs: number): void {
+    this.#disk.commitDelayMs = commitDelayMs;
+  }
+
+  /** Returns whether its disk has a vote for a register. */
+  hasAccepted(name: string): boolean {
+    return this.#disk.registers.get(name)?.accepted != null;
+  }
+
   freeze(): void {
     this.#process?.freeze();
   }

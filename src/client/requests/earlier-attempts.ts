@@ -1,0 +1,109 @@
+import { onAbort } from '../abort.ts';
+import { type Answer, type Attempt, type Failure, type Interest, NO_ANSWER, type Unanswered } from './attempt.ts';
+
+/** The most attempts of one operation that stay open. Beyond that, its first and its latest ones do. */
+const OVERDUE_MAX = 16;
+
+/** The attempts of one operation that brought no answer in their time. Those that are overdue may still bring one. */
+export class EarlierAttempts {
+  /** Set once an overdue attempt has been answered. */
+  answer: Answer | undefined;
+  /** The latest result, or the first one that is final. */
+  last!: Unanswered<Answer>;
+  /** Whether a result has shown that another attempt cannot help. */
+  isFinal = false;
+  /** The failure of an attempt that has ended, and may have started the operation. A late refusal leaves no doubt. */
+  doubt: Failure | undefined;
+  #endedInDoubt = 0;
+  readonly #overdue: { readonly interest: Interest; readonly failure: Failure }[] = [];
+  readonly #review: (result: Attempt) => Attempt;
+  #onLate: () => void = () => undefined;
+
+  /** @param review may correct each result. */
+  constructor(review: (result: Attempt) => Attempt) {
+    this.#review = review;
+  }
+
+  /** The number of attempts that may have started the operation. */
+  get doubts(): number {
+    return this.#endedInDoubt + this.#overdue.length;
+  }
+
+  /** Whether the latest result is a refusal for overload, by a member or by this client. */
+  get isOverloaded(): boolean {
+    return this.last.type === 'not-started' && this.last.status === 429;
+  }
+
+  /** Whether overload has kept the operation from starting. */
+  get isHeldBack(): boolean {
+    return this.isOverloaded && this.doubts === 0;
+  }
+
+  get hasOverdue(): boolean {
+    return this.#overdue.length > 0;
+  }
+
+  add(result: Attempt, interest: Interest): void {
+    const attempt = this.#review(result);
+    if (attempt.type === 'answered') this.answer ??= attempt;
+    else if (!this.isFinal || attempt.type === 'aborted') {
+      this.last = attempt;
+      this.isFinal = attempt.type === 'aborted' || !attempt.failure.isTransient;
+    }
+    if (attempt.type !== 'in-doubt') interest.end();
+    else if (attempt.late === undefined) this.#endInDoubt(interest, attempt.failure);
+    else this.#listen(interest, attempt.failure, attempt.late);
+  }
+
+  /** Waits for a further attempt, or for the answer to one of these. */
+  race(attempt: Promise<Attempt>): Promise<Attempt> {
+    return new Promise((resolve, reject) => {
+      this.#onLate = () => this.answer && resolve(this.answer);
+      this.#onLate();
+      attempt.then(resolve, reject);
+    });
+  }
+
+  /** Waits for a time, unless an answer arrives, the signal is aborted, or `isDone` becomes true. */
+  wait(durationMs: number, signal: AbortSignal | undefined, isDone: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        clearTimeout(timer);
+        letGo();
+        resolve();
+      };
+      const timer = setTimeout(end, durationMs);
+      const letGo = onAbort(signal, end);
+      this.#onLate = () => (this.answer !== undefined || signal?.aborted || isDone()) && end();
+      this.#onLate();
+    });
+  }
+
+  /** Gives up the overdue attempts. */
+  close(): void {
+    this.#giveUp(0, OVERDUE_MAX);
+  }
+
+  #listen(interest: Interest, failure: Failure, late: Promise<Attempt>): void {
+    if (this.#overdue.length === OVERDUE_MAX) this.#giveUp(OVERDUE_MAX / 2, 1);
+    const overdue = { interest, failure };
+    this.#overdue.push(overdue);
+    void late.then((result) => {
+      if (interest.hasEnded) return;
+      this.#overdue.splice(this.#overdue.indexOf(overdue), 1);
+      this.add(result, interest);
+      this.#onLate();
+    });
+  }
+
+  #giveUp(from: number, count: number): void {
+    for (const { interest, failure } of this.#overdue.splice(from, count)) this.#endInDoubt(interest, failure);
+  }
+
+  #endInDoubt(interest: Interest, failure: Failure): void {
+    interest.end();
+    this.#endedInDoubt += 1;
+    // Any reply tells more about the cause than silence does.
+    if (this.doubt === undefined || failure.reason !== NO_ANSWER) this.doubt = failure;
+  }
+}

@@ -1,0 +1,86 @@
+import { RecentPeak } from '../../timing/recent-peak.ts';
+import type { Attempt, Call } from './attempt.ts';
+import type { BatchAttempt } from './requester.ts';
+
+/*
+ * Load shedding in the client, by the time that recent replies took. A queue that sends each write just before its
+ * deadline gets all of them decided, and none of them answered.
+ *
+ * - A write that has waited in the queue, and that nothing has started, is refused if it has less time left than the
+ *   last win took.
+ * - Once a write has run out of time, not all can win, so the next ones need a wide margin. A burst that fits never gets here.
+ * - While writes are refused, a slow reply is awaited for longer. A retry would only add to the load, and keep its write
+ *   in the member's queue until it is too late.
+ *
+ * An estimate that is too high refuses writes that could have won. One that is too low leaves writes in doubt.
+ */
+
+/** The longest usual margin. A reply that took longer met a stall or a queue, which may be gone. */
+const USUAL_MAX_MS = 1_000;
+/** The wide margin, in timeouts of a reply. A write may wait at the member during one reply, and then need a retry. */
+const WIDE_FACTOR = 1.5;
+/** The most that the wide margin takes of a call's time, so that a new call is always sent. */
+const WIDE_SHARE_MAX = 0.75;
+const HALF_LIFE_MS = 5_000;
+/** The time for which a refusal is a sign of overload. */
+const MEMORY_MS = 2_000;
+const NEVER = Number.NEGATIVE_INFINITY;
+
+export class Overload {
+  readonly #replies = new RecentPeak({ now: () => performance.now() }, HALF_LIFE_MS);
+  #lastWinMs = 0;
+  #refusedMs = NEVER;
+  /** The last write that ran out of time. It says nothing about writes with a longer timeout. */
+  #expired = { atMs: NEVER, timeoutMs: 0 };
+
+  /** Learns from the reply to a message, also from a late one. */
+  note(result: Attempt | BatchAttempt, sentMs: number): void {
+    if ('late' in result) void result.late?.then((late) => this.note(late, sentMs));
+    const nowMs = performance.now();
+    const { isWon, isRefused } = signsOf(result);
+    if (isRefused) this.#refusedMs = nowMs;
+    if (isWon) this.#lastWinMs = nowMs - sentMs;
+    if (isWon || isRefused) this.#replies.note(nowMs - sentMs);
+  }
+
+  /** Returns the time after which a message is overdue. */
+  tryMs(usualMs: number): number {
+    if (performance.now() - this.#refusedMs > MEMORY_MS) return usualMs;
+    return Math.max(usualMs, Math.min(2 * usualMs, this.#replies.timeoutMs));
+  }
+
+  /** Records that a write with this timeout has run out of time. */
+  readonly onTimeUp = (timeoutMs: number): void => {
+    const nowMs = performance.now();
+    if (timeoutMs >= this.#expiredTimeoutMs(nowMs)) this.#expired = { atMs: nowMs, timeoutMs };
+  };
+
+  /** Returns whether a call is refused instead of being sent. */
+  sheds({ queuedMs, deadlineMs, unstartedTimeoutMs: timeoutMs }: Call, nowMs: number): boolean {
+    if (timeoutMs === undefined) return false;
+    const marginMs =
+      timeoutMs <= this.#expiredTimeoutMs(nowMs)
+        ? Math.min(WIDE_FACTOR * this.#replies.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
+        : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - queuedMs);
+    if (marginMs === 0 || deadlineMs - nowMs >= marginMs) return false;
+    this.#refusedMs = nowMs;
+    return true;
+  }
+
+  #expiredTimeoutMs(nowMs: number): number {
+    return nowMs - this.#expired.atMs > MEMORY_MS ? 0 : this.#expired.timeoutMs;
+  }
+}
+
+function signsOf(result: Attempt | BatchAttempt): { isWon: boolean; isRefused: boolean } {
+  if (!('type' in result)) {
+    return {
+      isWon: result.some(({ outcome }) => outcome === 'won'),
+      isRefused: result.some(({ code }) => code === 429),
+    };
+  }
+  return {
+    isWon: result.type === 'answered' && result.outcome === 'won',
+    isRefused: result.type === 'not-started' && result.status === 429,
+  };
+}
