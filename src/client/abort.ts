@@ -1,7 +1,28 @@
 import type { Attempt, Call } from './requests/attempt.ts';
 
-/** The callbacks of each signal. */
-const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+/*
+ * A caller's signal may be a polyfill. Those can lack `reason` and `throwIfAborted`, and call their listeners with
+ * another `this`.
+ */
+
+/** The only listener on a signal, and the callbacks that it calls. */
+interface SharedListener {
+  readonly callbacks: Set<() => void>;
+  readonly callAll: () => void;
+}
+
+const listenerOf = new WeakMap<AbortSignal, SharedListener>();
+
+/** Returns the reason of an aborted signal, or an `AbortError` if it has none. */
+export function abortReasonOf(signal: AbortSignal | undefined): unknown {
+  if (signal?.reason !== undefined) return signal.reason;
+  return Object.assign(new Error('This operation was aborted'), { name: 'AbortError' });
+}
+
+/** Throws the reason of a signal, if it is aborted. */
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw abortReasonOf(signal);
+}
 
 /**
  * Calls back once a signal is aborted. All calls on one signal share a listener, because adding and removing
@@ -10,25 +31,25 @@ const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
  */
 export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
-  const callbacks = callbacksOf.get(signal) ?? listenTo(signal);
-  callbacks.add(callback);
+  const listener = listenerOf.get(signal) ?? listenTo(signal);
+  listener.callbacks.add(callback);
   return () => {
-    callbacks.delete(callback);
-    if (callbacks.size > 0 || callbacksOf.get(signal) !== callbacks) return;
-    callbacksOf.delete(signal);
-    signal.removeEventListener('abort', callAll);
+    listener.callbacks.delete(callback);
+    if (listener.callbacks.size > 0 || listenerOf.get(signal) !== listener) return;
+    listenerOf.delete(signal);
+    signal.removeEventListener('abort', listener.callAll);
   };
 }
 
-function listenTo(signal: AbortSignal): Set<() => void> {
+function listenTo(signal: AbortSignal): SharedListener {
   const callbacks = new Set<() => void>();
-  callbacksOf.set(signal, callbacks);
+  const callAll = () => {
+    for (const callback of [...callbacks]) callback();
+  };
+  const listener = { callbacks, callAll };
+  listenerOf.set(signal, listener);
   signal.addEventListener('abort', callAll);
-  return callbacks;
-}
-
-function callAll(this: AbortSignal): void {
-  for (const callback of [...(callbacksOf.get(this) ?? [])]) callback();
+  return listener;
 }
 
 /**

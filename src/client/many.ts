@@ -1,4 +1,4 @@
-import { onAbort } from './abort.ts';
+import { onAbort, throwIfAborted } from './abort.ts';
 import { Loop } from './loops.ts';
 import type { FailedOutcome } from './outcomes.ts';
 import { type CarryOut, ReadAhead } from './read-ahead.ts';
@@ -28,16 +28,16 @@ export async function* eachOf<Item, Outcome>(
   try {
     void ahead.run();
     for (;;) {
-      signal.throwIfAborted();
+      throwIfAborted(signal);
       const next = ahead.first;
       if (next !== undefined) {
         const outcome = await next;
-        signal.throwIfAborted();
+        throwIfAborted(signal);
         ahead.shift(outcome);
         yield outcome;
       } else if (!(await ahead.more())) break;
     }
-    signal.throwIfAborted();
+    throwIfAborted(signal);
   } finally {
     loop.end();
     letGo();

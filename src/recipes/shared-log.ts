@@ -89,7 +89,8 @@ export class SharedLog<Entry> {
         if (content === undefined) throw new RetiredError(this.#cells.nameOf(position));
         for (const entry of content as Entry[]) yield { position, entry };
       }
-      options.signal?.throwIfAborted();
+      // A polyfilled signal may lack `reason` and `throwIfAborted`.
+      if (options.signal?.aborted) throw AbortSignal.abort(options.signal.reason).reason;
     } finally {
       state.hasEnded = true;
     }

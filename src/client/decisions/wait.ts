@@ -1,6 +1,6 @@
 import { RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
 import { attempt } from '../../timing/timers.ts';
-import { onAbort } from '../abort.ts';
+import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
 import type { Decided } from '../outcomes.ts';
@@ -27,7 +27,7 @@ export async function waitUntilDecided(
   { name, subject, find, hold }: Waited,
   { timeoutMs, signal }: WaitOptions,
 ): Promise<Decided> {
-  signal?.throwIfAborted();
+  throwIfAborted(signal);
   const wakeup = new Wakeup();
   let lastFailure: unknown;
   const look = () =>
@@ -41,7 +41,7 @@ export async function waitUntilDecided(
   const letGo = hold(wakeup.fail);
   const timeUp = () => wakeup.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
   const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, wakeup.fail);
-  const endAbort = onAbort(signal, () => wakeup.fail(signal?.reason));
+  const endAbort = onAbort(signal, () => wakeup.fail(abortReasonOf(signal)));
   try {
     for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
       wakeup.reset();

@@ -1,4 +1,5 @@
 import { RetiredError } from '../../contract/errors.ts';
+import { throwIfAborted } from '../abort.ts';
 import { Loop } from '../loops.ts';
 import type { ListOptions } from '../options.ts';
 import type { FailedOutcome, ListedOutcome, Listing, ReadOutcome } from '../outcomes.ts';
@@ -29,14 +30,14 @@ export function listingOf(source: Listable, { signal, timeoutMs, values, limit, 
     const names = source.names({ signal: loop.signal, timeoutMs, limit: count, after: last });
     let [listed, retired] = [0, 0];
     for await (const one of values ? source.read(names, new Loop(loop.signal), timeoutMs) : names) {
-      loop.signal.throwIfAborted();
+      throwIfAborted(loop.signal);
       const item: Item = typeof one === 'string' ? { outcome: 'listed', name: one, value: undefined } : one;
       last = item.name;
       listed += 1;
       if (item.outcome === 'failed' && RetiredError.is(item.error)) retired += 1;
       else yield item;
     }
-    loop.signal.throwIfAborted();
+    throwIfAborted(loop.signal);
     isAtEnd = listed !== count;
     return retired;
   }

@@ -59,7 +59,8 @@ export async function lead<Result>(
   assertOptions(options);
   // A signal in the place of the options would never stop the work.
   if ('aborted' in options) refuse('The argument options', options, 'an object such as { signal }');
-  return await campaign(officeOf(registers, office, options), work, options.signal);
+  // The campaign gets a signal of its own, because a polyfill may lack `reason` and `throwIfAborted`.
+  return await race(options.signal, (stop) => campaign(officeOf(registers, office, options), work, stop));
 }
 
 function officeOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: LeadOptions): Office {
@@ -72,7 +73,7 @@ function officeOf(registers: Registers, name: string, { leaseMs = LEASE_MS }: Le
   return new Office(client.untyped(), name, leaseMs);
 }
 
-async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortSignal | undefined): Promise<Result> {
+async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortSignal): Promise<Result> {
   const follower = new Follower(office);
   let epoch = await office.firstLook(stop);
   // A candidate that may not use pings must not win an epoch. Nobody has epoch 0, so this only tries the permissions.
@@ -88,8 +89,8 @@ async function campaign<Result>(office: Office, work: Work<Result>, stop: AbortS
 }
 
 /** Returns whether this candidate wins an epoch. It settles its write, since an abandoned one can still win. */
-function runFor(office: Office, epoch: number, stop: AbortSignal | undefined): Promise<boolean> {
-  stop?.throwIfAborted();
+function runFor(office: Office, epoch: number, stop: AbortSignal): Promise<boolean> {
+  stop.throwIfAborted();
   // The others may hear of a win before the winner does. But a loser that went on answering would hide a dead leader.
   const answerForALease = async (signal: AbortSignal) => {
     const untilOver = (running: AbortSignal) => sleep(office.leaseMs, running);
@@ -109,7 +110,7 @@ async function serve<Result>(
   epoch: number,
   lease: Lease,
   work: Work<Result>,
-  stop: AbortSignal | undefined,
+  stop: AbortSignal,
 ): Promise<{ readonly result: Result } | undefined> {
   // The caller's signal stops the work, but not the lease: that is renewed until the work has ended.
   const ending = new AbortController();
@@ -160,8 +161,8 @@ function endUnbegun(office: Office, epoch: number, wonMs: number, stop: AbortSig
 }
 
 /** Throws the error that ends the campaign, unless only the term has ended. */
-function throwUnlessLost(error: unknown, lease: Lease, stop: AbortSignal | undefined): void {
-  if (stop?.aborted) throw isAbort(error, stop.reason) ? stop.reason : error;
+function throwUnlessLost(error: unknown, lease: Lease, stop: AbortSignal): void {
+  if (stop.aborted) throw isAbort(error, stop.reason) ? stop.reason : error;
   if (lease.failure !== undefined) throw lease.failure.error;
   // After a pause, the work may be refused for its epoch before the timer of the lease fires.
   if (lease.leftMs() > 0 && !lease.signal.aborted) throw error;

@@ -4,7 +4,13 @@ type Task<Result> = (signal: AbortSignal) => Promise<Result>;
 /** A wait looks at the clock this often, so it follows one that jumps, as that of `stele/testing` does. */
 const STEP_MS = 100;
 
-const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+/** The only listener on a signal, and the callbacks that it calls. */
+interface SharedListener {
+  readonly callbacks: Set<() => void>;
+  readonly callAll: () => void;
+}
+
+const listenerOf = new WeakMap<AbortSignal, SharedListener>();
 
 /** Runs tasks until the first one settles or a signal aborts, and then aborts them all. */
 export async function race<Result>(signal: AbortSignal | undefined, ...tasks: Task<Result>[]): Promise<Result> {
@@ -42,17 +48,24 @@ export function link(controller: AbortController, signal: AbortSignal | undefine
 /** Calls back when a signal aborts. All callbacks share one listener, because Node warns of more than ten. */
 function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
-  const callbacks = callbacksOf.get(signal) ?? new Set();
+  const { callbacks, callAll } = listenerOf.get(signal) ?? createListener(signal);
   if (callbacks.size === 0) signal.addEventListener('abort', callAll);
-  callbacksOf.set(signal, callbacks.add(callback));
+  callbacks.add(callback);
   return () => {
     callbacks.delete(callback);
     if (callbacks.size === 0) signal.removeEventListener('abort', callAll);
   };
 }
 
-function callAll(this: AbortSignal): void {
-  for (const callback of callbacksOf.get(this) ?? []) callback();
+/** Creates a listener for one signal, because a polyfill may not pass the signal as `this`. */
+function createListener(signal: AbortSignal): SharedListener {
+  const callbacks = new Set<() => void>();
+  const callAll = () => {
+    for (const callback of callbacks) callback();
+  };
+  const listener = { callbacks, callAll };
+  listenerOf.set(signal, listener);
+  return listener;
 }
 
 /** Waits for a time on the monotonic clock. Throws the reason of an aborted signal. */
