@@ -8,6 +8,8 @@ import type { Subscription } from './subscriptions.ts';
 export class Loop {
   readonly #controller = new AbortController();
   readonly signal: AbortSignal = this.#controller.signal;
+  /** Called when the caller leaves, even while the loop waits for an item. */
+  onLeft: () => void = () => undefined;
   readonly #given: AbortSignal | undefined;
   #unlink: () => void = () => undefined;
   #hasEnded = false;
@@ -35,7 +37,10 @@ export class Loop {
       if (this.#hasEnded) throw new BadInputError('Another loop has used these items. Make a new call for each loop.');
       return items;
     };
-    return Object.assign(items, { [Symbol.asyncIterator]: iterate });
+    return Object.assign(
+      noticingExit(items, () => this.onLeft()),
+      { [Symbol.asyncIterator]: iterate },
+    );
   }
 }
 
@@ -74,20 +79,27 @@ export function subscriptionOver<Item>(
     [Symbol.asyncIterator]() {
       if (isTaken) throw new BadInputError('Another loop already uses this subscription. Create one for each loop.');
       isTaken = true;
-      const iterator = untilLeft(items, onLeft, signal);
-      const leave = iterator.return.bind(iterator);
-      // A generator that waits for an item would see `return` only after that item, which may never come.
-      const stopAndLeave = () => {
-        onLeft();
-        return leave();
-      };
-      return Object.assign(iterator, { return: stopAndLeave });
+      return noticingExit(untilLeft(items, onLeft, signal), onLeft);
     },
     stop,
     async [Symbol.asyncDispose]() {
       stop();
     },
   };
+}
+
+/**
+ * Calls back as soon as a loop is left: by `return`, or by the `throw` of a failed stream. A generator that waits for an
+ * item would see either only after that item, which may never come.
+ */
+function noticingExit<Item>(items: AsyncGenerator<Item, void>, onLeft: () => unknown): AsyncGenerator<Item, void> {
+  const noticed =
+    <Argument>(exit: (argument: Argument) => Promise<IteratorResult<Item, void>>) =>
+    (argument: Argument) => {
+      onLeft();
+      return exit.call(items, argument);
+    };
+  return Object.assign(items, { return: noticed(items.return), throw: noticed(items.throw) });
 }
 
 async function* untilLeft<Item>(

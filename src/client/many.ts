@@ -24,6 +24,8 @@ export async function* eachOf<Item, Outcome>(
   const ahead = new ReadAhead(items, nameOf, carryOut, expectedBytes);
   const { signal } = loop;
   const letGo = onAbort(signal, () => ahead.end());
+  // An operation ends by its timeout, but the source may never yield again.
+  loop.onLeft = () => ahead.end();
   loop.begin();
   try {
     void ahead.run();

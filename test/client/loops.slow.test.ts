@@ -1,9 +1,11 @@
 import { getEventListeners } from 'node:events';
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { createRegisters, type RegisterClient } from '../../src/index.ts';
-import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
+import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
@@ -90,6 +92,28 @@ async function expectNothingLeft({ scope }: Stock): Promise<void> {
   expect(getEventListeners(controller.signal, 'abort')).toEqual([]);
 }
 
+/** Reads some items through a stream of Node, and destroys that while it waits for the next one. */
+async function destroyAfter(count: number, items: AsyncIterable<object>, error: Error | undefined): Promise<void> {
+  let seen = 0;
+  const stream = Readable.from(items).on('data', () => {
+    seen += 1;
+    if (seen === count) setImmediate(() => stream.destroy(error));
+  });
+  expect(await finished(stream).catch(() => stream.errored ?? undefined)).toBe(error);
+}
+
+test.each([REASON, undefined])(
+  'a stream that is destroyed with %s closes the idle source of writeMany',
+  async (error) => {
+    const stock = stockOf(1);
+    const source = registers.watch(`${stock.scope}.>`);
+    await connection.flush();
+    await publishDecisions(world.client, stock.names, '1');
+    await destroyAfter(1, registers.writeMany(source), error);
+    await expectNothingLeft(stock);
+  },
+);
+
 describe.each(LOOP_KINDS)('$name', (kind) => {
   async function start(stock: Stock): Promise<AsyncIterable<object>> {
     const items = kind.call(registers, stock, { signal: controller.signal });
@@ -115,6 +139,12 @@ describe.each(LOOP_KINDS)('$name', (kind) => {
   test('begins nothing after a break, and leaves nothing behind', async () => {
     const stock = stockOf(3_000);
     expect(await run(await start(stock), (count) => count === 10)).toEqual({ count: 10 });
+    await expectNothingLeft(stock);
+  });
+
+  test('ends with a stream that is destroyed, and leaves nothing behind', async () => {
+    const stock = stockOf(kind.isEndless ? 10 : 3_000);
+    await destroyAfter(10, await start(stock), REASON);
     await expectNothingLeft(stock);
   });
 
