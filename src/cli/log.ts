@@ -11,6 +11,7 @@ import { isFloor } from '../protocol/floor.ts';
 import type { Refusal } from '../protocol/membership.ts';
 import type { Access } from './connect/access.ts';
 import { diagnose, showFailures } from './connect/dial.ts';
+import { addressOf } from './connect/servers.ts';
 
 /**
  * Creates the log of a member on standard output, one line for each event: JSON for machines, text for people.
@@ -177,22 +178,35 @@ const NEXT_PAUSE_MS = 30_000;
 /**
  * Logs the reason why there is no connection to NATS, at intervals, until the returned function is called. The NATS
  * library keeps trying without a reason, so this tries each server too.
+ * @param lost the connection, if there was one.
  */
-export function logOutage(log: Logger, access: Access): () => void {
+export function logOutage(log: Logger, access: Access, lost?: NatsConnection): () => void {
   const outage = new AbortController();
   const { signal } = outage;
   const follow = async () => {
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = NEXT_PAUSE_MS) {
       await sleep(pauseMs, undefined, { signal });
       const failures = await diagnose(access);
-      // Without failures, the library will connect at its next attempt.
-      if (failures.length === 0 || signal.aborted) continue;
+      if (signal.aborted) return;
+      if (failures.length === 0) {
+        warnIfAdvertised(log, access, lost?.getServer());
+        continue;
+      }
       const runbook = runbookOf(failures.some(({ isThere }) => isThere) ? 'STELE_NATS_TURNED_AWAY' : 'nats-lost');
       log.warn({ runbook }, `has no connection to NATS, and keeps trying. ${showFailures(failures)}`);
     }
   };
   follow().catch(() => undefined);
   return () => outage.abort();
+}
+
+/** Warns if the library waits for an address that NATS has advertised, while a configured server accepts the member. */
+function warnIfAdvertised(log: Logger, { servers }: Access, address: string | undefined): void {
+  if (!address || servers.some((server) => addressOf(server).toLowerCase() === address.toLowerCase())) return;
+  log.warn(
+    { server: address, runbook: runbookOf('nats-lost') },
+    `waits for ${address}, an address that NATS advertises, although a server of --nats answers. If members cannot reach such addresses, as behind a load balancer, give the NATS servers \`cluster { no_advertise: true }\``,
+  );
 }
 
 /** Logs when the connection of a member to NATS is lost and back, until it is closed. */
@@ -203,7 +217,7 @@ export async function logConnection(log: Logger, access: Access, connection: Nat
     const { type, data } = status;
     if (type === 'disconnect' && endOutage === undefined) {
       // Each failed attempt repeats this status.
-      endOutage = logOutage(log, access);
+      endOutage = logOutage(log, access, connection);
       log.warn('lost the connection to NATS. Nothing is lost: operations wait, or their outcome is unknown');
     } else if (type === 'reconnect') {
       endOutage?.();

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { connect } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { Certificates } from '../support/certificates.ts';
-import { natsServer, temporaryDirectory } from '../support/host.ts';
+import { freePort, natsServer, temporaryDirectory } from '../support/host.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';
+import { openWire } from '../support/wire.ts';
 import { FAST_CLOCK, type Running, run, start, startScript } from './support.ts';
 
 async function newStore(): Promise<string> {
@@ -52,6 +53,25 @@ describe('a member that NATS does not let in says why, and goes on trying', () =
     expect(await running.ended).toMatchObject({ code: 0 });
     expect(running.printed()).not.toContain('hidden-secret');
   });
+});
+
+test('a member that waits for an advertised address names it, and the setting that helps', async () => {
+  const silent = await openWire((await natsServer()).port);
+  silent.hold();
+  const address = `127.0.0.1:${silent.port}`;
+  const route = `127.0.0.1:${await freePort()}`;
+  const advertising = (cluster: string) =>
+    natsServer(`client_advertise: "${address}", cluster { name: c, ${cluster} }`);
+  const server = await advertising(`listen: "${route}"`);
+  await advertising(`listen: "127.0.0.1:-1", routes: ["nats://${route}"]`);
+  const balancer = await openWire(server.port);
+  const running = await member(balancer.url);
+  await running.untilPrinted(/serving/);
+  balancer.cut();
+  await expect.poll(() => silent.connections).toBeGreaterThan(0);
+  balancer.heal();
+  const [, awaited] = await running.untilPrinted(/waits for (\S+), an address that NATS advertises.*no_advertise/);
+  expect(awaited).toBe(address);
 });
 
 test('a NATS server without headers is refused by a member (3) and by a client (3), with what to change', async () => {
