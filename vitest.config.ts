@@ -62,7 +62,7 @@ const VARIANTS: Record<string, () => ProjectConfig> = {
     include: [
       'test/nats/*.slow.test.ts',
       'test/client/{deleted-pending,loops}.slow.test.ts',
-      'test/system/{decisions-stream,erased,leaf-regions,stream-backup}.test.ts',
+      'test/system/{decisions-stream,erased,leaf-regions,stream-backup,stream-size}.test.ts',
       'test/{cli/dev,cli/tls,deploy/cluster,deploy/pings}.test.ts',
       // A new user runs these on whatever the machine has.
       PROGRAMS,

@@ -279,7 +279,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: The stream of decisions of {{ $labels.cluster }} does not take what {{ $labels.member }} hears of
+          summary: The stream of decisions of {{ $labels.cluster }} is full or failing, and {{ $labels.member }} sees it refuse new decisions
           description: Its readers miss decisions. The registers keep them, and members publish them again until it takes them.
           runbook_url: docs/RUNBOOK.md#the-stream-is-behind-lost-or-short
 

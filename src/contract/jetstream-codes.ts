@@ -16,9 +16,13 @@ export const JETSTREAM_CODES = {
   /** A single server was asked for several replicas. */
   notClustered: 10_074,
   notEnabled: 10_076,
+  /** The account permits only streams with a size. */
+  maxBytesRequired: 10_113,
   /** The stream exists, on servers that are down. */
   streamOffline: 10_118,
   consumerOffline: 10_119,
+  /** The size of a stream is above the account's limit for one stream. */
+  maxBytesTooLarge: 10_122,
   /** The replicas are still storing a message with the same id. */
   sameIdInFlight: 10_158,
   sameSubjectInFlight: 10_164,

@@ -1,3 +1,5 @@
+import { isOlderServer } from './server-version.ts';
+
 /* The warnings about the routing of NATS, which members log and `stele status` prints. */
 
 /** The oldest nats-server on which all holds that docs/REGIONS.md assumes. */
@@ -5,11 +7,9 @@ const SERVER_VERSION_MIN = '2.10.28';
 
 export const DUPLICATES_WARNING = `NATS gives some requests to two members. So only the member in charge takes writes, and under overload it answers unknown instead of refusing. Upgrade all NATS servers to ${SERVER_VERSION_MIN} or later, the hubs of leaf nodes too.`;
 
-/** Returns whether a version of nats-server, such as `2.9.10` or `2.12.0-RC.1`, is too old for regions. */
+/** Returns whether a version of nats-server is too old for regions. */
 export function isTooOldForRegions(version: string): boolean {
-  const [own = [], least = []] = [version, SERVER_VERSION_MIN].map((text) => text.match(/\d+/g)?.map(Number));
-  const differences = least.map((part, index) => (own[index] ?? part) - part);
-  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+  return isOlderServer(version, SERVER_VERSION_MIN);
 }
 
 /** @param who the members that are connected to a server of this version. */

@@ -9,6 +9,8 @@ import { repair, verify } from '../stream/verify.ts';
 
 /** The most replicas of JetStream. */
 const REPLICAS_MAX = 5;
+/** The largest number that `wholeNumber` parses: about a petabyte. */
+const STREAM_BYTES_MAX = 999_999_999_999_999;
 const NOT_FOR_GROUPS: readonly StreamAction[] = [create, verify, repair];
 
 const ABOUT = `
@@ -27,9 +29,13 @@ const CREATE = `
 The stream gets three replicas on a cluster of NATS servers, and one on a single server. An existing
 stream with other settings is left unchanged, and the difference is printed.
 
+Some NATS accounts require --max-bytes. A full stream keeps its decisions and refuses new ones.
+Writes go on, and the members publish the missing decisions once there is room.
+
 Examples:
   stele stream create
   stele stream create --replicas 5
+  stele stream create --max-bytes 10000000000
 
 Exit codes:
   0  the stream exists
@@ -109,11 +115,13 @@ export function addStreamCommand(program: Command): void {
     define(name, description, more).action(
       action(EXIT.unavailable, (flags: StreamFlags) => runStreamAction(run, flags)),
     );
-  add('create', create, 'Create the stream, if there is none', CREATE).option(
-    '--replicas <n>',
-    'the number of NATS servers that keep it',
-    wholeNumber(1, REPLICAS_MAX),
-  );
+  add('create', create, 'Create the stream, if there is none', CREATE)
+    .option('--replicas <n>', 'the number of NATS servers that keep it', wholeNumber(1, REPLICAS_MAX))
+    .option(
+      '--max-bytes <bytes>',
+      'the size at which it refuses new decisions (default: no limit)',
+      wholeNumber(1, STREAM_BYTES_MAX),
+    );
   add('info', info, 'Show the size of the stream', INFO);
   add('verify', verify, 'Compare the stream with the registers', VERIFY);
   add('repair', repair, 'Publish the decisions that the stream lacks', REPAIR);

@@ -12,6 +12,7 @@ const WITHOUT_MAJORITY =
 
 export interface StreamFlags extends ServiceFlags {
   readonly replicas?: number;
+  readonly maxBytes?: number;
 }
 
 export interface StreamContext extends StreamFlags {
