@@ -4,7 +4,7 @@ import { type LevelWithSilent, type Logger, pino } from 'pino';
 import { prettyFactory } from 'pino-pretty';
 import { runbookOf } from '../contract/runbook.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
-import { deniedIn } from '../nats-libraries/nats-errors.ts';
+import { deniedIn, serverReasonIn } from '../nats-libraries/nats-errors.ts';
 import type { OpenProgress } from '../node/index.ts';
 import { type Ballot, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
@@ -226,10 +226,11 @@ export async function logConnection(log: Logger, access: Access, connection: Nat
       log.info({ server: data }, `connected to NATS again, at ${data}`);
     } else if (type === 'ldm') {
       log.warn('the NATS server is shutting down: switching to another one, or waiting for its return');
-    } else if (type === 'error' && data !== lastError && deniedIn(status) === undefined) {
+    } else if (type === 'error' && deniedIn(status) === undefined) {
       // The member itself reports denials, with their effects.
-      lastError = data;
-      log.error({ code: data }, `NATS reports an error: ${data}`);
+      const error = [data, serverReasonIn(status, connection)].filter(Boolean).join(': ');
+      if (error !== lastError) log.error({ code: data }, `NATS reports an error: ${error}`);
+      lastError = error;
     }
   }
   endOutage?.();

@@ -101,3 +101,14 @@ const OPERATIONS: ReadonlyMap<string, Denied['operation']> = new Map([
   ['subscribe', 'subscribe'],
   ['subscription', 'subscribe'],
 ]);
+
+/** Returns the server's words for an error in the status of a connection. Undefined if the library has not kept them. */
+export function serverReasonIn(
+  status: { readonly data?: unknown; readonly error?: unknown },
+  connection: object,
+): string | undefined {
+  // A status of `nats` 2 has only the code, and the connection keeps the last error.
+  const last = (connection as { protocol?: { lastError?: { code?: unknown } } }).protocol?.lastError;
+  const error = status.error ?? (last?.code === status.data ? last : undefined);
+  return isError(error) ? error.message.replace(/^'|'$/g, '') : undefined;
+}

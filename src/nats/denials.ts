@@ -2,7 +2,7 @@ import type { NatsConnection } from 'nats';
 import { decisionsStreamOf } from '../contract/decisions-stream.ts';
 import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../contract/subjects.ts';
 import { followStatus } from '../nats-libraries/connection-status.ts';
-import { type Denied, deniedIn } from '../nats-libraries/nats-errors.ts';
+import { type Denied, deniedIn, serverReasonIn } from '../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 
 /** The subjects that a user may use, in the notation of NATS. */
@@ -157,6 +157,9 @@ const REPORTED_MAX = 20;
 /** The time for which a member does not use JetStream after a denial, because NATS logs each one. */
 const STREAM_DENIED_MS = 600_000;
 
+const SUBSCRIPTIONS_EXCEEDED =
+  'NATS has refused a subscription on the connection of this member (maximum subscriptions exceeded), so the member may miss requests and votes. Raise max_subscriptions to leave it 100, and restart the member.';
+
 export interface DenialsOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
@@ -178,8 +181,10 @@ export class Denials {
     this.#options = options;
     this.#stop = followStatus(options.connection, (status) => {
       if (status.type === 'reconnect') this.#reset();
-      const denied = status.type === 'error' ? deniedIn(status) : undefined;
+      if (status.type !== 'error') return;
+      const denied = deniedIn(status);
       if (denied !== undefined) this.#report(denied);
+      else if (/maximum subscriptions/i.test(serverReasonIn(status, options.connection) ?? '')) this.#reportLimit();
     });
   }
 
@@ -212,6 +217,12 @@ export class Denials {
     onDenied(
       `NATS does not permit this member to ${act} ${denied.subject}. ${effect} Permit its user to ${act} ${subjects}. In total, a member must be able to ${describeNeeds(member, prefix, isObserver)}.`,
     );
+  }
+
+  #reportLimit(): void {
+    if (this.#reported.has(SUBSCRIPTIONS_EXCEEDED)) return;
+    this.#reported.add(SUBSCRIPTIONS_EXCEEDED);
+    this.#options.onDenied(SUBSCRIPTIONS_EXCEEDED);
   }
 
   #reset(): void {

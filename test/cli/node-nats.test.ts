@@ -74,6 +74,12 @@ test('a member that waits for an advertised address names it, and the setting th
   expect(awaited).toBe(address);
 });
 
+test('a member that may have too few subscriptions logs the reason of the server, and what to change', async () => {
+  const running = await member((await natsServer('max_subscriptions: 10')).url);
+  await expect.poll(running.printed).toContain('NATS_PROTOCOL_ERR: maximum subscriptions exceeded');
+  await expect.poll(() => running.printed().match(/Raise max_subscriptions/g)).toHaveLength(1);
+});
+
 test('a NATS server without headers is refused by a member (3) and by a client (3), with what to change', async () => {
   const { url } = await natsServer('no_header_support: true');
   const running = await member(url);
