@@ -4,6 +4,7 @@ import { firstNotAllowed } from '../contract/characters.ts';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
+import { say } from './output.ts';
 
 export const DEFAULT_NATS_PORT = 4222;
 /** The number of members of a new cluster of `stele dev`. */
@@ -100,6 +101,12 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
     const because = wrong === undefined ? '' : `, but has ${wrong}. Use only digits`;
     throw new InvalidArgumentError(`It must be a whole number from ${min} to ${max}${because}.`);
   };
+}
+
+/** Parses the name of a file that a command writes. It warns of `-`, which means standard output to many other tools. */
+export function outputFile(path: string): string {
+  if (path === '-') say('stele: warning: "-" is not standard output here. This command writes a file named "-".');
+  return path;
 }
 
 /** Creates a parser for a text that must be valid. */

@@ -4,7 +4,7 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import type { Pulled } from '../../formats/journal.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
-import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
+import { addServiceFlags, checked, outputFile, type ServiceFlags } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
 
@@ -35,7 +35,7 @@ export function addBackupCommand(program: Command): void {
   const command = program
     .command('backup')
     .description("Copy a running member's registers into a file")
-    .argument('<file>', 'the file to create')
+    .argument('<file>', 'the file to create', outputFile)
     .requiredOption('--member <id>', 'the member or observer to copy, such as n1', checked(problemWithMemberId))
     .option('--json', 'print the summary of the backup as JSON')
     .addHelpText('after', MORE)

@@ -9,7 +9,14 @@ import type { Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
-import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import {
+  addServiceFlags,
+  checked,
+  OPERATION_TIMEOUT_MS,
+  outputFile,
+  type ServiceFlags,
+  timeoutOption,
+} from '../options.ts';
 import { onReaderGone, say } from '../output.ts';
 import { Progress } from '../progress.ts';
 
@@ -49,7 +56,7 @@ export function addExportCommand(program: Command): void {
     .command('export')
     .description('Print all decided registers, as lines of JSON')
     .argument('[pattern]', 'a name, with * for one token and > for all further ones', checked(problemWithPattern), '>')
-    .option('--to <file>', 'the file to add the lines to (default: standard output)')
+    .option('--to <file>', 'the file to add the lines to (default: standard output)', outputFile)
     .addOption(timeoutOption('each read', OPERATION_TIMEOUT_MS))
     .addHelpText('after', MORE)
     .action(action(EXIT.unavailable, exportRegisters));

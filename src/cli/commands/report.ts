@@ -9,7 +9,7 @@ import { BadInputError } from '../../contract/errors.ts';
 import { VERSION } from '../../version.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
-import { addServiceFlags, type ServiceFlags } from '../options.ts';
+import { addServiceFlags, outputFile, type ServiceFlags } from '../options.ts';
 import { say } from '../output.ts';
 import { reportOf } from '../status/report.ts';
 
@@ -35,7 +35,7 @@ export function addReportCommand(program: Command): void {
   const command = program
     .command('report')
     .description('Collect diagnostics for a bug report, without values')
-    .argument('<file>', 'the file to create')
+    .argument('<file>', 'the file to create', outputFile)
     .option('--data <directory>', "the directory of a member's store")
     .option('--log <file>', "a member's log in JSON; - for standard input")
     .addHelpText('after', MORE)

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, domainOption, wholeNumber } from '../options.ts';
+import { addServiceFlags, domainOption, outputFile, wholeNumber } from '../options.ts';
 import { printLine } from '../output.ts';
 import { backup } from '../stream/backup.ts';
 import { contextOf, requireNoGroups, type StreamAction, type StreamFlags } from '../stream/context.ts';
@@ -126,7 +126,7 @@ export function addStreamCommand(program: Command): void {
   add('verify', verify, 'Compare the stream with the registers', VERIFY);
   add('repair', repair, 'Publish the decisions that the stream lacks', REPAIR);
   define('backup', 'Copy the decisions of the stream into a file for stele restore', BACKUP)
-    .argument('<file>', 'the file to create')
+    .argument('<file>', 'the file to create', outputFile)
     .action(
       action(EXIT.unavailable, (file: string, flags: StreamFlags) =>
         runStreamAction((context) => backup(context, file), flags),
