@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
+import { sentenceOfHome, warnOfTwo } from '../members/member-notes.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { printLine } from '../output.ts';
 
@@ -15,7 +16,7 @@ interface InitFlags extends ServiceFlags {
 
 const MORE = `
 For a new cluster, run this once for each member, on the member's machine and disk, with the same
---members each time.
+--members each time. The member whose id sorts first is the home, which takes the writes.
 
 To join a running cluster, use --learner. The new store copies the registers of the members. It has
 no vote until you run "stele members add" or "stele members replace". --learner needs NATS, to find
@@ -68,7 +69,8 @@ async function init(flags: InitFlags): Promise<number> {
   const { initStore } = await import('../../store/init.ts');
   const identity = { dataDir: data, member: id, members, ...(cluster === undefined ? {} : { cluster }) };
   const { storeId } = await initStore(identity);
-  const made = `Made the store of ${id} (of ${members.join(', ')}) in ${data}. Run it with: stele node --data ${data}`;
+  warnOfTwo(members);
+  const made = `Made the store of ${id} (of ${members.join(', ')}) in ${data}. ${sentenceOfHome(members)} Run it with: stele node --data ${data}`;
   await printLine(json ? JSON.stringify({ member: id, members, data, storeId }) : made);
   return EXIT.ok;
 }

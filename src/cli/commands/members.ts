@@ -4,6 +4,7 @@ import type { ChangeKind } from '../../admin/change/checks.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
+import { warnOfTwo } from '../members/member-notes.ts';
 import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -82,6 +83,8 @@ Examples:
   add: [
     'Make a learner a member',
     `
+A majority of the members must be up. So a cluster of two needs both, until you add a third.
+
 Examples:
   stele members add n4`,
   ],
@@ -178,6 +181,7 @@ async function runChange(change: ChangeKind, id: string, flags: MembersFlags): P
       told = what;
     };
     const present = await changeMembers(connection, change, id, { ...flags, timeoutMs: flags.timeout, tell });
+    warnOfTwo(present.members);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
     return EXIT.ok;
   });
@@ -242,6 +246,7 @@ async function rewrite({ json, ...flags }: RewriteFlags): Promise<number> {
   const onProgress = (registers: number, share: number) => progress.show(registers, share);
   const warn = (line: string) => say(`stele: ${line}`);
   const made = await rewriteMembers({ ...flags, onProgress, warn, guard: orNothing }).finally(() => progress.end());
+  warnOfTwo(made.members);
   if (json) {
     await printLine(JSON.stringify(made));
     return EXIT.ok;

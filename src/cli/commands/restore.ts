@@ -3,6 +3,7 @@ import { showTime } from '../../contract/mark-words.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
+import { warnOfTwo } from '../members/member-notes.ts';
 import { checked } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
@@ -74,6 +75,7 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
     coveredUpTo === undefined
       ? 'The backups do not show up to which time they cover a majority, so writes may be missing.'
       : `The backups cover a majority up to ${coveredUpTo}: later writes may be missing.`;
+  warnOfTwo(members);
   const made = `Made the store of ${id} (of ${members.join(', ')}, cluster ${cluster}) in ${data}, with ${registers} registers. ${coverage} Run it with: stele node --data ${data}`;
   await printLine(json ? JSON.stringify({ member: id, members, cluster, data, registers, coveredUpTo }) : made);
   return EXIT.ok;
