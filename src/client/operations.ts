@@ -4,6 +4,7 @@ import { OP_ID_HEADER, readyHeaders } from '../contract/headers.ts';
 import type { Retirements } from '../contract/retirement.ts';
 import { markAt } from '../contract/retirement.ts';
 import type { Subjects } from '../contract/subjects.ts';
+import { throwIfAborted } from './abort.ts';
 import type { DecidedCache } from './decisions/mirror.ts';
 import { listNames } from './lists/names.ts';
 import type { CallOptions, ListOptions, WriteOptions } from './options.ts';
@@ -95,7 +96,7 @@ export class ClientOperations {
    * @throws the errors of `Registers.read` that can occur once something may have been sent.
    */
   async read(name: string, { signal, timeoutMs = this.#options.timeoutMs }: CallOptions): Promise<Answer> {
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     const known = this.#options.cache?.get(name);
     if (known !== undefined && !this.#options.retired.covers(name)) return known;
     const entry = { name, opId: '', value: NOTHING };

@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { SharedLog } from '../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
 import { polyfilledController } from '../support/polyfilled-signal.ts';
 
@@ -38,6 +39,9 @@ test.each<Call>([
   ['readMany', (options) => run(registers.readMany(['a'], options))],
   ['hasMore', (options) => registers.list('>', options).hasMore()],
   ['a dry run of retire', (options) => registers.retire('a', { ...options, keep: '7d', dryRun: true })],
+  ['read', (options) => registers.read('a', options)],
+  ['write', (options) => registers.write('a', 1, options)],
+  ['SharedLog.read', (options) => run(new SharedLog(registers, 'log').read(0, options))],
 ])('%s works with a polyfilled signal until that aborts', async (_, call) => {
   const { signal, abort, listeners } = polyfilledController();
   await call({ signal });
