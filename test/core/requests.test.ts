@@ -16,12 +16,12 @@ const RETIRED = { outcome: 'refused', code: 410 };
 /** The requests of a member, whose tasks all end with one result. */
 function world(result: TaskResult, hearsMajority = true, isStalled = false) {
   const { context, store } = contextOf();
-  const tasks: Pick<Tasks, 'write'> = { write: (_, __, settle) => settle(result) };
+  const tasks: Pick<Tasks, 'has' | 'write'> = { has: () => false, write: (_, __, settle) => settle(result) };
   const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
   const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
   const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
   const read = () => new Promise((done) => requests.read('a', done));
-  return { store, requests, write, read };
+  return { store, tasks, requests, write, read };
 }
 
 test('a write wins only if the decision is its own proposal', async () => {
@@ -60,6 +60,16 @@ describe('a write without a decision', () => {
 
   test('is not blamed on overload while it waits behind writes that get no votes', async () => {
     expect(await world({ type: 'timeout', isProposed: false }, true, true).write()).toEqual({ outcome: 'unknown' });
+  });
+
+  test('is refused if others were decided while it waited, however slow the answers are', async () => {
+    const { tasks, write } = world({ type: 'empty' }, true, true);
+    const waiting: ((result: TaskResult) => void)[] = [];
+    tasks.write = (_, __, settle) => void waiting.push(settle);
+    const writes = [write(), write()];
+    waiting[0]?.({ type: 'decided', decision: DECISION });
+    waiting[1]?.({ type: 'timeout', isProposed: false });
+    expect(await Promise.all(writes)).toMatchObject([{ outcome: 'won' }, { code: 429 }]);
   });
 
   test.each([true, false])('names a missing majority only if the member hears none: %s', async (hearsMajority) => {
