@@ -7,7 +7,11 @@ import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
 import { type Outline, outlineOf } from './outline.ts';
 
 const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
-const READ = 'SELECT id, block FROM journal WHERE id IN (SELECT value FROM json_each(?)) AND length(block) <= ?';
+/** Reads the first of some blocks that fit into a number of bytes, or one. The limit keeps blocks out of the window. */
+const READ = `SELECT id, block FROM (
+  SELECT id, bytes, sum(bytes) OVER (ROWS UNBOUNDED PRECEDING) AS total
+  FROM (SELECT journal.id, length(block) AS bytes FROM json_each(?) CROSS JOIN journal ON journal.id = value LIMIT -1)
+) CROSS JOIN journal USING (id) WHERE total <= max(?, bytes)`;
 const STEP = 'SELECT id, block FROM journal WHERE id > ? ORDER BY id LIMIT ?';
 /** SQLite finds the length of a block without reading it. */
 const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
@@ -101,22 +105,34 @@ export class Journal {
       if (block === undefined) missing.push(commit);
       blocks.set(commit, block);
     }
-    for (let from = 0; from < missing.length; from += READ_BLOCKS) {
-      const wanted = missing.slice(from, from + READ_BLOCKS);
-      const version = this.#version;
-      const bytesMax = STEP_BYTES / wanted.length;
-      const rows = await this.#rows(Math.min(...wanted) - 1, READ, JSON.stringify(wanted), bytesMax);
-      const found = new Map(rows.map((row) => [row.id, row.block]));
-      for (const commit of wanted) {
-        // Without a row here, the commit has a large block, or is in a hole.
-        const bytes = found.get(commit) ?? (await this.#rows(commit - 1, STEP, commit - 1, 1))[0]?.block;
-        const block = readBlock(this.#file, commit, bytes, this.#parse);
-        blocks.set(commit, block);
-        if (version === this.#version) this.keepInMemory(block);
-        onProgress?.();
+    missing.sort((a, b) => a - b);
+    await this.#database.lookUp(async () => {
+      while (missing.length > 0) {
+        for (const block of await this.#readFirst(missing.slice(0, READ_BLOCKS))) {
+          blocks.set(missing.shift() as number, block);
+          onProgress?.();
+        }
       }
-    }
+    });
     return blocks as ReadonlyMap<number, Block>;
+  }
+
+  /** Reads the blocks of the first of some ascending commits: as many as one statement may read, and at least one. */
+  async #readFirst(commits: readonly number[]): Promise<Block[]> {
+    const first = commits[0] as number;
+    const version = this.#version;
+    const rows = await this.#rows(first - 1, READ, JSON.stringify(commits), STEP_BYTES);
+    const found = new Map(rows.map((row) => [Number(row.id), row.block]));
+    const last = Math.max(first, ...found.keys());
+    const blocks: Block[] = [];
+    for (const commit of commits.filter((one) => one <= last)) {
+      // Without a row of its own, the commit must be in a hole.
+      const bytes = found.get(commit) ?? (await this.#rows(commit - 1, STEP, commit - 1, 1))[0]?.block;
+      const block = readBlock(this.#file, commit, bytes, this.#parse);
+      if (version === this.#version) this.keepInMemory(block);
+      blocks.push(block);
+    }
+    return blocks;
   }
 
   /** Reads the block of one commit, like `read`. Undefined for 0, the last commit of an empty journal. */

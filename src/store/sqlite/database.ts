@@ -3,16 +3,16 @@ import { closingOnFailure, logOf } from '../files.ts';
 import { holdsCommit } from '../log/log-frames.ts';
 import type { Connection, Parameter, Row, Statement } from './connection.ts';
 import { sqliteDriver } from './driver.ts';
+import { Turns } from './turns.ts';
 
 export type { Parameter, Row };
 
-/** A connection to SQLite, over either driver. The caller orders the calls. */
+/** A connection to SQLite, over either driver. Every call but `read` takes its turn as a write. */
 export class Database {
   readonly #connection: Connection;
   readonly #statements = new Map<string, Promise<Statement>>();
-  readonly #reads = new Set<Promise<unknown>>();
-  /** Resolves at the end of the present `transaction`, if there is one. */
-  #transaction: Promise<unknown> | undefined;
+  readonly #turns = new Turns();
+  #isInTransaction = false;
 
   private constructor(connection: Connection) {
     this.#connection = connection;
@@ -49,12 +49,12 @@ export class Database {
 
   /** Runs statements that return nothing. */
   exec(sql: string): Promise<void> {
-    return this.#connection.exec(sql);
+    return this.#inTurn(() => this.#connection.exec(sql));
   }
 
   /** Reads rows. Use `read` for statements that are run often or have parameters. */
   all(sql: string): Promise<Row[]> {
-    return this.#connection.all(sql);
+    return this.#inTurn(() => this.#connection.all(sql));
   }
 
   /** Reads a setting, or a number in the header of the file. */
@@ -70,29 +70,31 @@ export class Database {
     return { usedBytes: pageBytes * Number(await this.pragma('page_count')) - freeBytes, freeBytes };
   }
 
-  async read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
-    while (this.#transaction !== undefined) await this.#transaction;
-    const reading = this.#prepare(sql).then((statement) => statement.all(parameters));
-    this.#reads.add(reading);
-    return await reading.finally(() => this.#reads.delete(reading));
+  read(sql: string, ...parameters: Parameter[]): Promise<Row[]> {
+    return this.#turns.read(async () => (await this.#prepare(sql)).all(parameters));
+  }
+
+  /** Runs calls of `read` without a write between them, if they are quick. `work` must wait for nothing else. */
+  lookUp<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#turns.lookUp(work);
   }
 
   /**
    * Runs several calls in one transaction, one transaction at a time. Calls of `read` stay outside of it, so `work` must
    * make none: after a read has met a damaged page, SQLite refuses every write until the transaction ends.
    */
-  async transaction<Result>(work: () => Promise<Result>): Promise<Result> {
-    const running = Promise.allSettled(this.#reads).then(async () => {
-      await this.exec('BEGIN');
-      const result = await work();
-      await this.exec('COMMIT');
-      return result;
+  transaction<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#turns.write(async () => {
+      this.#isInTransaction = true;
+      try {
+        await this.exec('BEGIN');
+        const result = await work();
+        await this.exec('COMMIT');
+        return result;
+      } finally {
+        this.#isInTransaction = false;
+      }
     });
-    const end = () => {
-      this.#transaction = undefined;
-    };
-    this.#transaction = running.then(end, end);
-    return await running;
   }
 
   /**
@@ -100,14 +102,21 @@ export class Database {
    * @throws StoreFailedError unless SQLite wrote exactly this number of rows.
    */
   async write(sql: string, rows: number, parameters: readonly Parameter[]): Promise<void> {
-    const written = await (await this.#prepare(sql)).run(parameters);
+    const written = await this.#inTurn(async () => (await this.#prepare(sql)).run(parameters));
     if (written !== rows) throw new StoreFailedError(`SQLite wrote ${written} rows instead of ${rows}`);
   }
 
-  async close(): Promise<void> {
-    await Promise.allSettled(this.#statements.values());
-    this.#statements.clear();
-    await this.#connection.close();
+  /** Closes the file once all earlier calls have ended. */
+  close(): Promise<void> {
+    return this.#turns.write(() => {
+      this.#statements.clear();
+      return this.#connection.close();
+    }, Number.POSITIVE_INFINITY);
+  }
+
+  /** A transaction has one turn for all its statements. */
+  #inTurn<Result>(statement: () => Promise<Result>): Promise<Result> {
+    return this.#isInTransaction ? statement() : this.#turns.write(statement);
   }
 
   /** Prepares a statement once, and keeps it until the file is closed. */

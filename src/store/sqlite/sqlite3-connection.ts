@@ -16,22 +16,15 @@ export function openWithSqlite3(driver: typeof sqlite3, { file, readOnly }: Targ
 class Sqlite3Connection implements Connection {
   readonly #handle: sqlite3.Database;
   readonly #statements: sqlite3.Statement[] = [];
-  /**
-   * Resolves when the calls of `exec` so far have ended. The driver starts one only when no statement runs, and lets
-   * prepared statements overtake it. So reads wait for it here, or a steady stream of them would hold it up for ever.
-   */
-  #executed: Promise<unknown> = Promise.resolve();
 
   constructor(handle: sqlite3.Database) {
     this.#handle = handle;
   }
 
   exec(sql: string): Promise<void> {
-    const executing = new Promise<void>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       this.#handle.exec(sql, (error) => (error === null ? resolve() : reject(error)));
     });
-    this.#executed = executing.catch(() => undefined);
-    return executing;
   }
 
   all(sql: string): Promise<Row[]> {
@@ -46,13 +39,11 @@ class Sqlite3Connection implements Connection {
     });
     this.#statements.push(statement);
     return {
-      all: async (parameters) => {
-        await this.#executed;
-        return await new Promise((resolve, reject) => {
+      all: (parameters) =>
+        new Promise((resolve, reject) => {
           // This uses `all` because `get` leaves its statement open, which delays checkpoints.
           statement.all<Row>(parameters, (error, rows) => (error === null ? resolve(rows) : reject(error)));
-        });
-      },
+        }),
       run: (parameters) =>
         new Promise((resolve, reject) => {
           statement.run(parameters, function (error) {
