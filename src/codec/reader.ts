@@ -118,6 +118,11 @@ export class Reader {
     return start;
   }
 
+  /** Where the next text begins. */
+  get textAt(): number {
+    return this.#textAt;
+  }
+
   get textsEnd(): number {
     return this.#textsEnd;
   }

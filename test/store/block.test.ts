@@ -82,6 +82,21 @@ test('a name is found where it is, and told from one that only begins as it does
   expect(['a', 'ab', 'abc', 'c', ''].map((name) => block.find(name))).toEqual([undefined, 2, undefined, 1, undefined]);
 });
 
+test('the first use of a block finds the latest state, whichever other texts and values contain the name', () => {
+  const word = fc.constantFrom('n', 'n1', '1', 'n1n', 'a.n1');
+  fc.assert(
+    fc.property(fc.array(fc.tuple(word, word, word), { maxLength: 8 }), word, (registers, wanted) => {
+      const changes = registers.map(([name, value, opId]) => change(name, accepted(value, opId)));
+      const block = blockWith(changes);
+      const index = block.find(wanted) ?? -1;
+      expect(index).toBe(changes.findLastIndex(({ name }) => name === wanted));
+      const after = changes[index]?.after;
+      if (after !== undefined) expect(plain([[wanted, stateIn(block, index)]])).toEqual(plain([[wanted, after]]));
+      expect(block.names).toEqual(changes.map(({ name }) => name));
+    }),
+  );
+});
+
 test('a proposal that is given out keeps nothing of the block in memory', () => {
   const block = blockWith([change('a', accepted('value')), change('b', accepted('other'))]);
   expect(block.proposal(0).value.buffer.byteLength).toBe(5);

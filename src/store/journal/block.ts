@@ -93,6 +93,7 @@ function putRegister(out: Writer, { name, before, after }: Change, reference: Wr
 /**
  * The registers of the block that was used last, in one column for each field. All blocks share it: most are read for
  * one register, and columns of their own would take as much memory as their bytes. Texts and values stay in the bytes.
+ * The registers are parsed in order, as far as they are needed.
  * Names and ids are not validated again, because the checksum covers them.
  */
 class Columns {
@@ -108,28 +109,50 @@ class Columns {
   readonly opIds: number[] = [];
   /** The beginning of each value, and the end of the last one. The values follow the texts. */
   readonly values: number[] = [];
+  /** The number of registers in the columns. */
+  parsed = 0;
+  /** Stands before the next register. Undefined after the last. */
+  #from: Reader | undefined;
 
-  parse(id: number, bytes: Buffer): void {
+  begin(id: number, bytes: Buffer): void {
     this.of = 0;
     const from = new Reader(bytes, CRC_BYTES, true);
     readHead(from);
     this.count = count.read(from);
     this.textsEnd = from.textsEnd;
-    for (let index = 0; index < this.count; index += 1) {
-      const kind = from.number();
-      const isErased = kind === ERASED;
-      const hasProposal = (kind & HAS_PROPOSAL) !== 0;
-      this.kinds[index] = kind;
-      this.names[index] = isErased ? 0 : from.skipText();
-      this.promised[index] = isErased ? NO_BALLOT : from.ballot();
-      this.acceptedAt[index] = kind < HAS_PROPOSAL || isErased ? null : from.ballot();
-      this.opIds[index] = hasProposal ? from.skipText() : 0;
-      this.values[index] = hasProposal ? from.skipValue() : from.valueAt;
-      this.references[index] = (kind & HAS_REFERENCE) === 0 ? undefined : written.read(from);
-    }
-    this.values[this.count] = from.valueAt;
-    from.end();
+    this.parsed = 0;
+    this.#from = from;
     this.of = id;
+  }
+
+  /** Parses up to the register at an index, but none whose texts begin after a byte. */
+  parseTo(last: number, textAt = this.textsEnd + 1): this {
+    const { of } = this;
+    const from = this.#from;
+    if (from === undefined) return this;
+    // If the block is malformed, the next use begins again, and fails too.
+    this.of = 0;
+    while (this.parsed <= last && this.parsed < this.count && from.textAt <= textAt) this.#parse(from, this.parsed++);
+    this.values[this.parsed] = from.valueAt;
+    if (this.parsed === this.count) {
+      from.end();
+      this.#from = undefined;
+    }
+    this.of = of;
+    return this;
+  }
+
+  #parse(from: Reader, index: number): void {
+    const kind = from.number();
+    const isErased = kind === ERASED;
+    const hasProposal = (kind & HAS_PROPOSAL) !== 0;
+    this.kinds[index] = kind;
+    this.names[index] = isErased ? 0 : from.skipText();
+    this.promised[index] = isErased ? NO_BALLOT : from.ballot();
+    this.acceptedAt[index] = kind < HAS_PROPOSAL || isErased ? null : from.ballot();
+    this.opIds[index] = hasProposal ? from.skipText() : 0;
+    this.values[index] = hasProposal ? from.skipValue() : from.valueAt;
+    this.references[index] = (kind & HAS_REFERENCE) === 0 ? undefined : written.read(from);
   }
 }
 
@@ -192,14 +215,17 @@ export class Block implements BlockHead {
 
   /** The name of each slot; the empty string for an erased register. */
   get names(): string[] {
-    const { count, kinds, names } = this.#columns;
+    const { count, kinds, names } = this.#columns.parseTo(this.#columns.count);
     return names.slice(0, count).map((start, index) => (kinds[index] === ERASED ? '' : this.#text(start)));
   }
 
   /** Finds the latest state of a register in this block, which may have several. Undefined if there is none. */
   find(name: string): number | undefined {
-    const { count, kinds, names } = this.#columns;
-    for (let index = count - 1; index >= 0; index -= 1)
+    const { count, textsEnd } = this.#columns;
+    // The match may be part of another text, but no register after it can have the name.
+    const lastMatch = this.bytes.lastIndexOf(name, textsEnd - 1, 'latin1');
+    const { parsed, kinds, names } = this.#columns.parseTo(count, lastMatch);
+    for (let index = parsed - 1; index >= 0; index -= 1)
       if (this.#hasText(names[index] as number, name) && kinds[index] !== ERASED) return index;
     return undefined;
   }
@@ -231,7 +257,7 @@ export class Block implements BlockHead {
   }
 
   #kind(index: number): number {
-    const { count, kinds } = this.#columns;
+    const { count, kinds } = this.#columns.parseTo(index);
     const kind = index < count ? kinds[index] : undefined;
     if (kind === undefined) broken(`Block ${this.commit} has no register ${index}`);
     return kind;
@@ -256,7 +282,7 @@ export class Block implements BlockHead {
 
   /** Valid until another block is used. */
   get #columns(): Columns {
-    if (columns.of !== this.#id) columns.parse(this.#id, this.bytes);
+    if (columns.of !== this.#id) columns.begin(this.#id, this.bytes);
     return columns;
   }
 }
