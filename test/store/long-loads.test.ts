@@ -10,6 +10,8 @@ async function world(onRead: (rows: readonly Row[]) => void) {
   const { store, parts } = await openWithParts(await freshStore(), { cacheBytesMax: 1 });
   const sizes = new Map(Array.from({ length: 40 }, (_, at) => [`n${at}`, at % 3 === 0 ? at : 200_000 + at]));
   for (const [name, bytes] of sizes) await store.save([change(name, accepted(new Uint8Array(bytes)))]);
+  // A busy machine must not make the statements smaller.
+  vi.spyOn(parts.database, 'areReadsSlow', 'get').mockReturnValue(false);
   const read = parts.database.read.bind(parts.database);
   vi.spyOn(parts.database, 'read').mockImplementation(async (...statement) => {
     const rows = await read(...statement);

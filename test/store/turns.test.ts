@@ -14,8 +14,13 @@ interface Disk {
 }
 
 /** Counts the statements on the journal that the real driver has finished. Only they move the clock. */
-async function countStatements({ syncMs, readMs }: Disk) {
+async function countStatements(disk: Disk) {
   const done = { reads: 0, commits: 0 };
+  let nowMs = 0;
+  const count = (kind: keyof typeof done, tookMs: number) => {
+    done[kind] += 1;
+    nowMs += tookMs;
+  };
   const connection = await sqliteDriver().open({ file: ':memory:' });
   await connection.close();
   const driver: Connection = Object.getPrototypeOf(connection);
@@ -23,13 +28,13 @@ async function countStatements({ syncMs, readMs }: Disk) {
   const spies = [
     vi.spyOn(Scanner.prototype, 'hasWork', 'get').mockReturnValue(false),
     vi.spyOn(Indexer.prototype, 'wake').mockReturnValue(),
-    vi.spyOn(performance, 'now').mockImplementation(() => done.commits * syncMs + done.reads * readMs),
+    vi.spyOn(performance, 'now').mockImplementation(() => nowMs),
     vi.spyOn(driver, 'prepare').mockImplementation(async function (this: Connection, sql) {
       const statement = await prepare.call(this, sql);
       if (!sql.includes('journal')) return statement;
       return {
-        all: (parameters) => statement.all(parameters).finally(() => done.reads++),
-        run: (parameters) => statement.run(parameters).finally(() => done.commits++),
+        all: (parameters) => statement.all(parameters).finally(() => count('reads', disk.readMs)),
+        run: (parameters) => statement.run(parameters).finally(() => count('commits', disk.syncMs)),
       };
     }),
   ];
@@ -55,8 +60,9 @@ async function world(disk: Disk, blocks: number, blockBytes: number) {
     const loops = calls.map(async (call) => {
       for (let times = 0; times < 20 && !isOver; times += 1) await call();
     });
-    await work();
-    isOver = true;
+    await work().finally(() => {
+      isOver = true;
+    });
     const counted = { reads: done.reads - before.reads, commits: done.commits - before.commits };
     await Promise.all(loops);
     return counted;
@@ -77,8 +83,12 @@ test.each([
   expect((await during(load, [commit])).commits).toBe(1);
 });
 
-test('large blocks share a statement', async () => {
-  const { load, during } = await world(SLOW_SYNCS, 28, 72_000);
+test('large blocks share a statement: fewer of them for a while after a slow read', async () => {
+  const disk = { syncMs: 6_000, readMs: 100 };
+  const { load, commit, during } = await world(disk, 28, 72_000);
+  disk.readMs = 1;
+  expect((await during(load)).reads).toBe(14);
+  await commit();
   expect((await during(load)).reads).toBe(2);
 });
 

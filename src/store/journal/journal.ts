@@ -23,6 +23,8 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
 const READ_BLOCKS = 16;
 /** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
 const STEP_BYTES = 1_048_576;
+/** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
+const SLOW_STEP_BYTES = 196_608;
 const STEP_BLOCKS_MAX = 1_024;
 /** The memory for a block beside its bytes. */
 const BLOCK_BYTES = 1_024;
@@ -121,7 +123,8 @@ export class Journal {
   async #readFirst(commits: readonly number[]): Promise<Block[]> {
     const first = commits[0] as number;
     const version = this.#version;
-    const rows = await this.#rows(first - 1, READ, JSON.stringify(commits), STEP_BYTES);
+    const bytesMax = this.#database.areReadsSlow ? SLOW_STEP_BYTES : STEP_BYTES;
+    const rows = await this.#rows(first - 1, READ, JSON.stringify(commits), bytesMax);
     const found = new Map(rows.map((row) => [Number(row.id), row.block]));
     const last = Math.max(first, ...found.keys());
     const blocks: Block[] = [];

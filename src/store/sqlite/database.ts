@@ -74,6 +74,11 @@ export class Database {
     return this.#turns.read(async () => (await this.#prepare(sql)).all(parameters));
   }
 
+  /** Whether a recent call of `read` kept the connection for long. */
+  get areReadsSlow(): boolean {
+    return this.#turns.areReadsSlow;
+  }
+
   /** Runs calls of `read` without a write between them, if they are quick. `work` must wait for nothing else. */
   lookUp<Result>(work: () => Promise<Result>): Promise<Result> {
     return this.#turns.lookUp(work);

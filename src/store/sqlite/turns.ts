@@ -9,6 +9,9 @@
 
 /** The longest that a write lets further reads begin. */
 const PATIENCE_MS_MAX = 25;
+/** After a read that takes this long, reads count as slow for a while. Quick ones between may have met a cache. */
+const SLOW_READ_MS = 50;
+const STAYS_SLOW_MS = 5_000;
 
 interface WaitingWrite {
   readonly start: () => void;
@@ -27,6 +30,11 @@ export class Turns {
   #isBusy = false;
   #hasJustWritten = false;
   #patienceMs = 0;
+  #slowUntilMs = 0;
+
+  get areReadsSlow(): boolean {
+    return performance.now() < this.#slowUntilMs;
+  }
 
   /** Runs reads that belong together. Writes may wait for `work`, so it must wait for nothing but `read`. */
   async lookUp<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -46,9 +54,12 @@ export class Turns {
         this.#reads.push(start);
         this.#startNext();
       });
+      const startedMs = performance.now();
       try {
         return await statement();
       } finally {
+        const endedMs = performance.now();
+        if (endedMs - startedMs > SLOW_READ_MS) this.#slowUntilMs = endedMs + STAYS_SLOW_MS;
         this.#hasJustWritten = false;
         this.#isBusy = false;
       }
