@@ -22,7 +22,7 @@ const FILL_IN_FLIGHT = 1_024;
 const WARM_IN_FLIGHT = 16;
 
 /** Large values or a slow disk can make a request of stele time out. The client then repeats it, and counts that. */
-function repeating(load: Contender['load']): Contender['load'] {
+export function repeating(load: Contender['load']): Contender['load'] {
   return load.system === 'stele' && !load.library ? { ...load, retry: true, tryTimeout: '10s' } : load;
 }
 
@@ -30,10 +30,15 @@ type Turns = Omit<Plan, 'operation'>;
 
 /** Fills each system with keys, and measures reads of random ones. */
 export async function readAtRandom(turns: Turns, keys: number): Promise<Cell[]> {
+  return takeTurns(await fillForReads(turns, keys));
+}
+
+/** Fills each system with keys, and returns the plan that reads random ones. */
+export async function fillForReads(turns: Turns, keys: number, valueBytes = 64): Promise<Plan> {
   const reads = { prefix: 'exists', keys, atRandom: true } as const;
-  const contenders = turns.contenders.map((contender) => ({ ...contender, load: repeating(contender.load), reads }));
+  const contenders = turns.contenders.map((one) => ({ ...one, load: { ...repeating(one.load), valueBytes }, reads }));
   for (const contender of contenders) await prepareReads(turns.site, turns.client, contender, FILL_IN_FLIGHT);
-  return takeTurns({ ...turns, contenders, operation: 'read' });
+  return { ...turns, contenders, operation: 'read' };
 }
 
 /** Measures writes of one size. The long warm-up has small values, since large ones would fill the disk. */

@@ -12,10 +12,14 @@ const PAUSE_MS = 500;
 const AFTER_FAILURE_MS = 5_000;
 /** V8 has compiled the path of a batch after about 10,000 batches, which take several times as long as a usual warm-up. */
 export const COLD_FACTOR = 6;
+/** The most writes in flight beside a load. The latency of a write counts from its planned time. */
+const BESIDE_IN_FLIGHT = 64;
 
 /** The figures of one system in one turn. */
 export interface Turn {
   readonly figure: Figure;
+  /** The figures of the writes beside the load, if the plan has any. */
+  readonly writes?: Figure;
   /** How many cores the system kept busy, and how many all other running systems did meanwhile. */
   readonly systemCores: number;
   readonly otherCores: number;
@@ -50,6 +54,8 @@ export interface Plan {
   /** Whether the servers have had the long warm-up that their first writes otherwise get. */
   readonly isWarm?: boolean;
   readonly batch?: number;
+  /** The rate at which a second client writes new keys during each turn. Only the client in Go keeps a rate. */
+  readonly writesPerSecond?: number;
 }
 
 /**
@@ -138,10 +144,19 @@ async function takeTurn(plan: Plan, contender: Contender, inFlight: number): Pro
   const others = pidsOf(plan.everyone).filter((pid) => !own.includes(pid));
   const now = () => [own, others].map(cpuSeconds);
   const [before, startedMs] = [now(), performance.now()];
-  const figure = await driven(plan, contender, loadOf(plan, contender, inFlight));
+  const [figure, writes] = await Promise.all([
+    driven(plan, contender, loadOf(plan, contender, inFlight)),
+    writeBeside(plan, contender),
+  ]);
   const tookSeconds = (performance.now() - startedMs) / 1_000;
   const [systemCores = 0, otherCores = 0] = now().map((cpu, at) => (cpu - (before[at] ?? 0)) / tookSeconds);
-  return { figure, systemCores, otherCores };
+  return { figure, ...(writes && { writes }), systemCores, otherCores };
+}
+
+async function writeBeside(plan: Plan, contender: Contender): Promise<Figure | undefined> {
+  if (plan.writesPerSecond === undefined) return undefined;
+  const writes = loadOf({ ...plan, operation: 'create' }, contender, BESIDE_IN_FLIGHT);
+  return await driven(plan, contender, { ...writes, rate: plan.writesPerSecond });
 }
 
 /** Adds to a failure which of the servers has ended, if any. */

@@ -15,6 +15,7 @@ import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
 import { type Run, type RunOptions, runOf } from './parts/run.ts';
 import { measureSize } from './parts/size.ts';
+import { measureSyncs } from './parts/syncs.ts';
 import { measureValues } from './parts/values.ts';
 import { type Figures, figuresIn, isFinished, readResult } from './results.ts';
 import { tableBesideBefore, tablesOf } from './tables.ts';
@@ -24,6 +25,7 @@ const MEASURE = {
   regions: measureRegions,
   machine: measureMachine,
   network: measureNetwork,
+  syncs: measureSyncs,
   failover: measureFailover,
   slow: measureSlow,
   lead: measureLead,

@@ -6,6 +6,7 @@ import { ROUTE_IN_FLIGHT } from '../service/contenders.ts';
 import { DISKS, FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { NETWORK_MS } from './parts/requests.ts';
+import { MIXED, SYNC_DELAY_MS } from './parts/syncs.ts';
 import { COLUMNS, COLUMNS_WITH_BEFORE, type Figures, figuresIn, hasFailed, type PartResult } from './results.ts';
 
 /** The words above the first column, and the words of each row by the name of its figure. */
@@ -63,6 +64,20 @@ const LAYOUTS: Record<string, Layout> = {
       [`values.plain.${VALUE_BYTES[1]}.create.64.perSecond`]: 'writes of 60 KiB',
       [`values.plain.${VALUE_BYTES[1]}.create.64.retries`]: 'their repeats in a round; lower is better',
       [`values.service.${VALUE_BYTES[0]}.create.64.perSecond`]: 'writes of 4 KiB from a Node service',
+    },
+  ],
+  syncs: [
+    `${SYNC_DELAY_MS} ms added to each sync`,
+    {
+      'syncs.create.1.p50Ms': 'a lone write, p50, ms',
+      'syncs.create.1.p99Ms': 'a lone write, p99, ms',
+      'syncs.create.16.perSecond': 'writes per second, 16 in flight',
+      'syncs.create.64.perSecond': 'writes per second, 64 in flight',
+      'syncs.create.1024.perSecond': 'writes per second, 1,024 in flight',
+      [`syncs.read.${MIXED.readers}.perSecond`]: 'reads per second beside writes',
+      [`syncs.read.${MIXED.readers}.p50Ms`]: 'their p50, ms',
+      [`syncs.read.${MIXED.readers}.retries`]: 'their repeats in a round',
+      [`syncs.read.${MIXED.readers}.writes.p50Ms`]: 'the p50 of those writes, ms',
     },
   ],
   regions: [

@@ -37,7 +37,7 @@ export async function measureFailover(run: Run): Promise<Figures> {
 }
 
 /** Returns the time from the kill until a write that began after it has succeeded. */
-async function pauseMs(run: Run, system: SystemId, victim: 'leader' | 'nats'): Promise<number> {
+export async function pauseMs(run: Run, system: SystemId, victim: 'leader' | 'nats'): Promise<number> {
   const { signal, undo } = run.site;
   const [contender] = await startWarm(run, [system]);
   const { place, server: leader } = await leaderOf(run, contender);

@@ -1,5 +1,5 @@
 import { aside } from '../../growth/clusters.ts';
-import { takeTurns } from '../../harness/turns.ts';
+import { type Plan, takeTurns } from '../../harness/turns.ts';
 import { measureChanges } from '../../lead/measure.ts';
 import { behindRoute, ROUTE_IN_FLIGHT } from '../../service/contenders.ts';
 import { type Figures, record } from '../results.ts';
@@ -24,8 +24,14 @@ export async function measureLead(run: Run): Promise<Figures> {
 
 /** Measures a Fastify route behind the middleware, and the same route with JetStream KV. */
 export async function measureMiddleware(run: Run): Promise<Figures> {
-  const turns = throughService(run, await startTurns(run, withBefore(run, ['stele', 'jetstream-durable'])));
+  const turns = await startTurns(run, withBefore(run, ['stele', 'jetstream-durable']));
+  return figuresOf('middleware', await takeTurns(throughRoutes(run, turns)));
+}
+
+/** Returns the plan that sends first requests to the Fastify route of each system. */
+export function throughRoutes(run: Run, plain: Omit<Plan, 'operation'>): Plan {
+  const turns = throughService(run, plain);
   const contenders = turns.contenders.flatMap((one) => behindRoute(one).map((route) => ({ ...route, id: one.id })));
   const load = { operation: 'create', inFlight: [ROUTE_IN_FLIGHT], warmSeconds: run.warmSeconds } as const;
-  return figuresOf('middleware', await takeTurns({ ...turns, ...load, contenders }));
+  return { ...turns, ...load, contenders };
 }

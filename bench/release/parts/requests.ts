@@ -68,6 +68,8 @@ export function figuresOf(setup: string, cells: readonly Cell[]): Figures {
     for (const name of ['perSecond', 'p50Ms', 'p99Ms', 'retries'] as const) {
       const rounds = turns.map(({ figure }) => figure[name]);
       record(figures, `${setup}.${operation}.${inFlight}.${name}`, contender, rounds);
+      const beside = turns.flatMap(({ writes }) => writes?.[name] ?? []);
+      if (beside.length > 0) record(figures, `${setup}.${operation}.${inFlight}.writes.${name}`, contender, beside);
     }
   }
   return figures;

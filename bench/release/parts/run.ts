@@ -27,12 +27,20 @@ export interface Run extends Setting {
 
 export type RunOptions = CommonOptions & Pick<Run, 'etcd' | 'before'>;
 
-/** Builds the load client, and settles the sizes of a part. */
-export async function runOf(site: Site, options: RunOptions, systems: readonly SystemId[] = SYSTEMS): Promise<Run> {
+/**
+ * Builds the load client, and settles the sizes of a part.
+ * @param full the sizes that differ from those of a release, unless the run is a quick one.
+ */
+export async function runOf(
+  site: Site,
+  options: RunOptions,
+  systems: readonly SystemId[] = SYSTEMS,
+  full: Partial<typeof FULL> = {},
+): Promise<Run> {
   const wantsEtcd = systems.includes('etcd');
   const { client, speaksEtcd } = await buildClient(site.tell, wantsEtcd);
   if (wantsEtcd && !speaksEtcd) throw new Error(`No etcd: ${NO_ETCD_LIBRARY}`);
-  const sizes = options.quick ? QUICK : FULL;
+  const sizes = options.quick ? QUICK : { ...FULL, ...full };
   const { stele, before, natsServer, etcd, rounds = sizes.rounds, seconds = sizes.seconds } = options;
   const extent = { inFlight: [], rounds, seconds, warmupSeconds: sizes.warmupSeconds };
   return { ...sizes, site, client, stele, natsServer, etcd, extent, ...(before === undefined ? {} : { before }) };
