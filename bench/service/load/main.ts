@@ -35,7 +35,8 @@ const operations = {
     await store.create(name, value);
   },
   read: async (n: number) => {
-    const { name, value } = keys[n % keys.length] ?? keyOf(n);
+    const at = options.atRandom ? Math.floor(Math.random() * keys.length) : n % keys.length;
+    const { name, value } = keys[at] ?? keyOf(n);
     const found = await store.read(name);
     if (!found || !value.equals(found)) throw new Error(`${name} has the value ${found} in place of ${value}.`);
   },

@@ -13,6 +13,7 @@ export interface Options {
   readonly count?: number;
   readonly prefix: string;
   readonly keys: number;
+  readonly atRandom?: string;
   readonly valueBytes: number;
   readonly bucket: string;
   readonly library: string;
@@ -32,6 +33,7 @@ export function parseOptions(): Options {
     .option('--count <n>', 'end after so many calls, all of them measured, whatever the duration', Number)
     .option('--prefix <word>', 'what each key begins with; create wants one that was never used', 'k')
     .option('--keys <n>', 'read: how many keys of the prefix exist', Number, 1)
+    .option('--at-random <true>', 'read: pick each key at random, so that no run repeats the reads of another')
     .option('--value-bytes <n>', 'the size of a value', Number, 64)
     .option('--bucket <name>', 'jetstream: the KV bucket', 'bench')
     .option('--library <index.js>', 'stele: the build of the library to call')
