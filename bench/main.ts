@@ -3,6 +3,7 @@ import { Command } from 'commander';
 
 const BENCHMARKS: Record<string, readonly [file: string, description: string]> = {
   release: ['release/main.ts', 'all figures of README and PERFORMANCE, written into those pages'],
+  compare: ['compare/main.ts', 'this build against the last release; fails if a figure is worse'],
   peers: ['peers/main.ts', 'plain requests on one machine, beside JetStream KV and etcd'],
   service: ['service/main.ts', 'calls of a Node service through the library of each system'],
   network: ['network/main.ts', 'the same over a network with a set round trip, or in three regions'],

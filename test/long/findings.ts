@@ -123,6 +123,11 @@ export const mutants: Reader = (output) => {
   };
 };
 
+export const comparison: Reader = (output) => ({
+  covered: amounts({ 'figures against the last release': sum(output, /^Figures compared: (\d+)/gm) }),
+  violations: sum(output, /Worse or failed: (\d+)/g),
+});
+
 /** Describes a tool that always does the same, and gives its verdict as an exit code. */
 export function always(covered: string): Reader {
   return () => ({ covered });

@@ -19,7 +19,8 @@ Steps, which take at most ${budgetOf(STEPS)} minutes together:
 ${STEPS.map(({ name, isTimed, minutes }) => `  ${name.padEnd(20)} ${isTimed ? 'runs for' : 'may take'} ${minutes} minutes`).join('\n')}
 
 Results and logs are kept in ${DIRECTORY}/. A step that has passed on the same src/ is skipped, so the same command
-continues after an interruption. Commands with different steps may run at the same time.
+continues after an interruption. Commands with different steps may run at the same time, but not beside the step speed,
+which needs a quiet machine. That step runs last and alone, whatever --jobs says.
 
 Example:
   .ci/long --jobs 2 explore simulate=5 torture=5
@@ -79,9 +80,12 @@ async function runAll(waiting: Step[]): Promise<void> {
   const running = new Set<string>();
   setInterval(() => say(`Running: ${[...running].join(', ')}. Waiting: ${waiting.length}.`), MINUTE_MS).unref();
 
-  const next = () => (signal.aborted || source().tree !== tested.tree ? undefined : waiting.shift());
-  const work = async () => {
-    for (let step = next(); step !== undefined; step = next()) {
+  const next = (mayRun: (step: Step) => boolean) => {
+    const at = waiting.findIndex(mayRun);
+    return at === -1 || signal.aborted || source().tree !== tested.tree ? undefined : waiting.splice(at, 1)[0];
+  };
+  const work = async (mayRun: (step: Step) => boolean) => {
+    for (let step = next(mayRun); step !== undefined; step = next(mayRun)) {
       const { name } = step;
       running.add(name);
       await runStep(step, { directory: DIRECTORY, signal, source, say: (line) => say(`${name}: ${line}`) });
@@ -90,7 +94,8 @@ async function runAll(waiting: Step[]): Promise<void> {
       writeTable();
     }
   };
-  await Promise.all(Array.from({ length: flags.jobs }, work));
+  await Promise.all(Array.from({ length: flags.jobs }, () => work(({ isAlone }) => !isAlone)));
+  await work(() => true);
 }
 
 writeTable();

@@ -10,6 +10,8 @@ export interface Step {
   /** Whether the command takes `--minutes` and `--seed`. Otherwise it runs to its end, and `minutes` is its limit. */
   readonly isTimed: boolean;
   readonly minutes: number;
+  /** Whether it measures speed, and so runs after the other steps, with none beside it. */
+  readonly isAlone?: true;
 }
 
 /** The time that a timed step gets to finish its last seed. */
@@ -83,4 +85,5 @@ export const STEPS: readonly Step[] = [
   whole('installs', 30, read.always('npm, pnpm and Yarn'), scripts.installs),
   whole('deployments', 60, read.always('systemd and Compose'), scripts.deployments),
   whole('mutate', 240, read.mutants, scripts.mutate),
+  { ...whole('speed', 40, read.comparison, newest('bench', 'compare')), isAlone: true },
 ];

@@ -1,0 +1,137 @@
+import { aside } from '../growth/clusters.ts';
+import { fillForReads, KEYS, LARGE_IN_FLIGHT, repeating } from '../harness/large-loads.ts';
+import { withSyncDelay } from '../harness/sync-delay.ts';
+import { startStele } from '../harness/systems/stele.ts';
+import { type Cell, inOrderOf, type Plan, type Turn, takeTurns } from '../harness/turns.ts';
+import { pauseMs } from '../release/parts/failover.ts';
+import { throughRoutes } from '../release/parts/recipes.ts';
+import { throughService } from '../release/parts/requests.ts';
+import type { Run } from '../release/parts/run.ts';
+import { memoryOf } from '../release/parts/size.ts';
+import { MIXED, SYNC_DELAY_MS } from '../release/parts/syncs.ts';
+import type { Comparison } from './verdict.ts';
+
+const BUILDS = ['stele', 'before'] as const;
+type Build = (typeof BUILDS)[number];
+type RunOfBoth = Run & Record<Build, string>;
+type Turns = Omit<Plan, 'operation'>;
+type Row = (run: RunOfBoth) => Promise<Comparison[]>;
+
+const PLAIN = { members: 3, syncDelayMs: 0 };
+const NETWORK_DISK = { members: 3, syncDelayMs: SYNC_DELAY_MS };
+/** One member gets all reads and all writes. */
+const SLOW_DISK = { members: 1, syncDelayMs: 20 };
+type Cluster = typeof PLAIN;
+
+const SMALL = { ...MIXED, keys: KEYS[0], valueBytes: 64 };
+const LARGE = { ...MIXED, keys: 10_000, valueBytes: 4_096, readers: 32 };
+const LIBRARY_IN_FLIGHT = 256;
+/** Each sample of a failover needs a new cluster, so it gets only this share of the warm-up. */
+const FAILOVER_WARM_SHARE = 0.1;
+
+/** The rows by their names. Each starts new servers. */
+export const ROWS = {
+  writes: (run) => writes(run, PLAIN, [1, 64, 1_024]),
+  'writes-2ms': (run) => writes(run, NETWORK_DISK, [1, 64]),
+  reads,
+  'reads-64b-2ms': (run) => readsAndWrites(run, NETWORK_DISK, SMALL),
+  'reads-1kb-2ms': (run) => readsAndWrites(run, NETWORK_DISK, MIXED),
+  'reads-4kb-2ms': (run) => readsAndWrites(run, NETWORK_DISK, LARGE),
+  'reads-64b-20ms': (run) => readsAndWrites(run, SLOW_DISK, SMALL),
+  'reads-1kb-20ms': (run) => readsAndWrites(run, SLOW_DISK, MIXED),
+  'reads-4kb-20ms': (run) => readsAndWrites(run, SLOW_DISK, LARGE),
+  library,
+  middleware,
+  failover,
+} satisfies Record<string, Row>;
+
+async function writes(run: RunOfBoth, cluster: Cluster, inFlight: readonly number[]): Promise<Comparison[]> {
+  const turns = await startBoth(run, cluster);
+  const contenders = turns.contenders.map((one) => ({ ...one, load: repeating(one.load) }));
+  const cells = await takeTurns({ ...turns, contenders, operation: 'create', inFlight });
+  const figures = inFlight.map((count) => {
+    const own = cells.filter((cell) => cell.inFlight === count);
+    return count === 1 ? p50Of('a lone write', own) : rateOf(`${count} in flight`, own);
+  });
+  return [...figures, peakMemoryOf(turns)];
+}
+
+async function reads(run: RunOfBoth): Promise<Comparison[]> {
+  const plan = await fillForReads(await startBoth(run, PLAIN), run.keys[0]);
+  const cells = await takeTurns({ ...plan, inFlight: [LARGE_IN_FLIGHT] });
+  return [rateOf(`${LARGE_IN_FLIGHT} in flight`, cells), peakMemoryOf(plan)];
+}
+
+async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIXED): Promise<Comparison[]> {
+  const { keys, valueBytes, readers, writesPerSecond } = load;
+  const turns = { ...(await startBoth(run, cluster)), inFlight: [readers] };
+  const plan = await fillForReads(turns, Math.min(keys, run.keys[0]), valueBytes);
+  const alone = await takeTurns(plan);
+  const mixed = await takeTurns({ ...plan, writesPerSecond, warmSeconds: 0 });
+  return [
+    rateOf('alone', alone),
+    rateOf('beside writes', mixed),
+    p50Of('beside writes', mixed),
+    ofTurns('those writes, p50 in ms', 'lower', mixed, (turn) => turn.writes?.p50Ms ?? Number.NaN),
+    ...(cluster.members > 1 ? [peakMemoryOf(plan)] : []),
+  ];
+}
+
+async function library(run: RunOfBoth): Promise<Comparison[]> {
+  const turns = { ...throughService(run, await startBoth(run, PLAIN)), inFlight: [LIBRARY_IN_FLIGHT] };
+  const read = await takeTurns(await fillForReads(turns, run.keys[0]));
+  const written = await takeTurns({ ...turns, operation: 'create', isWarm: true });
+  return [rateOf('reads', read), rateOf('writes', written), peakMemoryOf(turns)];
+}
+
+async function middleware(run: RunOfBoth): Promise<Comparison[]> {
+  const plan = throughRoutes(run, await startBoth(run, PLAIN));
+  return [rateOf('first requests', await takeTurns({ ...plan, isWarm: true }))];
+}
+
+async function failover(run: RunOfBoth): Promise<Comparison[]> {
+  const brief = { ...run, warmSeconds: FAILOVER_WARM_SHARE * run.warmSeconds };
+  const pausesMs: Record<Build, number[]> = { stele: [], before: [] };
+  for (let round = 0; round < run.extent.rounds; round += 1) {
+    for (const build of inOrderOf(round, BUILDS))
+      pausesMs[build].push(await aside(brief, (own) => pauseMs(own, build, 'leader')));
+  }
+  return [{ name: 'pause after the home is killed, ms', better: 'lower', ...pausesMs }];
+}
+
+async function startBoth(run: RunOfBoth, { members, syncDelayMs }: Cluster): Promise<Turns> {
+  const { client, natsServer, extent, warmSeconds } = run;
+  const site = withSyncDelay(run.site, syncDelayMs);
+  const contenders = [];
+  for (const name of BUILDS) {
+    const cluster = await startStele(site, { name, main: run[name], natsServer, members });
+    // Requests go only to the NATS servers that have a member.
+    const load = { ...cluster.load, servers: cluster.load.servers.slice(0, members) };
+    contenders.push({ ...cluster, label: name, load });
+  }
+  return { site, client, contenders, everyone: contenders, ...extent, warmSeconds };
+}
+
+function rateOf(name: string, cells: readonly Cell[]): Comparison {
+  return ofTurns(`${name}, per second`, 'higher', cells, ({ figure }) => figure.perSecond);
+}
+
+function p50Of(name: string, cells: readonly Cell[]): Comparison {
+  return ofTurns(`${name}, p50 in ms`, 'lower', cells, ({ figure }) => figure.p50Ms);
+}
+
+function ofTurns(
+  name: string,
+  better: Comparison['better'],
+  cells: readonly Cell[],
+  sampleOf: (turn: Turn) => number,
+): Comparison {
+  const samplesOf = (build: Build) => cells.find(({ contender }) => contender === build)?.turns.map(sampleOf) ?? [];
+  return { name, better, stele: samplesOf('stele'), before: samplesOf('before') };
+}
+
+/** Each member gives one sample. */
+function peakMemoryOf({ contenders }: Turns): Comparison {
+  const { stele = [], before = [] } = memoryOf('member', contenders)['member.memoryMib'] ?? {};
+  return { name: 'peak memory of a member, MiB', better: 'lower', stele, before };
+}
