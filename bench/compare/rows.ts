@@ -2,7 +2,7 @@ import { aside } from '../growth/clusters.ts';
 import { fillForReads, KEYS, LARGE_IN_FLIGHT, repeating } from '../harness/large-loads.ts';
 import { withSyncDelay } from '../harness/sync-delay.ts';
 import { startStele } from '../harness/systems/stele.ts';
-import { type Cell, inOrderOf, type Plan, type Turn, takeTurns } from '../harness/turns.ts';
+import { type Cell, COLD_FACTOR, inOrderOf, type Plan, type Turn, takeTurns } from '../harness/turns.ts';
 import { pauseMs } from '../release/parts/failover.ts';
 import { throughRoutes } from '../release/parts/recipes.ts';
 import { throughService } from '../release/parts/requests.ts';
@@ -58,7 +58,7 @@ async function writes(run: RunOfBoth, cluster: Cluster, inFlight: readonly numbe
 
 async function reads(run: RunOfBoth): Promise<Comparison[]> {
   const plan = await fillForReads(await startBoth(run, PLAIN), run.keys[0]);
-  const cells = await takeTurns({ ...plan, inFlight: [LARGE_IN_FLIGHT] });
+  const cells = await takeTurns({ ...plan, inFlight: [LARGE_IN_FLIGHT], warmSeconds: COLD_FACTOR * run.warmSeconds });
   return [rateOf(`${LARGE_IN_FLIGHT} in flight`, cells), peakMemoryOf(plan)];
 }
 
