@@ -2,7 +2,7 @@ import { COMMITS } from '../upgrade/commits.ts';
 import type { Correction } from './old-results.ts';
 
 /** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions and corrections. */
-export const LAST_VERSION = '0.6.0';
+export const LAST_VERSION = '0.7.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
@@ -18,8 +18,8 @@ export const EXCEPTIONS = {
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
 export const CORRECTED: readonly Correction[] = [
   {
-    tests: /refusals.test.ts without a majority, writes are unknown/,
-    why: 'It matches the words of an error, which blamed the majority for every timeout.',
+    tests: /together.test.ts calls that wait in the client for longer than a try may take/,
+    why: 'It expects a request to stop listening after one attempt, which threw late answers away.',
   },
 ];
 
@@ -33,8 +33,6 @@ export const ADAPTED: readonly { readonly file: string; readonly from: string; r
     from: 'exposed.sort()',
     to: 'exposed.filter((name) => documented.includes(name)).sort()',
   },
-  // A process warns once for each route, and other files use `/pay`.
-  { file: 'test/middleware/fastify-hooks.test.ts', from: "'/pay', handler).ready()", to: "'/pay*', handler).ready()" },
   // These take the package from `src/`, and this build is in `dist/`.
   { file: 'test/cli/driver-missing.test.ts', from: "['package.json', 'src',", to: "$& 'dist'," },
   {

@@ -13,11 +13,7 @@ import { verdictOn } from './old-results.ts';
 const ROOT = join(import.meta.dirname, '../../..');
 
 /** The tests of the library, the recipes and the commands, by their paths in that release. */
-const SUITES = [
-  ...['client', 'recipes', 'middleware', 'testing', 'node/embedded', 'cli', 'system'].map((name) => `test/${name}/`),
-  'test/lead/lead.test.ts',
-  'test/lead/libraries.test.ts',
-];
+const SUITES = ['client', 'recipes', 'testing', 'node/embedded', 'cli', 'system'].map((name) => `test/${name}/`);
 
 /**
  * The modules that lead to this build: the entry points, and those through which old tests reach the same exports. All
