@@ -8,6 +8,7 @@ import { canSyncAlways, machineWords, versionOf } from '../harness/machine.ts';
 import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
 import { measureSlow } from '../slow/measure.ts';
+import { DISKS, FLOODS, LIBRARY_FLOODS } from '../slow/rows.ts';
 import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
 import { measureLead, measureMiddleware } from './parts/recipes.ts';
@@ -27,7 +28,8 @@ const MEASURE = {
   network: measureNetwork,
   syncs: measureSyncs,
   failover: measureFailover,
-  slow: measureSlow,
+  slow: (run: Run) => measureSlow(run, { ...DISKS, ...FLOODS }),
+  calls: (run: Run) => measureSlow(run, LIBRARY_FLOODS),
   lead: measureLead,
   middleware: measureMiddleware,
   values: measureValues,

@@ -3,7 +3,7 @@ import { median } from '../harness/median.ts';
 import { RATES } from '../network/regions/arrivals.ts';
 import { IN_FLIGHT } from '../network/regions/load.ts';
 import { ROUTE_IN_FLIGHT } from '../service/contenders.ts';
-import { DISKS, FLOODS, linesOf } from '../slow/rows.ts';
+import { DISKS, FLOODS, LIBRARY_FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { NETWORK_MS } from './parts/requests.ts';
 import { MIXED, SYNC_DELAY_MS } from './parts/syncs.ts';
@@ -118,6 +118,7 @@ const LAYOUTS: Record<string, Layout> = {
   ],
   disks: ['', linesOf(DISKS)],
   overload: ['', linesOf(FLOODS)],
+  calls: ['', linesOf(LIBRARY_FLOODS)],
   size: sizeLayout('size'),
   millions: sizeLayout('millions'),
 };

@@ -18,8 +18,8 @@ The rows:
 ${NAMES.map((name) => `  ${name.padEnd(10)} ${ROWS[name]?.title}`).join('\n')}
 
 A row with slow syncs has 20 writes a second through each system's library, and needs strace. The rows "twice" send plain
-requests at twice the capacity of a system. docs/PERFORMANCE.md explains the figures, and bench/peers/README.md says how to
-get the servers.
+requests at twice the capacity of a system, and the rows "calls" do so through its library. docs/PERFORMANCE.md explains the
+figures, and bench/peers/README.md says how to get the servers.
 
 Examples:
   npm run build && npm run bench -- slow --nats-server newer/nats-server --etcd newer/etcd

@@ -6,6 +6,7 @@ import { type Figures, record, SYSTEMS } from '../release/results.ts';
 import { cellOf } from '../release/tables.ts';
 import { measureDisks } from './disks.ts';
 import { measureFlood } from './floods.ts';
+import { measureLibraryFlood } from './library-floods.ts';
 import { linesOf, ROWS, type Sample } from './rows.ts';
 
 /** Measures slow disks and overload. A row that fails does not stop the others. */
@@ -24,6 +25,7 @@ export async function measureSlow(run: Run, rows = ROWS, systems = withBefore(ru
       }
     };
     if ('syncsMs' in row) await add(systems, (own) => measureDisks(own, systems, row));
+    else if ('syncMs' in row) for (const id of systems) await add([id], (own) => measureLibraryFlood(own, id, row));
     else for (const id of systems) await add([id], (own) => measureFlood(own, id, row));
   }
   return figures;

@@ -15,6 +15,12 @@ export interface Flood {
   readonly inFlight: number;
 }
 
+/** A flood through each system's library. */
+export interface LibraryFlood extends Flood {
+  /** The delay of every sync. */
+  readonly syncMs: number;
+}
+
 /** Some figures of one system in a row, with one value each. A latency is undefined if no write won. */
 export interface Sample {
   readonly system: string;
@@ -35,7 +41,12 @@ export const FLOODS: Record<string, Flood> = {
   'twice-60k': { title: '60 KiB', valueBytes: 61_440, inFlight: 64 },
 };
 
-export const ROWS = { ...DISKS, ...FLOODS };
+export const LIBRARY_FLOODS: Record<string, LibraryFlood> = {
+  'calls-2': { title: 'syncs of 2 ms, 4 KiB', syncMs: 2, valueBytes: 4_096, inFlight: 512 },
+  'calls-300': { title: 'syncs of 300 ms, 16 KiB', syncMs: 300, valueBytes: 16_384, inFlight: 128 },
+};
+
+export const ROWS: Record<string, Disks | Flood | LibraryFlood> = { ...DISKS, ...FLOODS, ...LIBRARY_FLOODS };
 
 /** Returns the words for each figure of some rows, by its name. */
 export function linesOf(rows: typeof ROWS): Record<string, string> {
@@ -46,6 +57,16 @@ export function linesOf(rows: typeof ROWS): Record<string, string> {
 }
 
 function wordsOf(row: Disks | Flood): Record<string, string> {
+  if ('syncMs' in row) {
+    return {
+      capacity: `**${row.title}**: capacity, writes per second`,
+      keptPercent: 'writes won at twice that rate, % of the capacity',
+      refusedPercent: 'refused, %',
+      unknownPercent: 'unknown, %',
+      untoldPercent: 'unknown although decided, %',
+      memoryMib: 'peak memory of the clients, MiB',
+    };
+  }
   if ('valueBytes' in row) {
     return {
       capacity: `**${row.title}**: capacity, writes per second`,
