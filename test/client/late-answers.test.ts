@@ -3,6 +3,7 @@ import { connect as connect2 } from 'nats';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type ReadResult, refused, type WriteResult } from '../../src/contract/outcomes.ts';
 import { type Connection, createRegisters } from '../../src/index.ts';
+import { unhurried } from '../support/patient.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
@@ -94,6 +95,14 @@ describe.each([
     for (const { answer } of writes.slice(unanswered)) answer(refused(400, 'No.'));
     await expect(result).rejects.toMatchObject({ code });
     expect(openRequests()).toBe(0);
+  });
+
+  test('the error has the reason of the latest attempt, although the first one times out after it', async () => {
+    vi.mocked(world.member.write)
+      .mockImplementationOnce(() => undefined)
+      .mockImplementation((_name, _proposal, answer) => answer(refused(503, 'It is joining.')));
+    const result = createRegisters(unhurried(connection, [1]), { timeoutMs: 2_000, tryTimeoutMs: 1_000 }).write('a', 1);
+    await expect(result).rejects.toMatchObject({ code: 'STELE_UNKNOWN', message: expect.stringContaining('joining') });
   });
 
   test('a call keeps a bounded number of requests open, among them its first', async () => {

@@ -91,7 +91,10 @@ export class EarlierAttempts {
     void late.then((result) => {
       if (interest.hasEnded) return;
       this.#overdue.splice(this.#overdue.indexOf(overdue), 1);
+      const { last } = this;
       this.add(result, interest);
+      // The timeout of an old attempt must not hide why the latest one failed.
+      if (result.type === 'in-doubt' && !this.isFinal) this.last = last;
       this.#onLate();
     });
   }
