@@ -129,9 +129,12 @@ export class Requests {
   }
 
   /** Answers the write of a decided register by a read, which does not wait behind other writes. It proposes nothing. */
-  #lookUp(name: string, proposal: Proposal, done: OnWritten): void {
+  #lookUp(name: string, proposal: Proposal, done: OnWritten, mayRepeat = true): void {
     this.#read(name, proposal.value.length, (result) => {
       if (result === undefined || result.outcome === 'refused') done(result);
+      // On a slow disk, a commit with a checkpoint can outlast one read.
+      else if (result.outcome === 'unavailable' && mayRepeat && !this.#ifNotServing())
+        this.#lookUp(name, proposal, done, false);
       else done(result.outcome === 'decided' ? this.#outcomeOf(name, proposal, result.decision) : this.#busy());
     });
   }

@@ -174,6 +174,8 @@ describe('a member that has as much under way as it may', () => {
     const [, , old, guessed] = ['a', 'b', 'r', 'new'].map((name) => write(name, 'a'));
     await settled();
     await clock.pass(operationTimeoutMs);
+    expect(guessed).toEqual([]);
+    await clock.pass(operationTimeoutMs + 20);
     expect([old, guessed]).toMatchObject([[{ outcome: 'won' }], [BUSY]]);
     expect(JSON.stringify(askedOf('open'))).not.toContain('"new"');
   });
