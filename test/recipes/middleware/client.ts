@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { sendMany } from './connection.ts';
-import type { Scenario } from './scenario.ts';
+import { endingOf, type Scenario } from './scenario.ts';
 
 export interface Received {
   readonly status: number;
@@ -59,7 +59,7 @@ function request(origin: string, scenario: Scenario, sent: Sent) {
     'idempotency-key': 'cart-17',
     'x-visitor': `visitor-${sent.visitor}`,
     origin: `https://visitor-${sent.visitor}.test`,
-    'accept-encoding': sent.visitor % 2 === 1 ? 'gzip' : 'identity',
+    'accept-encoding': sent.visitor % 2 === 1 || endingOf(scenario).needsGzip ? 'gzip' : 'identity',
     ...(type && { 'content-type': type }),
     ...(!(scenario.isChunked && type) && { 'content-length': body.length }),
   };

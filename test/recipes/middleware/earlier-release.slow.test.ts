@@ -10,7 +10,8 @@ import { serve } from './client.ts';
 import { earlierReleases, faultIn } from './earlier-releases.ts';
 import type { Release } from './kits/kit.ts';
 import { type Releases, startReleases } from './releases.ts';
-import { KITS, type Scenario, scenarioOf } from './scenario.ts';
+import { KITS, type Scenario } from './scenario.ts';
+import { scenarioOf } from './selection.ts';
 import { violationIn } from './trial.ts';
 
 // Earlier releases are the negative control of the generated services, and run beside this one during an upgrade.
@@ -33,6 +34,8 @@ function plain(framework: Scenario['framework'], features: Partial<Scenario>): S
   return {
     isChunked: false,
     reuse: 'never',
+    stopsOn: 'nothing',
+    leavesFirst: false,
     ...service,
     framework,
     ending,
@@ -158,6 +161,7 @@ test.each<[Scenario['framework'], string[]]>([
         ['0.4.1', one],
         ['0.5.0', one],
         ['0.6.0', one],
+        ['0.7.0', one],
       ] as const,
   )) {
     for (const isOldFirst of [true, false]) {

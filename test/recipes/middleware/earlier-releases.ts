@@ -1,8 +1,8 @@
 import { builtRelease } from '../../compatibility/upgrade/releases.ts';
 import type { Release } from './kits/kit.ts';
 import type { Releases } from './releases.ts';
-import { endingOf, has, type Scenario, uses } from './scenario.ts';
-import { leavesDoubt, violationIn } from './trial.ts';
+import { endingOf, has, leavesDoubt, type Scenario, uses } from './scenario.ts';
+import { violationIn } from './trial.ts';
 
 const VERSIONS = ['0.4.1', '0.5.0'] as const;
 type Version = (typeof VERSIONS)[number];
@@ -24,7 +24,15 @@ const GIVING_UP = ['tRPC', 'Yoga', 'pipe', 'pipeline', 'sendFile', 'a missing fi
 const CORRECTED: Record<string, Correction> = {
   'a handler gave up once its connection had closed': {
     of: VERSIONS,
-    applies: (one) => isCutOff(one) && GIVING_UP.includes(one.ending),
+    applies: (one) =>
+      isCutOff(one) &&
+      (GIVING_UP.includes(one.ending) ||
+        (endingOf(one).usesPool === true && one.ending.includes('pipeline')) ||
+        one.stopsOn !== 'nothing'),
+  },
+  "a deadline's response without 408 or 5xx was stored": {
+    of: VERSIONS,
+    applies: (one) => uses(one, 'timeout: a timer with'),
   },
   'a logger got a Uint8Array': {
     of: VERSIONS,

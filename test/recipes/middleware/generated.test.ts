@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { IS_LONG } from '../../support/long.ts';
 import { type Releases, startReleases } from './releases.ts';
-import { endingOf, KITS, scenarioOf } from './scenario.ts';
+import { endingOf, KITS } from './scenario.ts';
+import { scenarioOf } from './selection.ts';
 import { violationIn } from './trial.ts';
 
 // `npm run test:middleware -- --seed <n> --minutes 0` plays one of these alone.

@@ -1,7 +1,9 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { earlierReleases, faultIn } from './earlier-releases.ts';
+import { lastReleases, rightReleaseFor } from './last-releases.ts';
 import { startReleases } from './releases.ts';
-import { scenarioOf } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
+import { drawsOf } from './selection.ts';
 import { violationIn } from './trial.ts';
 
 function amount(text: string): number {
@@ -9,39 +11,78 @@ function amount(text: string): number {
   return Number(text);
 }
 
-const { seed, minutes, build, patienceMs } = new Command('test:middleware')
+const { seed, minutes, build, only, patienceMs } = new Command('test:middleware')
   .description(
     'Checks the properties of the idempotency middleware in generated services, one for each seed, and compares it with earlier releases.',
   )
   .option('--seed <n>', 'the first seed', amount, Math.floor(Math.random() * 2 ** 31))
   .option('--minutes <n>', 'how long to go on; 0 plays only the first seed', amount, 1)
-  .option('--build <folder>', 'a built release to check alone, in place of these sources')
+  .option('--build <folder>', 'a built release to check in place of these sources')
+  .option('--only <pattern>', 'plays only the scenarios whose JSON matches', (text) => new RegExp(text))
   .option('--patience-ms <n>', 'the time for a result to be stored', amount, 20_000)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
   .parse()
-  .opts<{ seed: number; minutes: number; build?: string; patienceMs: number }>();
+  .opts<{ seed: number; minutes: number; build?: string; only?: RegExp; patienceMs: number }>();
 
 const releases = await startReleases();
 const release = build === undefined ? releases.present : await releases.builtIn(build);
 const earlier = build === undefined ? await earlierReleases(releases) : undefined;
+const last = await lastReleases(releases);
 const endMs = performance.now() + minutes * 60_000;
-let [current, violations] = [seed, 0];
+const counts = { played: 0, violations: 0, limits: 0, served: 0 };
+let current = seed;
+/** Undefined while the last releases play a scenario that may crash them. */
+let playing: Scenario | undefined;
+let crashes = 0;
 
-function report(violation: string): void {
-  violations += 1;
-  console.log(`seed ${current}: ${violation}\n  ${JSON.stringify(scenarioOf(current))}`);
+const isChosen = (scenario: Scenario) => only?.test(JSON.stringify(scenario)) ?? true;
+
+function report(violation: string, scenario: Scenario): void {
+  counts.violations += 1;
+  console.log(`seed ${current}: ${violation}\n  ${JSON.stringify(scenario)}`);
 }
 
-process.on('uncaughtException', (error) => report(`the service would have crashed: ${error.stack}`));
-do {
-  const scenario = scenarioOf(current);
+async function askLastReleases(scenario: Scenario): Promise<string | undefined> {
+  const before = crashes;
+  playing = undefined;
+  const right = await rightReleaseFor(scenario, last);
+  return crashes === before ? right : undefined;
+}
+
+async function play(scenario: Scenario): Promise<void> {
+  counts.played += 1;
+  playing = scenario;
   const violation = await (earlier === undefined
     ? violationIn(scenario, release, patienceMs)
     : faultIn(scenario, release, earlier, patienceMs));
-  if (violation !== undefined) report(violation);
+  if (violation === undefined) return;
+  report(`${violation} (right in ${(await askLastReleases(scenario)) ?? 'neither of the last releases'})`, scenario);
+}
+
+async function playLimit(scenario: Scenario): Promise<void> {
+  counts.limits += 1;
+  const right = await askLastReleases(scenario);
+  if (right === undefined) return;
+  counts.served += 1;
+  playing = scenario;
+  const violation = await violationIn(scenario, release, patienceMs);
+  if (violation !== undefined) report(`${violation} (no limit, because it is right in ${right})`, scenario);
+}
+
+process.on('uncaughtException', (error) => {
+  crashes += 1;
+  if (playing !== undefined) report(`the service would have crashed: ${error.stack}`, playing);
+});
+do {
+  const { scenario, limits } = drawsOf(current);
+  for (const limit of limits.filter(isChosen)) await playLimit(limit);
+  if (isChosen(scenario)) await play(scenario);
   current += 1;
 } while (performance.now() < endMs);
 
-console.log(`${current - seed} scenarios from seed ${seed}: ${violations} violations`);
+console.log(
+  `${counts.limits} scenarios were left out as limits; ${counts.served} had to pass, as on one of the last releases`,
+);
+console.log(`${counts.played} scenarios from seed ${seed}: ${counts.violations} violations`);
 await releases.stop();
-process.exit(violations === 0 ? 0 : 1);
+process.exit(counts.violations === 0 ? 0 : 1);

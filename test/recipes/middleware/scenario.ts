@@ -1,9 +1,10 @@
-import { Dice } from '../../faults/simulation/dice.ts';
+import type { Dice } from '../../faults/simulation/dice.ts';
 import { express4Kit, express5Kit } from './kits/express.ts';
 import { fastifyKit } from './kits/fastify.ts';
 import { honoKit } from './kits/hono.ts';
-import { isMountedTwice, named } from './kits/kit.ts';
+import { named } from './kits/kit.ts';
 import { nodeKit } from './kits/node.ts';
+import type { WATCHERS } from './kits/watching.ts';
 
 export const KITS = {
   'Express 4': express4Kit,
@@ -25,27 +26,21 @@ export interface Scenario {
   readonly ending: string;
   /** Whether the handler returns no promise, where the framework allows that. */
   readonly usesCallbacks: boolean;
+  readonly stopsOn: keyof typeof WATCHERS;
   readonly hasErrorHandler: boolean;
   readonly releases: 'never' | 'on errors' | 'on 5xx';
   readonly story: (typeof STORIES)[number];
+  /** Whether the client has left when the timeout answers. */
+  readonly leavesFirst: boolean;
   readonly body: (typeof BODIES)[number];
   readonly isChunked: boolean;
   /** How a client afterwards sends many requests on one connection. */
   readonly reuse: 'never' | 'in turn' | 'pipelined';
 }
 
-export function scenarioOf(seed: number): Scenario {
-  const dice = new Dice(seed);
-  const framework = dice.pick(Object.keys(KITS) as Scenario['framework'][]);
-  for (;;) {
-    const scenario = draw(dice, framework);
-    if (!Object.values(LEFT_OUT).some((applies) => applies(scenario))) return scenario;
-  }
-}
-
-function draw(dice: Dice, framework: Scenario['framework']): Scenario {
+export function draw(dice: Dice, framework: Scenario['framework']): Scenario {
   const { parts, endings, mounts, hasHttp2 } = KITS[framework];
-  const story = dice.pick([...STORIES, 'times out'] as const);
+  const story = dice.pick([...STORIES, 'times out', 'times out', 'leaves'] as const);
   const byPurpose = new Map(dice.shuffle(Object.keys(parts)).map((name) => [name.split(':')[0], name]));
   const density = dice.between(0.1, 0.9);
   const stack = [...byPurpose].flatMap(([purpose, name]) =>
@@ -66,6 +61,8 @@ function draw(dice: Dice, framework: Scenario['framework']): Scenario {
     body: dice.pick(BODIES),
     isChunked: dice.chance(0.3),
     reuse: dice.chance(0.2) ? dice.pick(['in turn', 'pipelined'] as const) : 'never',
+    stopsOn: framework !== 'Hono' && dice.chance(0.5) ? dice.pick(['close', 'finished'] as const) : 'nothing',
+    leavesFirst: story === 'times out' && dice.chance(0.2),
   };
 }
 
@@ -73,62 +70,8 @@ export const endingOf = ({ framework, ending }: Scenario) => named(KITS[framewor
 export const has = (names: readonly string[], start: string) => names.some((name) => name.startsWith(start));
 export const uses = ({ before, after }: Scenario, start: string) => has([...before, ...after], start);
 
-/** After Node 20, `pipeline` may refuse a response that has closed. */
-const IS_PIPELINE_STRICT = !process.version.startsWith('v20.');
-
-/** The scenarios that make no sense, that fail without stele too, or that IDEMPOTENCY.md names as limits. */
-const LEFT_OUT: Record<string, (scenario: Scenario) => boolean> = {
-  'no body can break off': ({ story, body }) => story === 'breaks off' && body === 'none',
-  'node:http has no routes': ({ story, framework }) => story === 'finds no route' && framework === 'node:http',
-  'handlerTimeout ends once a body is read': (one) => uses(one, 'timeout: handlerTimeout') && one.body !== 'none',
-  'express-session needs HTTP/1': (one) => one.isHttp2 && uses(one, 'session: express-session'),
-  'compression drops the callbacks of write and end': (one) =>
-    one.framework !== 'Fastify' &&
-    uses(one, 'compression') &&
-    ['writeHead and write', 'a 502 in a queue'].includes(one.ending),
-  'middleware fails on an invalid response in its own way': (one) =>
-    ['an invalid body', 'an invalid status text'].includes(one.ending) &&
-    (uses(one, 'compression') || uses(one, 'session: express-session')),
-  'Node drops the callback of end once the client has left': (one) =>
-    one.framework !== 'Fastify' && one.ending === 'a 502 in a queue' && one.story === 'leaves',
-  'a job without its async context finds the connection closed': (one) =>
-    one.ending === 'pipeline in a queue' &&
-    (one.story === 'leaves' || (one.story === 'times out' && IS_PIPELINE_STRICT)),
-  "a pool's response under two scopes may miss an earlier compression": (one) =>
-    one.mount === 'two scopes' &&
-    one.framework !== 'Fastify' &&
-    has(one.before, 'compression') &&
-    Boolean(endingOf(one).usesPool),
-  "a job without its async context gets the headers of Hono's timeout": (one) =>
-    one.framework === 'Hono' && one.ending === 'in a queue' && one.story === 'times out',
-  'a timeout or a parser comes between two scopes': (one) =>
-    one.mount === 'two scopes' &&
-    one.framework !== 'Fastify' &&
-    (has(one.after, 'timeout') || has(one.after, 'parser')),
-  'the first of two scopes misses the outcome after a timeout': (one) =>
-    one.mount === 'two scopes' &&
-    one.story === 'times out' &&
-    (one.framework === 'Hono' || one.ending === 'nothing' || Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
-  'an attempt lasts for its whole lease': (one) =>
-    one.reuse !== 'never' && one.releases === 'on 5xx' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
-  'a job waits for a pipelined response that is behind it in the queue': (one) =>
-    one.reuse === 'pipelined' && one.ending.endsWith('in a queue') && one.framework !== 'Hono',
-  'a flowing body is lost between two scopes': (one) => one.mount === 'two scopes' && uses(one, 'meter'),
-  'an inner listener answers its errors, and returns no promise': (one) =>
-    one.framework === 'node:http' && isMountedTwice(one) && Boolean(endingOf(one).error ?? endingOf(one).lingers),
-  'a flowing body is lost between two routers': (one) =>
-    one.framework.startsWith('Express') && isMountedTwice(one) && uses(one, 'meter'),
-  'middleware between stele and a timeout works on the response of that': (one) =>
-    one.framework === 'Hono' && has(one.after.slice(1), 'timeout'),
-  'Hono takes the result of next for the missing response': (one) =>
-    one.ending === 'no return' && (uses(one, 'parser') || uses(one, 'session')),
-  'only an open connection of HTTP/1 is reused': (one) =>
-    one.reuse !== 'never' && (one.isHttp2 || uses(one, 'shutdown')),
-  'HTTP/2 refuses other responses': (one) => one.isHttp2 && one.ending.startsWith('an invalid'),
-  'tRPC takes only JSON': (one) => one.ending === 'tRPC' && one.body !== 'json',
-  'a flowing body is gone before an adapter starts': (one) =>
-    ['Yoga', 'tRPC'].includes(one.ending) && uses(one, 'meter'),
-  'only a hook commits': (one) => one.ending === 'a commit that fails' && !uses(one, 'commit'),
-  'a handler without a promise ends with its response': (one) => Boolean(endingOf(one).lingers) && one.usesCallbacks,
-  'a timeout inside a listener is a part of it': (one) => one.framework === 'node:http' && has(one.after, 'timeout'),
-};
+/** Returns whether, after a timeout, nothing shows that the handler has succeeded. */
+export const leavesDoubt = (one: Scenario) =>
+  one.ending === 'a commit that fails' ||
+  (one.framework === 'Fastify' && one.ending === 'an invalid body') ||
+  (one.ending === 'nothing' && uses(one, 'timeout: a timer'));

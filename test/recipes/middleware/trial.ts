@@ -4,7 +4,7 @@ import { type Received, type Sent, type Server, serve } from './client.ts';
 import { REQUESTS_PER_CONNECTION } from './connection.ts';
 import { differences, summaryOf } from './differences.ts';
 import { type Copy, named, type Release } from './kits/kit.ts';
-import { endingOf, KITS, type Scenario, uses } from './scenario.ts';
+import { endingOf, KITS, leavesDoubt, type Scenario } from './scenario.ts';
 import { collectTimers, LEASE_MS } from './timers.ts';
 
 /** The properties of IDEMPOTENCY.md. */
@@ -18,12 +18,6 @@ function check(property: Property, holds: boolean, what: string): void {
 
 const isReplay = ({ headers }: Received) => 'idempotent-replayed' in headers;
 
-/** Returns whether, after a timeout, nothing shows that the handler has succeeded. */
-export const leavesDoubt = (one: Scenario) =>
-  one.ending === 'a commit that fails' ||
-  (one.framework === 'Fastify' && one.ending === 'an invalid body') ||
-  (one.ending === 'nothing' && uses(one, 'timeout: a timer'));
-
 const frees = ({ releases }: Scenario, status: number, isError: boolean) =>
   releases === 'on 5xx' ? status >= 500 : releases === 'on errors' && isError;
 
@@ -32,18 +26,20 @@ const RELEASES = { never: {}, 'on errors': { releaseOnError: true }, 'on 5xx': {
 /**
  * Plays a scenario, and returns the first violation of a property. The judge is the same application without stele.
  * @param seen gets what the clients have seen.
- * @param patienceMs the time for a result to be stored. A whole scenario may take ten seconds more.
+ * @param patienceMs the time for a result to be stored.
+ * @param slackMs the time that a whole scenario may take beyond that.
  */
 export async function violationIn(
   scenario: Scenario,
   release: Release,
   patienceMs = 20_000,
   seen: string[] = [],
+  slackMs = 10_000,
 ): Promise<string | undefined> {
   const trial = new Trial(scenario, release, patienceMs, seen);
   const ending = new AbortController();
   try {
-    const hanging = sleep(patienceMs + 10_000, 'first: a request gets no answer', { signal: ending.signal });
+    const hanging = sleep(patienceMs + slackMs, 'first: a request gets no answer', { signal: ending.signal });
     return await Promise.race([trial.play().then(() => undefined), hanging]);
   } catch (error) {
     return error instanceof Violation ? error.message : `first: ${error}`;
@@ -141,6 +137,7 @@ class Trial {
   }
 
   async #timeOut(): Promise<void> {
+    if (this.#scenario.leavesFirst) return await this.#leaveAndTimeOut();
     const stuck = new Bank();
     const bare = await this.#start({ stele: undefined, hasTimeout: true }, stuck);
     const hasty = await this.#start({ hasTimeout: true });
@@ -149,6 +146,14 @@ class Trial {
     this.#timers.timeOut();
     this.#timeouts = await got;
     this.#expectSame('first', this.#timeouts, await expected);
+    await this.#expectHeld();
+  }
+
+  async #leaveAndTimeOut(): Promise<void> {
+    const { leave } = (await this.#start({ hasTimeout: true })).open({ visitor: 2 });
+    await this.#bank.begun.opened;
+    await leave();
+    this.#timers.timeOut();
     await this.#expectHeld();
   }
 

@@ -8,7 +8,7 @@ import session from 'express-session';
 import multer from 'multer';
 import { z } from 'zod';
 import { TIMEOUT_MS } from '../timers.ts';
-import type { Part } from './kit.ts';
+import { deadlinesOf, type Part } from './kit.ts';
 
 type Middleware = express.RequestHandler;
 
@@ -62,16 +62,16 @@ export function connectParts({ json, urlencoded, raw }: typeof express): Record<
     },
     compression: { make: () => [compression({ threshold: 0 })] },
     'timeout: connect-timeout': { make: () => [timeout(`${TIMEOUT_MS}ms`)] },
-    'timeout: a timer': {
+    ...deadlinesOf((status) => ({
       make: () => [
         step((_, response) =>
           setTimeout(
-            () => response.headersSent || response.writeHead(504, { 'X-Late': 'visitor' }).end('late'),
+            () => response.headersSent || response.writeHead(status, { 'X-Late': 'visitor' }).end('late'),
             TIMEOUT_MS,
           ),
         ),
       ],
-    },
+    })),
     'parser: all': { make: () => [json(), urlencoded({ extended: true }), multer().any()] },
     'parser: bytes': { make: () => [raw({ type: ['application/*'] })] },
     'parser: with a validator': {
@@ -102,6 +102,9 @@ export function connectParts({ json, urlencoded, raw }: typeof express): Record<
           }) as never;
         }),
       ],
+    },
+    'access log': {
+      make: () => [step((_, response) => response.on('finish', () => undefined).on('close', () => undefined))],
     },
     meter: { isAlwaysEarlier: true, make: () => [step((request) => request.on('data', () => undefined))] },
   };

@@ -11,8 +11,9 @@ const endings: Record<string, Ending<End>> = {
   json: { end: (response, receipt) => response.status(202).vary('Accept').cookie('a', '1').json({ receipt }) },
   sendStatus: { end: (response) => response.sendStatus(204) },
   redirect: { end: (response) => response.redirect(303, '/receipts/1') },
-  sendFile: { end: (response) => response.sendFile(import.meta.filename, { dotfiles: 'allow' }) },
+  sendFile: { returnsEarly: true, end: (response) => response.sendFile(import.meta.filename, { dotfiles: 'allow' }) },
   'a missing file': {
+    returnsEarly: true,
     error: 404,
     end: (response) => response.sendFile('none', { root: import.meta.dirname }),
   },

@@ -13,6 +13,7 @@ import { ORDER } from './connect-parts.ts';
 import {
   awaitPool,
   type Copy,
+  deadlinesOf,
   type Ending,
   fail,
   fromPool,
@@ -23,6 +24,7 @@ import {
   type Part,
   stackOf,
 } from './kit.ts';
+import { rowsOf, watch } from './watching.ts';
 
 const visitorOf = (request?: FastifyRequest) => `${request?.headers['x-visitor']}`;
 
@@ -73,10 +75,12 @@ const plugins: Record<string, (app: FastifyInstance) => unknown> = {
   compression: (app) => app.register(compress, { threshold: 0 }),
   'timeout: handlerTimeout': (app) =>
     app.addHook('onRoute', (route) => void Object.assign(route, { handlerTimeout: TIMEOUT_MS })),
-  'timeout: a timer': (app) =>
-    app.addHook('preHandler', async (_, reply) => {
-      setTimeout(() => reply.sent || reply.code(504).header('X-Late', 'visitor').send('late'), TIMEOUT_MS);
-    }),
+  ...deadlinesOf(
+    (status) => (app: FastifyInstance) =>
+      app.addHook('preHandler', async (_, reply) => {
+        setTimeout(async () => reply.sent || reply.code(status).header('X-Late', 'visitor').send('late'), TIMEOUT_MS);
+      }),
+  ),
   parser: (app) => app.register(formbody),
   'uploads: streams': (app) => app.register(multipart),
   'uploads: parts': (app) => app.register(multipart, { attachFieldsToBody: true }),
@@ -90,7 +94,10 @@ const parts: Record<string, Part<(typeof plugins)[string]>> = Object.fromEntries
   Object.entries(plugins).map(([name, plugin]) => [name, { make: () => plugin }]),
 );
 
-const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy: Copy) => unknown>> = {
+const endings: Record<
+  string,
+  Ending<(reply: FastifyReply, receipt: string, copy: Copy, signal: AbortSignal) => unknown>
+> = {
   'an object': { end: (_, receipt) => ({ receipt }) },
   text: { end: (_, receipt) => receipt },
   bytes: { end: (_, receipt) => Buffer.from(receipt) },
@@ -106,6 +113,7 @@ const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy
   'the response of Node': { end: (reply, receipt) => void reply.raw.end(receipt) },
   callNotFound: { end: (reply) => reply.callNotFound() },
   'from a pool': {
+    returnsEarly: true,
     usesPool: true,
     end(reply, receipt) {
       fromPool(() => reply.send({ receipt }));
@@ -113,6 +121,7 @@ const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy
     },
   },
   'a 502 from a pool': {
+    returnsEarly: true,
     usesPool: true,
     end(reply) {
       fromPool(() => reply.code(502).send('no bank'));
@@ -128,6 +137,18 @@ const endings: Record<string, Ending<(reply: FastifyReply, receipt: string, copy
     usesPool: true,
     end: (reply, _, copy) => copy.enqueue(() => reply.code(502).send('no bank')).then(() => reply),
   },
+  'a stream in a queue': {
+    usesPool: true,
+    end: (reply, receipt, copy, signal) =>
+      copy.enqueue(() => void reply.send(rowsOf(receipt, signal))).then(() => reply),
+  },
+  'a job': { usesPool: true, isJob: true, end: (reply, receipt) => reply.send({ receipt }) },
+  'a job with a stream': {
+    usesPool: true,
+    isJob: true,
+    end: (reply, receipt, _, signal) => reply.send(rowsOf(receipt, signal)),
+  },
+  'an empty 201': { end: (reply) => reply.code(201).send() },
   'an invalid header': { failsLate: true, end: (reply, receipt) => reply.header('X-City', 'Łódź').send(receipt) },
   'an invalid body': { error: 500, end: (reply, receipt) => reply.type('text/csv').send([receipt]) },
   'a 502 through a function of a hook': { end: ({ request }) => answers.get(request)?.(502) },
@@ -161,18 +182,23 @@ async function bodyOf(request: FastifyRequest): Promise<unknown> {
 
 function handlerOf(copy: Copy) {
   const keepsState = [...copy.scenario.before, ...copy.scenario.after].includes('state by reply');
+  const { end, isJob, usesPool } = named(endings, copy.scenario.ending);
   const respond = async (request: FastifyRequest, reply: FastifyReply) => {
-    reply.code(201).header('X-Own', '1').setCookie('cart', 'paid').removeHeader('X-Default');
+    const signal = watch(reply.raw, copy.scenario.stopsOn);
     const receipt = await copy.work(bodyOf(request));
+    signal.throwIfAborted();
     receipts.set(request, `${receipt.length}`);
     if (keepsState && !replies.has(reply)) reply.header('X-State', 'lost');
-    return named(endings, copy.scenario.ending).end(reply, receipt, copy);
+    return end(reply, receipt, copy, signal);
   };
-  const handle = (request: FastifyRequest, reply: FastifyReply) => copy.track(respond(request, reply));
+  const handle = (request: FastifyRequest, reply: FastifyReply) => {
+    reply.code(201).header('X-Own', '1').setCookie('cart', 'paid').removeHeader('X-Default');
+    return copy.track(isJob ? copy.enqueue(() => respond(request, reply)) : respond(request, reply));
+  };
   if (!copy.scenario.usesCallbacks) return handle;
   return (request: FastifyRequest, reply: FastifyReply) => {
     const send = (payload: unknown) => void (reply.sent || reply.send(payload));
-    handle(request, reply).then(named(endings, copy.scenario.ending).usesPool ? undefined : send, send);
+    handle(request, reply).then(usesPool ? undefined : send, send);
   };
 }
 

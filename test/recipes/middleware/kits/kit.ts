@@ -44,6 +44,12 @@ export interface Part<Mount = unknown> {
   readonly hidesBody?: boolean;
 }
 
+/** Returns a timeout for each status with which services answer at their deadline. */
+export const deadlinesOf = <Made>(make: (status: number) => Made): Record<string, Made> => ({
+  'timeout: a timer': make(504),
+  ...Object.fromEntries([200, 202, 429].map((status) => [`timeout: a timer with ${status}`, make(status)])),
+});
+
 /** A way in which a handler ends. */
 export interface Ending<End = unknown> {
   readonly end: End;
@@ -51,6 +57,12 @@ export interface Ending<End = unknown> {
   readonly error?: number;
   /** Whether it responds from a callback that has lost its async context. */
   readonly usesPool?: boolean;
+  /** Whether the work and the watching of the response are a job of the queue too. */
+  readonly isJob?: boolean;
+  /** Whether the handler's promise may settle before it has responded. */
+  readonly returnsEarly?: boolean;
+  /** Whether Node takes its body only from `compression`, so that every client must accept gzip. */
+  readonly needsGzip?: boolean;
   /** The function of adapters.ts that takes the whole request. That file is slow to load. */
   readonly adapter?: 'serveTrpc' | 'serveYoga';
   /** Whether Node refuses the response only after it is stored. A retry then gets the same error. */

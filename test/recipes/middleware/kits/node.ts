@@ -14,16 +14,20 @@ import {
   named,
   stackOf,
 } from './kit.ts';
+import { rowsOf, watch } from './watching.ts';
 
 export type End = (
   response: express.Response,
   receipt: string,
-  more: { next: express.NextFunction; copy: Copy },
+  more: { next: express.NextFunction; copy: Copy; signal: AbortSignal },
 ) => unknown;
+
+const encode = (text: string) => new TextEncoder().encode(text);
 
 export const NODE_ENDINGS: Record<string, Ending<End>> = {
   end: { end: (response, receipt) => response.end(receipt) },
   'writeHead and write': {
+    returnsEarly: true,
     end: (response, receipt) =>
       response.writeHead(202, { 'X-Own': '2' }).write('6f6e65', 'hex', () => response.end(receipt)),
   },
@@ -34,11 +38,19 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
     },
   },
   'unless answered': { end: (response, receipt) => response.headersSent || response.end(receipt) },
-  pipe: { end: (response, receipt) => Readable.from([receipt, '!']).pipe(response) },
+  pipe: { returnsEarly: true, end: (response, receipt) => Readable.from([receipt, '!']).pipe(response) },
   pipeline: { end: (response, receipt) => pipeline(Readable.from([receipt, '!']), response) },
-  'from a pool': { usesPool: true, end: (response, receipt) => fromPool(() => response.end(receipt)) },
+  'from a pool': {
+    returnsEarly: true,
+    usesPool: true,
+    end: (response, receipt) => fromPool(() => response.end(receipt)),
+  },
   'from a pool, awaited': { usesPool: true, end: (response, receipt) => awaitPool(() => response.end(receipt)) },
-  'a 502 from a pool': { usesPool: true, end: (response) => fromPool(() => response.writeHead(502).end('no bank')) },
+  'a 502 from a pool': {
+    returnsEarly: true,
+    usesPool: true,
+    end: (response) => fromPool(() => response.writeHead(502).end('no bank')),
+  },
   'from a pool, until finished': {
     usesPool: true,
     end: (response, receipt) => Promise.all([finished(response), fromPool(() => response.end(receipt))]),
@@ -51,6 +63,32 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
     usesPool: true,
     end: (response, _, { copy }) =>
       copy.enqueue(() => new Promise<void>((resolve) => response.writeHead(502).end('no bank', resolve))),
+  },
+  'pipeline from a pool': {
+    usesPool: true,
+    end: (response, receipt, { signal }) => pipeline(rowsOf(receipt, signal), response),
+  },
+  "a pool's pipeline in a queue": {
+    usesPool: true,
+    end: (response, receipt, { copy, signal }) => copy.enqueue(() => pipeline(rowsOf(receipt, signal), response)),
+  },
+  'a job': { usesPool: true, isJob: true, end: (response, receipt) => response.end(receipt) },
+  'a job, until finished': {
+    returnsEarly: true,
+    usesPool: true,
+    isJob: true,
+    end: (response, receipt) => Promise.all([finished(response), setImmediate(() => response.end(receipt))]),
+  },
+  'an empty 204': { end: (response) => response.writeHead(204).end() },
+  'an empty 201': { end: (response) => Object.assign(response, { statusCode: 201 }).end() },
+  'an ArrayBuffer': { needsGzip: true, end: (response, receipt) => response.end(encode(receipt).buffer) },
+  'an Int8Array': { needsGzip: true, end: (response, receipt) => response.end(new Int8Array(encode(receipt))) },
+  'arrays of bytes': {
+    needsGzip: true,
+    end(response, receipt) {
+      response.write([...encode(receipt)]);
+      response.end([33]);
+    },
   },
   'an invalid header': { error: 500, end: (response) => response.setHeader('Location', '/Łódź').end() },
   'an invalid status text': { error: 500, end: (response) => response.writeHead(201, 'Łódź').end() },
@@ -69,7 +107,7 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
 /** Sets a part of the head before the work, and ends after it. */
 export async function handle(
   copy: Copy,
-  { end, adapter }: Ending<End>,
+  { end, adapter, isJob }: Ending<End>,
   ...[request, response, next]: Parameters<express.RequestHandler>
 ): Promise<void> {
   response.statusCode = 201;
@@ -78,7 +116,13 @@ export async function handle(
   response.appendHeader('Link', '<receipt>');
   response.removeHeader('X-Default');
   const work = (input?: unknown) => copy.work(input ?? bodyOf(request));
-  if (adapter === undefined) await end(response, await work(), { next, copy });
+  const respond = async (input?: unknown) => {
+    const signal = watch(response, copy.scenario.stopsOn);
+    const receipt = await work(input);
+    if (!signal.aborted) await end(response, receipt, { next, copy, signal });
+  };
+  if (isJob) await copy.enqueue(respond.bind(null, (await bodyOf(request)) ?? ''));
+  else if (adapter === undefined) await respond();
   else await (await import('./adapters.ts'))[adapter](request, response, work);
 }
 
