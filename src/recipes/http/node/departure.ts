@@ -29,8 +29,6 @@ const isEmitter = (object: unknown): object is Emitter => Object(object).rawList
 /** Keeps the end of the connection from the code and the listeners that come after the middleware. */
 export class Departure implements Audience {
   isOver = false;
-  /** Whether a listener has learnt of the response's end during the attempt, so that the handler may have given up. */
-  hasTold = false;
   readonly #response: Response;
   readonly #socket: unknown;
   readonly #attempt: Attempt;
@@ -79,7 +77,6 @@ export class Departure implements Audience {
     if (this.isOver) this.#attempt.noteDeparture();
     // A premature close would fail a handler whose response is complete, and a retry would run it again.
     else if (this.#sent === 'response' && !this.#response.writableFinished) this.#attempt.takeFallback();
-    else this.hasTold ||= this.#later.get(listener) !== OUTSIDE;
   }
 
   hidesFrom(listener: Listener, emitter: object): boolean {

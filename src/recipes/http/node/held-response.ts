@@ -180,7 +180,7 @@ export class HeldResponse {
       isHandler: () => this.#layers.isInHandler,
       onEnd: (written, isOwn) => {
         const outcome = this.#framework.outcomeOf(written);
-        const isInDoubt = written.body.length === 0 && (this.isEmptyInDoubt || this.#departure.hasTold);
+        const isInDoubt = written.body.length === 0 && this.isEmptyInDoubt;
         // The callback of `end` waits for this event.
         queueMicrotask(() => spare.emit('finish'));
         if (isOwn && isInDoubt) return this.#attempt.takeFallback();
