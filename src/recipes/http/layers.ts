@@ -4,8 +4,15 @@
  */
 
 const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks');
+
+interface Context {
+  readonly request: number;
+  readonly layer: number;
+  readonly job?: number;
+}
+
 /** Sockets and timers keep their context for long, so it holds numbers and no request. */
-const context = hooks && new hooks.AsyncLocalStorage<{ readonly request: number; readonly layer: number }>();
+const context = hooks && new hooks.AsyncLocalStorage<Context>();
 const requests = new WeakMap<object, number>();
 let lastNumber = 0;
 
@@ -43,6 +50,18 @@ export class Layers {
 
   get isInHandler(): boolean {
     return this.current >= this.#innermost;
+  }
+
+  /**
+   * Returns a number for code that runs outside the layers, such as a job of a queue. Whatever that code starts has the
+   * same number. A timer that was set before has another one. Undefined inside a layer.
+   */
+  markJob(): number | undefined {
+    if (this.current !== OUTSIDE) return undefined;
+    const found = context?.getStore();
+    if (found?.job !== undefined && found.job > this.#request) return found.job;
+    context?.enterWith({ request: OUTSIDE, layer: OUTSIDE, ...found, job: ++lastNumber });
+    return lastNumber;
   }
 
   enter<Result>(work: (layer: number) => Result): Result {

@@ -62,6 +62,19 @@ test.each<[string, (note: () => void) => RequestListener | Promise<RequestListen
   expect(note).toHaveBeenCalledTimes(1);
 });
 
+test("a handler that gives up at the end of a timeout's 202 has not succeeded", async () => {
+  const send = await clientOf(
+    onExpress(async (_, response) => {
+      fromPool(() => response.status(202).send('later'));
+      await once(response, 'close');
+      response.status(200).end();
+    }),
+  );
+  expect(await send()).toMatchObject({ status: 202, body: 'later', isReplay: false });
+  await recipes.drainIdempotency(registers);
+  expect(await send()).toMatchObject({ status: 202, body: 'later', isReplay: true });
+});
+
 test.each(['Express', 'Fastify'])(
   "each of two scopes gets the handler's response after a timeout in %s",
   async (name) => {

@@ -99,11 +99,7 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
   ['Fastify', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
   ['Express 5', { ending: 'pipeline in a queue' }, /^ends: /],
   ['node:http', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
-  [
-    'Express 4',
-    { ending: 'from a pool, until finished', story: 'leaves', before: ['session: express-session'] },
-    /^ends: /,
-  ],
+  ['Express 4', { ending: 'pipeline from a pool', story: 'leaves', before: ['session: express-session'] }, /^ends: /],
   ['Fastify', { mount: 'two scopes', reuse: 'in turn' }, /^socket: it has another emit/],
   ['Fastify', { reuse: 'pipelined' }, /^socket: it has another emit/],
   [

@@ -10,7 +10,7 @@ import * as recipes from '../../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../../src/testing/index.ts';
 import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
-import { fromPool } from './kits/kit.ts';
+import { awaitPool, fromPool } from './kits/kit.ts';
 import { Queue } from './queue.ts';
 import { LEASE_MS } from './timers.ts';
 
@@ -40,6 +40,21 @@ test.each<[string, (queue: Queue, pay: () => string) => RequestListener | Promis
   ['a pipeline', (queue, pay) => onExpress((_, response) => queue.add(() => pipeline(Readable.from(pay()), response)))],
   ['the event close', (queue, pay) => onExpress((_, response) => queue.add(() => once(response.send(pay()), 'close')))],
   [
+    'the event finish, after a function that has responded',
+    (queue, pay) => {
+      const respond = async (response: express.Response) => void response.send(await Promise.resolve(pay()));
+      return onExpress((_, response) => queue.add(() => respond(response).then(() => once(response, 'finish'))));
+    },
+  ],
+  [
+    'the end of what a pool has written',
+    (_, pay) =>
+      onExpress(async (_request, response) => {
+        await awaitPool(() => response.write(pay()));
+        await new Promise<void>((resolve) => response.end(resolve));
+      }),
+  ],
+  [
     'a stream from a pool',
     (_, pay) =>
       onExpress((_request, response) => {
@@ -56,17 +71,6 @@ test.each<[string, (queue: Queue, pay: () => string) => RequestListener | Promis
     expect(answers).toMatchObject(Array(3).fill({ status: 200, body: 'paid', isReplay }));
   }
   expect(pay).toHaveBeenCalledTimes(3);
-});
-
-test("a handler that gives up at the end of a timeout's 202 has not succeeded", async () => {
-  const send = await clientOf(
-    onExpress(async (_, response) => {
-      fromPool(() => response.status(202).send('later'));
-      await once(response, 'close');
-      response.status(200).end();
-    }),
-  );
-  for (const isReplay of [false, true]) expect(await send()).toMatchObject({ status: 202, body: 'later', isReplay });
 });
 
 test('the next request on a connection learns of its end while a handler that has timed out still runs', async () => {

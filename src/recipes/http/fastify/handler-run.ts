@@ -118,7 +118,9 @@ export class HandlerRun {
     // Fastify's own `then` never calls back if the connection closes before the response is sent.
     const sending = () =>
       new Promise<void>((resolve, reject) => {
-        then.call(reply, resolve, reject);
+        if (reply.sent) resolve();
+        // In a layer, its listeners do not count as those of a sender that a premature close would fail.
+        else layers.within(this.#hooksLayer, () => then.call(reply, resolve, reject));
         this.held.whenSent(resolve);
       });
     // Sending a response may have to wait for the handler's end, so `await reply` ends when the response is complete.

@@ -9,11 +9,13 @@ import type { NodeResponse } from './response.ts';
  * Frameworks such as tRPC and Yoga drop a response, or end it without its body, once the connection has closed. So the
  * handler learns of that only when its attempt is over. Earlier middleware learns at once.
  *
- * The same events tell that a response has been sent. The sender of a response of unknown origin may wait for them,
- * while the attempt waits for the handler. So they reach every listener that may be the sender's.
+ * The same events tell that a response has been sent. A job that sends a response of unknown origin may wait for them,
+ * while the attempt waits for that job. So they reach the listeners of the sender, and no others: a handler that waits
+ * for a pool's response looks like one that stops at a deadline's, and waiting for the lease is the lesser harm.
  */
 
 type Request = NodeRequest & { socket?: { readonly writable: boolean }; destroy?: Listener };
+type Source = { prependListener?(event: 'end', listener: () => void): unknown } | undefined;
 type Response = NodeResponse & { readonly socket?: unknown; readonly writableFinished?: boolean };
 
 const OF_RESPONSE: Signs = { events: ['finish', 'close'], flags: ['closed', '_closed', 'destroyed'] };
@@ -34,8 +36,11 @@ export class Departure implements Audience {
   readonly #attempt: Attempt;
   readonly #layers: Layers;
   readonly #filters: EventFilter[] = [];
-  /** The listeners that came after the middleware, with the layer that added each. */
-  readonly #later = new Map<Listener, number>();
+  /** The listeners that came after the middleware, with the job that added each, if any. */
+  readonly #later = new Map<Listener, number | undefined>();
+  readonly #senders: (number | 'handler' | undefined)[] = [];
+  /** The sender, until its microtasks have run. They include the callers that await it, which lack its number. */
+  #sending: number | undefined;
   readonly #postponed: (() => void)[] = [];
   #sent: 'nothing' | 'possible timeout' | 'response' = 'nothing';
 
@@ -46,6 +51,7 @@ export class Departure implements Audience {
     this.#attempt = attempt;
     this.#layers = layers;
     if (isEmitter(response)) this.#join(new EventFilter(response, OF_RESPONSE, hasLeft));
+    response.once('pipe', (source?: Source) => this.#notePipe(source));
     if (isEmitter(this.#socket)) this.#joinSocket(this.#socket, hasLeft);
     if (isHttp1) this.#keepBody(request);
     else if (isEmitter(request)) this.#join(new EventFilter(request, OF_HTTP2_REQUEST, hasLeft));
@@ -60,16 +66,27 @@ export class Departure implements Audience {
     return !this.isOver && this.#layers.current !== OUTSIDE;
   }
 
-  /** Notes a response of unknown origin. The end of a possible timeout stays hidden from the handler's own context. */
+  /** Notes that the running code has sent a response of unknown origin. */
   noteSent(mayBeTimeout: boolean): void {
+    // A deadline answers only once.
+    const isHandler = this.#layers.isInHandler || (this.#sent !== 'nothing' && !mayBeTimeout);
     this.#sent = mayBeTimeout ? 'possible timeout' : 'response';
-    queueMicrotask(() => this.#flush());
+    this.#sending = this.#layers.markJob();
+    this.#senders.push(isHandler ? 'handler' : this.#sending);
+    queueMicrotask(() => {
+      this.#flush();
+      process.nextTick(() => {
+        this.#sending = undefined;
+      });
+    });
   }
 
   noteAdded(listener: Listener, emitter: Emitter): void {
-    const layer = this.#layers.current;
-    const isOfOtherRequest = layer === OUTSIDE && emitter === this.#socket && emitter !== this.#response.socket;
-    if (!isOfOtherRequest) this.#later.set(listener, layer);
+    const isOutside = this.#layers.current === OUTSIDE;
+    const isOfOtherRequest = isOutside && emitter === this.#socket && emitter !== this.#response.socket;
+    if (isOfOtherRequest) return;
+    const isOfJob = isOutside && emitter !== this.#socket && !this.isOver;
+    this.#later.set(listener, isOfJob ? (this.#sending ?? this.#layers.markJob()) : this.#later.get(listener));
   }
 
   noteCalled(listener: Listener): void {
@@ -80,10 +97,20 @@ export class Departure implements Audience {
   }
 
   hidesFrom(listener: Listener, emitter: object): boolean {
-    const layer = this.#later.get(listener);
-    if (this.isOver || layer === undefined) return false;
-    if (emitter !== this.#response || this.#sent === 'nothing') return true;
-    return this.#sent === 'possible timeout' && layer !== OUTSIDE;
+    if (this.isOver || !this.#later.has(listener)) return false;
+    return emitter !== this.#response || !this.#isOfSender(listener);
+  }
+
+  #isOfSender(listener: Listener): boolean {
+    const job = this.#later.get(listener);
+    return this.#sent !== 'nothing' && this.#senders.some((one) => one === 'handler' || (job && one === job));
+  }
+
+  /** A stream may flow in any context. Its sender is the code that has piped it. */
+  #notePipe(source: Source): void {
+    if (this.isOver) return;
+    const sender = this.#layers.isInHandler ? 'handler' : this.#layers.markJob();
+    source?.prependListener?.('end', () => this.#senders.push(sender));
   }
 
   #flush(): void {

@@ -68,6 +68,7 @@ export class HeldResponse {
       // Loggers read the response in their listeners.
       queueMicrotask(() => {
         this.#hasClosed = true;
+        if (this.isInterrupted) this.#noteEnd();
       });
     });
     this.#departure = new Departure(request, response, attempt, layers);
@@ -84,10 +85,7 @@ export class HeldResponse {
         this.interrupt(written);
       },
       onIntrusion: (written) => attempt.fallBackOn(framework.outcomeOf(written), true),
-      onPassedEnd: () => {
-        for (const resolve of this.#onSent ?? []) resolve();
-        this.#onSent = undefined;
-      },
+      onPassedEnd: () => this.#noteEnd(),
     });
   }
 
@@ -119,13 +117,13 @@ export class HeldResponse {
     return this.#hasClosed && this.#response.writableEnded && !this.#attempt.hasOutcome ? this.#spare : undefined;
   }
 
-  /** Calls back once the real response has ended, also if its connection had closed before. */
+  /** Calls back once the real response has ended, or has lost its connection after an interruption. */
   whenSent(resolve: () => void): void {
     if (this.#onSent === undefined || this.#response.writableEnded) resolve();
     else this.#onSent.push(resolve);
   }
 
-  /** Notes a complete response of unknown origin. */
+  /** Notes a response of unknown origin. */
   fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
     this.isEmptyInDoubt = true;
     this.#attempt.fallBackOn(response, mayBeTimeout);
@@ -143,6 +141,11 @@ export class HeldResponse {
         return method.apply(object, args);
       };
     }
+  }
+
+  #noteEnd(): void {
+    for (const resolve of this.#onSent ?? []) resolve();
+    this.#onSent = undefined;
   }
 
   #head(): FullHead {
@@ -164,6 +167,7 @@ export class HeldResponse {
     this.renewSpare();
     this.#framework.onInterrupt?.();
     if (written !== undefined) send(this.#response, written);
+    if (this.#hasClosed) this.#noteEnd();
     if (this.#request.timedout) this.isEmptyInDoubt = false;
     divert(this.#response, MEMBERS, (access, name) => {
       if (!this.#layers.isInHandler) return access === 'use' && STATE.includes(name) ? undefined : this.spare;
