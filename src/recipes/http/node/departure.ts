@@ -41,6 +41,8 @@ export class Departure implements Audience {
   readonly #senders: (number | 'handler' | undefined)[] = [];
   /** The sender, until its microtasks have run. They include the callers that await it, which lack its number. */
   #sending: number | undefined;
+  /** The number of responses whose stream a listener could still destroy. */
+  #unread = 0;
   readonly #postponed: (() => void)[] = [];
   #sent: 'nothing' | 'possible timeout' | 'response' = 'nothing';
 
@@ -66,15 +68,22 @@ export class Departure implements Audience {
     return !this.isOver && this.#layers.current !== OUTSIDE;
   }
 
-  /** Notes that the running code has sent a response of unknown origin. */
-  noteSent(mayBeTimeout: boolean): void {
+  /** Notes that the running code has sent a response of unknown origin, whose body may still be being read. */
+  noteSent(response: unknown, mayBeTimeout: boolean): void {
     // A deadline answers only once.
     const isHandler = this.#layers.isInHandler || (this.#sent !== 'nothing' && !mayBeTimeout);
     this.#sent = mayBeTimeout ? 'possible timeout' : 'response';
     this.#sending = this.#layers.markJob();
     this.#senders.push(isHandler ? 'handler' : this.#sending);
-    queueMicrotask(() => {
+    this.#unread += 1;
+    void Promise.allSettled([response]).then(() => {
+      this.#unread -= 1;
       this.#flush();
+    });
+    queueMicrotask(() => {
+      // A sender can also tell from the flags that the connection has closed.
+      const listeners = isClosed(this.#response) ? [...this.#later.keys()] : [];
+      for (const listener of listeners) if (this.#isOfSender(listener)) this.noteCalled(listener);
       process.nextTick(() => {
         this.#sending = undefined;
       });
@@ -98,7 +107,7 @@ export class Departure implements Audience {
 
   hidesFrom(listener: Listener, emitter: object): boolean {
     if (this.isOver || !this.#later.has(listener)) return false;
-    return emitter !== this.#response || !this.#isOfSender(listener);
+    return emitter !== this.#response || this.#unread > 0 || !this.#isOfSender(listener);
   }
 
   #isOfSender(listener: Listener): boolean {

@@ -127,7 +127,7 @@ export class HeldResponse {
   fallBackOn(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
     this.isEmptyInDoubt = true;
     this.#attempt.fallBackOn(response, mayBeTimeout);
-    this.#departure.noteSent(mayBeTimeout);
+    this.#departure.noteSent(response, mayBeTimeout);
   }
 
   /** Notes the handler's head before other code calls these methods. */
