@@ -1,4 +1,4 @@
-import { isBytes } from '../../idempotent/fingerprint.ts';
+import { isBytes, tagOf } from '../../idempotent/fingerprint.ts';
 import { isTimeoutStatus } from '../attempt.ts';
 import { type HeaderPairs, type HttpResponse, joinBytes } from '../responses.ts';
 import {
@@ -18,6 +18,8 @@ const FLAGS = ['headersSent', 'writableEnded'] as const;
 export interface CaptureListener {
   /** Returns whether the handler is the one who is writing. */
   isHandler(): boolean;
+  /** Returns whether other middleware would have turned a chunk into bytes before Node sees it. */
+  isConverted(chunk: unknown): boolean;
   onHead?(): void;
   /** @param isOwn whether the handler began the response. */
   onEnd(response: HttpResponse, isOwn: boolean): void;
@@ -109,10 +111,12 @@ export class Capture {
   }
 
   #write([chunk, ...rest]: unknown[]): boolean {
+    const isValid = typeof chunk === 'string' || isBytes(chunk) || this.#listener.isConverted(chunk);
     // Node throws its own error for any other chunk.
-    if (typeof chunk !== 'string' && !isBytes(chunk)) spareResponse({}).write(chunk as never);
+    if (!isValid) spareResponse({}).write(chunk as never);
+    const bytes = bytesIn(chunk, rest[0]);
     this.#begin();
-    if (this.#state === 'begun' && !this.#isIntruder()) this.#chunks.push(bytesIn(chunk, rest[0]));
+    if (this.#state === 'begun' && !this.#isIntruder()) this.#chunks.push(bytes);
     void Promise.resolve().then(callbackIn(rest));
     return true;
   }
@@ -125,6 +129,9 @@ export class Capture {
       return response;
     }
     const [chunk, encoding] = args;
+    // `compression` measures a body that comes in one piece, which throws for an array.
+    const isMeasured = Array.isArray(chunk) && !this.hasBegun && !response.getHeaders()['content-length'];
+    if (isMeasured && this.#listener.isConverted(chunk)) Buffer.byteLength(chunk as never);
     if (chunk && typeof chunk !== 'function') this.#write([chunk, typeof encoding === 'string' ? encoding : undefined]);
     this.#begin();
     const callback = callbackIn(args);
@@ -135,11 +142,18 @@ export class Capture {
   }
 }
 
+/** Tells which chunks other middleware accepts. `compression`, which adds `flush`, passes them all to `Buffer.from`. */
+export function conversionsOf(response: NodeResponse): CaptureListener['isConverted'] {
+  // An unknown wrapper may accept binary data too, and refusing it would fail a handler whose work is done.
+  const isWrapped = Object.hasOwn(response, 'write') || Object.hasOwn(response, 'end');
+  return (chunk) => 'flush' in response || (isWrapped && (ArrayBuffer.isView(chunk) || tagOf(chunk) === 'ArrayBuffer'));
+}
+
 const callbackIn = (args: unknown[]) => args.find((one): one is Callback => typeof one === 'function');
 
 /** Copies a chunk, because a writer may use its buffer again. */
 function bytesIn(chunk: unknown, encoding: unknown): Uint8Array {
-  if (typeof chunk !== 'string') return Buffer.from(chunk as Uint8Array);
+  if (typeof chunk !== 'string') return Buffer.from(isBytes(chunk) ? chunk : Buffer.from(chunk as never));
   return Buffer.from(chunk, typeof encoding === 'string' ? (encoding as 'utf8') : undefined);
 }
 

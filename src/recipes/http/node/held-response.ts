@@ -2,7 +2,7 @@ import { type Attempt, isTimeoutStatus } from '../attempt.ts';
 import { divert } from '../divert.ts';
 import type { Layers } from '../layers.ts';
 import type { Answer, HeaderPairs, HttpResponse } from '../responses.ts';
-import { Capture } from './capture.ts';
+import { Capture, conversionsOf } from './capture.ts';
 import { Departure, isClosed } from './departure.ts';
 import type { NodeRequest } from './request.ts';
 import { type Head, headOf, type NodeResponse, send, spareResponse } from './response.ts';
@@ -47,6 +47,7 @@ export class HeldResponse {
   readonly #framework: Framework;
   readonly #capture: Capture;
   readonly #departure: Departure;
+  readonly #isConverted: (chunk: unknown) => boolean;
   /** Waits for the end of the real response. Undefined after that. */
   #onSent: (() => void)[] | undefined = [];
   /** The head as the handler left it, once somebody else has touched it. */
@@ -74,8 +75,10 @@ export class HeldResponse {
     this.#departure = new Departure(request, response, attempt, layers);
     this.watchHead(response, HEAD_WRITERS);
     divert(response, ['statusCode'], () => void this.#noteHead());
+    this.#isConverted = conversionsOf(response);
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
+      isConverted: this.#isConverted,
       // connect-timeout stops its timer when the head is written, which it does not see yet.
       onHead: () => request.clearTimeout?.(),
       onEnd: (written, isOwn) => {
@@ -182,6 +185,7 @@ export class HeldResponse {
     this.#spare = spare;
     new Capture(spare, {
       isHandler: () => this.#layers.isInHandler,
+      isConverted: this.#isConverted,
       onEnd: (written, isOwn) => {
         const outcome = this.#framework.outcomeOf(written);
         const isInDoubt = written.body.length === 0 && this.isEmptyInDoubt;
