@@ -96,6 +96,7 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
 
 test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
   ['Fastify', { ending: 'in a queue' }, /^ends: /],
+  ['Fastify', { story: 'leaves', ending: 'a job with a stream', stopsOn: 'close' }, /^ends: /],
   ['Fastify', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
   ['Express 5', { ending: 'pipeline in a queue' }, /^ends: /],
   ['node:http', { ending: 'a 502 in a queue', story: 'times out', before: ['timeout: a timer'] }, /^ends: /],
@@ -117,6 +118,26 @@ test.each<[Scenario['framework'], Partial<Scenario>, RegExp]>([
   // Only a replay needs the time for a result to be stored.
   const patienceMs = violation.source.startsWith('^replay') ? undefined : 300;
   expect(await violationIn(scenario, await releaseOf('0.6.0'), patienceMs)).toMatch(violation);
+});
+
+const deadline = (status: number) => ({ story: 'times out', before: [`timeout: a timer with ${status}`] }) as const;
+
+test.each<[Scenario['framework'], Partial<Scenario>]>([
+  ['Express 5', { ...deadline(202), ending: 'an empty 204', after: ['access log'] }],
+  ['Express 4', { ...deadline(202), ending: 'an empty 201', after: ['access log'] }],
+  ['Express 5', { ...deadline(429), stopsOn: 'close' }],
+  ['node:http', { ...deadline(200), stopsOn: 'finished' }],
+  ['Fastify', { ...deadline(202), stopsOn: 'close' }],
+  ['Fastify', { ...deadline(202), leavesFirst: true, stopsOn: 'close' }],
+  ['Express 5', { story: 'times out', before: ['timeout: a timer'], ending: 'a job', stopsOn: 'close' }],
+  ['Fastify', { story: 'leaves', ending: 'a stream in a queue', stopsOn: 'close' }],
+  ['Express 5', { ending: 'an ArrayBuffer', before: ['compression'] }],
+  ['node:http', { ending: 'arrays of bytes', after: ['compression'] }],
+])('%s with %j violates a property in 0.7.0, and none in 0.6.0 or now', async (framework, features) => {
+  const scenario = plain(framework, features);
+  expect(await violationIn(scenario, releases.present)).toBeUndefined();
+  expect(await violationIn(scenario, await releaseOf('0.6.0'))).toBeUndefined();
+  expect(await violationIn(scenario, await releaseOf('0.7.0'), 300)).toBeDefined();
 });
 
 test('generated services behave as on earlier releases, apart from the listed differences', async () => {
