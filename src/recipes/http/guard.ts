@@ -19,6 +19,7 @@ import {
   responseFor,
   responseTo,
   SEVERAL_KEYS,
+  warnIfResponse,
 } from './problems.ts';
 import type { Answer, HeaderPairs } from './responses.ts';
 import { holdsKey, setRun } from './runs.ts';
@@ -144,6 +145,7 @@ export class Guard<Args extends unknown[]> {
     const outcome = exchange.run(run, attempt);
     visit.outcome = outcome;
     const own = await outcome.catch((error: unknown) => {
+      warnIfResponse(error);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
       throw error;
     });

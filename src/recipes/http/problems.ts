@@ -117,6 +117,17 @@ export function warnOfSkippedHooks(route: string): void {
   );
 }
 
+/** Warns of a response that was thrown, as Next.js, React Router and SvelteKit do for a redirect or an error page. */
+export function warnIfResponse(thrown: unknown): void {
+  const { digest, status, location, body } = Object(thrown);
+  const isOfNext = typeof digest === 'string' && /^NEXT_(REDIRECT|NOT_FOUND|HTTP_ERROR_FALLBACK)/.test(digest);
+  const isResponse = !(thrown instanceof Error) && Number.isInteger(status) && (location ?? body) !== undefined;
+  if (!isOfNext && !isResponse) return;
+  warnOnce(
+    'An idempotent handler threw its response, as redirect() and notFound() of Next.js do. Nothing is stored, so a retry can run the handler again. Return the response instead, such as NextResponse.redirect(url, 303).',
+  );
+}
+
 /** Warns that a private part of a framework is not where it was in the versions that were tested. */
 export function warnOfVersion(framework: string, consequence: string): void {
   warnOnce(`The idempotency middleware does not know this version of ${framework}. ${consequence}`);
