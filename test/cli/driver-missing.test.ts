@@ -62,7 +62,7 @@ describe.each([
     'is not installed',
     'sqlite3',
     undefined,
-    /sqlite3, .* is not installed.*npm install sqlite3.*pnpm add.*yarn add.*bun add/,
+    /sqlite3, .* is not installed.*npm install sqlite3.*pnpm add.*yarn add.*bun add.*bundler/,
   ],
   [
     'was not built',
@@ -80,7 +80,7 @@ describe.each([
     'is not installed',
     'fs-native-extensions',
     undefined,
-    /fs-native-extensions, .* is not installed.*install the package again/,
+    /fs-native-extensions, .* is not installed.*install the package again.*bundler/,
   ],
   [
     'has no binary for this machine',
@@ -89,7 +89,7 @@ describe.each([
       const isWanted = (path: string) => !path.includes('prebuilds');
       await cp(join(ROOT, 'node_modules/fs-native-extensions'), directory, { recursive: true, filter: isWanted });
     },
-    /fs-native-extensions, .* does not load \(.*Cannot find addon.*x64 and arm64/,
+    /fs-native-extensions, .* does not load \(.*Cannot find addon.*x64 and arm64.*bundler/,
   ],
 ])('a package that a store needs %s (%s)', (_, missing, make, words) => {
   test('so init, node and dev say so in a sentence, exit with 5, and change nothing', async () => {

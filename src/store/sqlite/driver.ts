@@ -28,6 +28,7 @@ const BUILD = `Build it with "npm rebuild sqlite3 --ignore-scripts=false", "pnpm
 const INSTALL = `Install it: it is an optional dependency, which is skipped if its build failed or with --omit=optional: "npm install sqlite3", "pnpm add --allow-build=sqlite3 sqlite3", "yarn add sqlite3" or "bun add sqlite3". Its install script has to be allowed to run (npm: no --ignore-scripts; yarn: YARN_ENABLE_SCRIPTS=1; bun: "trustedDependencies" in package.json).`;
 const UPGRADE = 'Or use Node 22.16 or later, whose own node:sqlite then takes its place.';
 const REINSTALL = `It has binaries for Linux and Windows on x64 and arm64, and for macOS: install the package again on such a machine. Without it, a store could be opened twice and corrupted.`;
+const BUNDLED = `If it is installed, a bundler such as that of Next.js may have left it out: see docs/DEPLOY.md#bundlers-and-worker-threads.`;
 const NOT_BUILT = 'its binary was not built';
 
 let chosen: SqliteDriver | undefined;
@@ -92,7 +93,7 @@ export function sqlite3Directory(): string | undefined {
 
 function missing(name: string, error: unknown, advice: string): DriverMissingError {
   return new DriverMissingError(
-    `The package ${name}, which a member's store needs, ${problemWith(name, error)}. Nothing was opened or changed; clients (createRegisters, stele write, read, watch, status) do not need it. ${advice}`,
+    `The package ${name}, which a member's store needs, ${problemWith(name, error)}. Nothing was opened or changed; clients (createRegisters, stele write, read, watch, status) do not need it. ${advice} ${BUNDLED}`,
     error,
   );
 }
