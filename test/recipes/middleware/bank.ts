@@ -17,6 +17,8 @@ export class Bank {
   runs = 0;
   /** The number of handlers that have not ended. */
   running = 0;
+  /** Whether a handler has thrown the reason of its signal. */
+  hasStopped = false;
   readonly #together: number;
 
   /** @param together the number of runs that wait for each other at the start. */
@@ -37,7 +39,8 @@ export class Bank {
   readonly linger = (): Promise<void> => this.mayEnd.opened;
 
   readonly track = <Result>(handling: Promise<Result>): Promise<Result> => {
-    const end = () => {
+    const end = (outcome: unknown) => {
+      this.hasStopped ||= outcome instanceof DOMException && outcome.name === 'AbortError';
       this.running -= 1;
     };
     this.running += 1;

@@ -231,6 +231,7 @@ class Trial {
   }
 
   async #expectTimeoutKept({ status }: Received): Promise<void> {
+    check('once', !this.#bank.hasStopped, 'the timeout stopped the handler halfway');
     const isFreed = frees(this.#scenario, status, false);
     const got = await this.#poll({ visitor: 4 }, false);
     const holds = isFreed ? this.#bank.runs === 2 : this.#bank.runs === 1 && got.status === status;
