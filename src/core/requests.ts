@@ -29,6 +29,10 @@ type Room = Pick<Backlog, 'hasRoom'>;
 const ALWAYS_ROOM: Room = { hasRoom: () => true };
 /** A retry adds no work, but holds its value in memory. So it may exceed the limits on pending requests by this factor. */
 const RETRY_ALLOWANCE = 2;
+/** The time after a refusal for which the member counts as overloaded. */
+const OVERLOADED_MS = 5_000;
+/** The reads for one write. On a slow disk, a commit with a checkpoint can outlast the first. */
+const LOOK_UPS_MAX = 2;
 
 /**
  * Handles the requests of clients. Answers those with a known decision, refuses those that may not start,
@@ -46,7 +50,8 @@ export class Requests {
   readonly #reads: Backlog;
   /** The number of writes that have waited for a decision, and got it. */
   #decided = 0;
-  #expiredMs = Number.NEGATIVE_INFINITY;
+  /** When a write was last refused for overload. */
+  #refusedMs: number | undefined;
   /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
 
@@ -82,7 +87,7 @@ export class Requests {
     this.#write(name, proposal, done, ALWAYS_ROOM);
   }
 
-  #write(name: string, proposal: Proposal, done: OnWritten, room: Room): void {
+  #write(name: string, proposal: Proposal, done: OnWritten, room: Room, lookUps = LOOK_UPS_MAX): void {
     if (this.#context.life.hasMoved) {
       done(undefined);
       return;
@@ -94,8 +99,13 @@ export class Requests {
       return;
     }
     const busy = this.#tasks.has(name) ? this.#ifBusy(ALWAYS_ROOM, RETRY_ALLOWANCE) : this.#ifBusy(room);
-    if ((busy !== undefined || this.#isOverloaded) && this.#mayLookUp(name)) {
-      this.#lookUp(name, proposal, done);
+    if (busy !== undefined) this.#refusedMs = this.#context.clock.now();
+    if (lookUps > 0 && this.#shouldLookUp(name)) {
+      this.#read(name, bytes, (result) => {
+        if (result === undefined) done(result);
+        else if (result.outcome === 'decided') done(this.#outcomeOf(name, proposal, result.decision));
+        else this.#write(name, proposal, done, room, result.outcome === 'unavailable' ? lookUps - 1 : 0);
+      });
       return;
     }
     if (busy !== undefined) {
@@ -119,24 +129,12 @@ export class Requests {
     });
   }
 
-  /** Whether a write has lately timed out before its turn came. */
-  get #isOverloaded(): boolean {
-    return this.#context.clock.now() - this.#expiredMs < this.#context.settings.operationTimeoutMs;
-  }
-
-  #mayLookUp(name: string): boolean {
-    return this.#context.store.seemsDecided?.(name) === true && !this.#ifBusy(this.#reads, RETRY_ALLOWANCE);
-  }
-
-  /** Answers the write of a decided register by a read, which does not wait behind other writes. It proposes nothing. */
-  #lookUp(name: string, proposal: Proposal, done: OnWritten, mayRepeat = true): void {
-    this.#read(name, proposal.value.length, (result) => {
-      if (result === undefined || result.outcome === 'refused') done(result);
-      // On a slow disk, a commit with a checkpoint can outlast one read.
-      else if (result.outcome === 'unavailable' && mayRepeat && !this.#ifNotServing())
-        this.#lookUp(name, proposal, done, false);
-      else done(result.outcome === 'decided' ? this.#outcomeOf(name, proposal, result.decision) : this.#busy());
-    });
+  /** Under overload, the write of a decided register is answered by a read, which does not wait behind other writes. */
+  #shouldLookUp(name: string): boolean {
+    if (this.#refusedMs === undefined) return false;
+    const { clock, store } = this.#context;
+    const isOverloaded = clock.now() - this.#refusedMs < OVERLOADED_MS;
+    return isOverloaded && store.seemsDecided?.(name) === true && !this.#ifBusy(this.#reads, RETRY_ALLOWANCE);
   }
 
   /**
@@ -213,10 +211,7 @@ export class Requests {
     const { count, bytes } = this.pending;
     const hasRoom =
       count < allowance * pendingOperationsMax && bytes < allowance * pendingBytesMax && backlog.hasRoom();
-    return hasRoom ? undefined : this.#busy();
-  }
-
-  #busy(): Refused {
+    if (hasRoom) return undefined;
     const { self } = this.#context;
     return refused(
       429,
@@ -260,7 +255,7 @@ export class Requests {
     // The write waited behind others that got no votes. The cause is the same, and is not overload. A passer,
     // however, must be told that nothing is in flight. Slow disks delay probes too, but writes are still decided.
     if (!isPassed && (!hearsMajority || (isStalled && this.#decided === decidedBefore))) return unknown;
-    this.#expiredMs = this.#context.clock.now();
+    this.#refusedMs = this.#context.clock.now();
     return refused(
       429,
       `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,

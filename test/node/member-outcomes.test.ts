@@ -167,17 +167,19 @@ describe('a member that has as much under way as it may', () => {
     expect(outcomes).toEqual(['won', 'lost', 'decided']);
   });
 
-  test('looks up a decision that is only on its disk, and starts nothing if the store guessed wrong', async () => {
-    const { write, store, clock, askedOf } = await home({ pendingOperationsMax: 2 });
+  test('looks up a decision that is only on its disk, and goes on as usual if the store guessed wrong', async () => {
+    const { write, store, clock, accept } = await home({ pendingOperationsMax: 2 });
     await decide({ store } as never, 'r', { ballot: ballotOf(1), proposal: proposal('a') });
     Object.assign(store, { recall: () => undefined, seemsDecided: () => true });
     const [, , old, guessed] = ['a', 'b', 'r', 'new'].map((name) => write(name, 'a'));
     await settled();
     await clock.pass(operationTimeoutMs);
-    expect(guessed).toEqual([]);
+    expect([old, guessed]).toMatchObject([[{ outcome: 'won' }], []]);
     await clock.pass(operationTimeoutMs + 20);
-    expect([old, guessed]).toMatchObject([[{ outcome: 'won' }], [BUSY]]);
-    expect(JSON.stringify(askedOf('open'))).not.toContain('"new"');
+    await accept();
+    await settled();
+    await accept();
+    expect(guessed).toMatchObject([{ outcome: 'won' }]);
   });
 
   test('counts the bytes of values as well', async () => {
