@@ -70,7 +70,7 @@ async function world(disk: Disk, blocks: number, blockBytes: number) {
   return { database: parts.database, load, commit, during };
 }
 
-const SLOW_SYNCS = { syncMs: 20, readMs: 0.5 };
+const SLOW_SYNCS = { syncMs: 20, readMs: 0.25 };
 const SLOW_READS = { syncMs: 1, readMs: 100 };
 
 test.each([
@@ -94,8 +94,8 @@ test('large blocks share a statement: fewer of them for a while after a slow rea
 
 test.each([
   ['one slow read', SLOW_READS, 1],
-  ['reads that take as long as a commit', { syncMs: 20, readMs: 5 }, 4],
-  ['no more reads if syncs are very slow', { syncMs: 1_000, readMs: 5 }, 5],
+  ['reads that take an eighth of a commit', { syncMs: 160, readMs: 5 }, 4],
+  ['no more reads if syncs are very slow', { syncMs: 2_000, readMs: 20 }, 5],
 ])('beside many loads, a commit waits for %s', async (_, disk, reads) => {
   const { load, commit, during } = await world(disk, 40, 100);
   expect(await during(commit, Array(8).fill(load))).toEqual({ reads, commits: 1 });

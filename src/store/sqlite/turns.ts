@@ -3,12 +3,13 @@
  * driver. (`sqlite3` starts some calls only on an idle connection, and lets prepared statements overtake them.)
  *
  * A look-up may take many statements, and would wait for a sync before each of them. So a write lets the look-ups finish
- * that began before it, but only for as long as the last write took. Then it waits for the running statement alone.
- * If look-ups take longer than that, they get about half of the time, and at least one statement between two writes.
+ * that began before it, but only for a share of the time that the last write took. Then it waits for the running
+ * statement alone. Longer look-ups get at least one statement between two writes.
  */
 
-/** The longest that a write lets further reads begin. */
-const PATIENCE_MS_MAX = 25;
+/** How long a write lets further reads begin. A larger share makes reads faster, and the writes beside them slower. */
+const PATIENCE_SHARE = 1 / 8;
+const PATIENCE_MS_MAX = 100;
 /** After a read that takes this long, reads count as slow for a while. Quick ones between may have met a cache. */
 const SLOW_READ_MS = 50;
 const STAYS_SLOW_MS = 5_000;
@@ -76,7 +77,7 @@ export class Turns {
     try {
       return await statement();
     } finally {
-      this.#patienceMs = Math.min(PATIENCE_MS_MAX, performance.now() - startedMs);
+      this.#patienceMs = Math.min(PATIENCE_MS_MAX, PATIENCE_SHARE * (performance.now() - startedMs));
       this.#hasJustWritten = true;
       this.#isBusy = false;
       this.#startNext();
