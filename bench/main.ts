@@ -10,14 +10,11 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   growth: ['growth/main.ts', 'large stores, membership changes, and the stream under --keep'],
   overload: ['overload/main.ts', 'more requests than the members can serve'],
   slow: ['slow/main.ts', 'slow disks, and twice the capacity, beside JetStream KV and etcd'],
-  list: ['list/main.ts', 'lists beside etcd, and the cost of the index of names'],
   lead: ['lead/main.ts', 'changes of leader with the recipe lead, beside the election of etcd3'],
   groups: ['groups.ts', 'writes to one group and to three'],
   stream: ['stream.ts', 'writes with and without a stream of decisions'],
-  page: ['page.ts', 'writes with and without an open cluster viewer'],
   moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],
   store: ['store.ts', 'one store alone: saves, loads, memory and disk'],
-  plain: ['plain.ts', 'plain requests to stele alone; needs only nats-server'],
 };
 
 const MORE = `
