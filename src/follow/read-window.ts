@@ -64,7 +64,6 @@ export class ReadWindow {
   #onSuccess(used: number, tookMs: number): void {
     if (used === 1 || tookMs < this.#singleMs) this.#singleMs = tookMs;
     const quickMs = Math.max(this.#context.settings.phaseTimeoutMs, SINGLE_READ_FACTOR * this.#singleMs);
-    if (tookMs < quickMs) this.#window.onQuick(used);
-    else this.#window.onSlow(used);
+    this.#window.note(used, tookMs, quickMs);
   }
 }

@@ -17,6 +17,12 @@ export class Window {
     return this.#size;
   }
 
+  /** Records a step, which was quick if it took less than `quickMs`. */
+  note(used: number, tookMs: number, quickMs: number): void {
+    if (tookMs < quickMs) this.onQuick(used);
+    else this.onSlow(used);
+  }
+
   /** @param used the amount of work in that step. */
   onQuick(used: number): void {
     if (used >= this.#size) this.#size = Math.min(this.#max, 2 * this.#size);

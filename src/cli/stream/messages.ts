@@ -55,8 +55,7 @@ export class MessageReader {
     const [used, askedMs] = [this.#inFlight, performance.now()];
     // A request that fails for good keeps its room, so no further ones start.
     const message = await ask().catch(() => this.#repeat(ask));
-    if (performance.now() - askedMs < QUICK_MS) this.#window.onQuick(used);
-    else this.#window.onSlow(used);
+    this.#window.note(used, performance.now() - askedMs, QUICK_MS);
     this.#inFlight -= 1;
     this.#startWaiting();
     return message;

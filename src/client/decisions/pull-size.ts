@@ -1,3 +1,5 @@
+import { Window } from '../../timing/window.ts';
+
 /*
  * Large pulls save round trips. The size doubles while a pull and the work on it take under a second, and halves
  * otherwise. A loop that shares its consumer also takes no more than it would finish in half a second, at the pace of its
@@ -12,7 +14,7 @@ const SHARED_WORK_MS = 500;
 /** Chooses the number of messages that a loop asks for. */
 export class PullSize {
   readonly #isShared: boolean;
-  #size = MESSAGES_MIN;
+  readonly #window = new Window({ min: MESSAGES_MIN, max: MESSAGES_MAX });
   #sharedSize = 1;
   #pulledMs = 0;
   /** The number of messages that the last pull has brought, and the time of the first. */
@@ -36,12 +38,11 @@ export class PullSize {
   /** Returns the size of a pull that begins now. */
   next(): number {
     const nowMs = performance.now();
-    const wished = this.#size * (nowMs - this.#pulledMs < ROUND_MS ? 2 : 0.5);
+    this.#window.note(this.#window.size, nowMs - this.#pulledMs, ROUND_MS);
     const workedMs = Math.max(1, nowMs - this.#firstMs);
     if (this.#arrived > 0) this.#sharedSize = Math.max(1, Math.floor((this.#arrived * SHARED_WORK_MS) / workedMs));
-    this.#size = Math.max(MESSAGES_MIN, Math.min(MESSAGES_MAX, wished));
     this.#pulledMs = nowMs;
     this.#arrived = 0;
-    return this.#isShared ? Math.min(this.#size, this.#sharedSize) : this.#size;
+    return this.#isShared ? Math.min(this.#window.size, this.#sharedSize) : this.#window.size;
   }
 }

@@ -73,8 +73,7 @@ export class EpochRegisters {
       const startedMs = clock.now();
       const some = parts.slice(names.length, names.length + window.size);
       names.push(...(await Promise.all(some.map((part) => this.#writePart(number, part, step)))));
-      if (clock.now() - startedMs < settings.phaseTimeoutMs / 2) window.onQuick(some.length);
-      else window.onSlow(some.length);
+      window.note(some.length, clock.now() - startedMs, settings.phaseTimeoutMs / 2);
     }
     return step.signal.aborted ? undefined : names;
   }
