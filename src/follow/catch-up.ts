@@ -4,7 +4,7 @@ import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Cancel, Lifetime } from '../timing/lifetime.ts';
-import { pauseAfter } from '../timing/share.ts';
+import { pauseAfter } from '../timing/pauses.ts';
 import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
 import { followedBy, followsOf, isSetback, type Source } from './source.ts';

@@ -4,7 +4,7 @@ import type { Replica } from '../protocol/epochs.ts';
 import type { Reserve } from '../protocol/floor.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
-import { pauseAfter } from '../timing/share.ts';
+import { pauseAfter } from '../timing/pauses.ts';
 import { copyMarked, type Target } from './copy.ts';
 import { unretired } from './retired-source.ts';
 import { followedBy, isSetback, offerAt, type Source } from './source.ts';

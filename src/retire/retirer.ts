@@ -4,6 +4,7 @@ import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/message-limits.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import type { Cancel } from '../timing/lifetime.ts';
+import { backoffMs } from '../timing/pauses.ts';
 import { EntryDraft } from './entry-draft.ts';
 import type { RuleLog } from './rule-log.ts';
 
@@ -136,7 +137,7 @@ export class Retirer {
 
   #pause(attempt: number): Promise<void> {
     const { lifetime, settings } = this.#context;
-    return lifetime.sleep(Math.min(settings.heartbeatMs, PAUSE_MS * 2 ** attempt));
+    return lifetime.sleep(backoffMs(attempt, PAUSE_MS, settings.heartbeatMs));
   }
 }
 

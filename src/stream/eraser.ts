@@ -5,7 +5,7 @@ import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
 import type { ErasableStream } from '../stream-ports.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
-import { pauseAfter } from '../timing/share.ts';
+import { backoffMs, pauseAfter } from '../timing/pauses.ts';
 import { Deleter } from './deleter.ts';
 import { OverwriteRecord, type OverwritesFile } from './overwrite-record.ts';
 import { PURGER } from './purger.ts';
@@ -82,7 +82,7 @@ export class StreamEraser {
         // Too many requests at once may have caused the failure, so the batches start small again.
         this.#deleter = new Deleter(this.#options.clock);
         failures += 1;
-        await this.#lifetime.sleep(Math.min(IDLE_PAUSE_MS * 2 ** failures, FAILED_PAUSE_MS_MAX));
+        await this.#lifetime.sleep(backoffMs(failures, IDLE_PAUSE_MS, FAILED_PAUSE_MS_MAX));
       }
     }
   }

@@ -5,6 +5,7 @@ import { unretired } from '../follow/retired-source.ts';
 import type { Clock } from '../ports.ts';
 import type { StreamExtent } from '../stream-ports.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
+import { backoffMs } from '../timing/pauses.ts';
 import { type Compared, laterOf, PageCheck, type PageCheckParts, type StoredDecision } from './page-check.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
 
@@ -248,7 +249,7 @@ export class StreamKeeper {
   async #fillPage(last: number): Promise<StreamPosition | undefined> {
     const { stream } = this.#options;
     const skipped = new Set<string>();
-    for (let pausedMs = 0; !this.#lifetime.hasEnded; ) {
+    for (let pauses = 0, pausedMs = 0; !this.#lifetime.hasEnded; pauses += 1) {
       const { page, compared } = await this.#comparePage(last, skipped);
       if (page.missing.size === 0) return await this.#positionAt(compared, page);
       if (page.blocked.size > 0 && pausedMs >= (this.#blocked === undefined ? IGNORED_MS : STORING_MS)) {
@@ -257,7 +258,7 @@ export class StreamKeeper {
         for (const name of page.blocked) skipped.add(name);
         stream.report({ type: 'blocked', names: [...page.blocked] });
       } else if (pausedMs >= IGNORED_MS) stream.report({ type: 'ignored' });
-      pausedMs = Math.min(Math.max(pausedMs * 2, STORING_MS), STORING_MS_MAX);
+      pausedMs = backoffMs(pauses, STORING_MS, STORING_MS_MAX);
       await this.#lifetime.sleep(pausedMs);
     }
     return undefined;

@@ -1,5 +1,6 @@
 import { type Attempt, NO_ANSWER } from '../client/requests/attempt.ts';
 import { Requester } from '../client/requests/requester.ts';
+import { backoffMs } from '../timing/pauses.ts';
 import { sleep } from './real-time.ts';
 
 const PAUSE_MS_MIN = 25;
@@ -17,11 +18,8 @@ export class PatientRequester extends Requester {
     const endMs = performance.now() + options.timeoutMs;
     let last = await super.attempt(subject, payload, options, form);
     let doubt: Attempt | undefined;
-    for (
-      let pauseMs = PAUSE_MS_MIN;
-      this.hasMajority && isTooBusy(last);
-      pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)
-    ) {
+    for (let repeats = 0; this.hasMajority && isTooBusy(last); repeats += 1) {
+      const pauseMs = backoffMs(repeats, PAUSE_MS_MIN, PAUSE_MS_MAX);
       const timeoutMs = endMs - performance.now() - pauseMs;
       if (timeoutMs < pauseMs) break;
       if (last.type === 'in-doubt') doubt = last;

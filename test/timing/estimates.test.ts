@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { OpenRequests } from '../../src/timing/open-requests.ts';
+import { pauseAfter } from '../../src/timing/pauses.ts';
 import { RecentPeak } from '../../src/timing/recent-peak.ts';
-import { pauseAfter } from '../../src/timing/share.ts';
 import { Window } from '../../src/timing/window.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 

@@ -1,4 +1,5 @@
 import { RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
+import { backoffMs } from '../../timing/pauses.ts';
 import { attempt } from '../../timing/timers.ts';
 import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
 import type { Connection } from '../connection.ts';
@@ -43,11 +44,11 @@ export async function waitUntilDecided(
   const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, wakeup.fail);
   const endAbort = onAbort(signal, () => wakeup.fail(abortReasonOf(signal)));
   try {
-    for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MAX_MS)) {
+    for (let looks = 0; ; looks += 1) {
       wakeup.reset();
       const found = await wakeup.unlessFailed(look());
       if (found !== undefined) return found;
-      await wakeup.notified(pauseMs * (0.75 + Math.random() / 4));
+      await wakeup.notified(backoffMs(looks, PAUSE_MIN_MS, PAUSE_MAX_MS) * (0.75 + Math.random() / 4));
     }
   } finally {
     endAbort();

@@ -1,5 +1,6 @@
 import { RefusedError, type SteleError } from '../../contract/errors.ts';
 import { RETIRED_CODE } from '../../contract/retirement.ts';
+import { backoffMs } from '../../timing/pauses.ts';
 import { abortReasonOf } from '../abort.ts';
 import { type Answer, type Attempt, type Failure, Interest } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
@@ -158,6 +159,5 @@ function errorOf(
  * return together.
  */
 function jitteredPauseMs(tries: number): number {
-  const longestMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS * 2 ** Math.min(tries, 10));
-  return PAUSE_MIN_MS + Math.random() * (longestMs - PAUSE_MIN_MS);
+  return PAUSE_MIN_MS + Math.random() * (backoffMs(tries, PAUSE_MIN_MS, PAUSE_MAX_MS) - PAUSE_MIN_MS);
 }

@@ -1,5 +1,6 @@
 import { higherBallot } from '../../protocol/ballot.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
+import { backoffMs } from '../../timing/pauses.ts';
 import type { MemberContext } from '../context.ts';
 import { Deadlines } from '../flow/deadlines.ts';
 import { Task, type TaskOwner, type TaskResult, type Undecided, type Waiter } from './task.ts';
@@ -124,7 +125,7 @@ export class Tasks {
   #retryAfterPause(task: Task, isBeaten: boolean): void {
     const { clock, random, settings } = this.#context;
     const retries = Math.max(0, task.rounds - 1);
-    const usualMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** retries);
+    const usualMs = backoffMs(retries, settings.backoffMinMs, settings.backoffMaxMs);
     const rivalMs = isBeaten ? Math.min(retries, BACKOFF_ROUNDS_MAX) * (clock.now() - task.roundStartedMs) : 0;
     const longestMs = Math.max(usualMs, Math.min(SLOW_BACKOFF_MS_MAX, rivalMs));
     clock.setTimeout(() => this.#retry(task), random() * longestMs);

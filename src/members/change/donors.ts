@@ -3,6 +3,7 @@ import type { Link } from '../../follow/link.ts';
 import { followsOf, type Source } from '../../follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Epoch, JournalBefore } from '../../protocol/epochs.ts';
+import { backoffMs } from '../../timing/pauses.ts';
 
 /** A member that votes in a later epoch which names this store, with the end of its journal when it said so. */
 export interface Donor extends JournalBefore {
@@ -66,7 +67,7 @@ export class Donors {
    */
   drop({ storeId }: Donor): boolean {
     const count = this.#failures.get(storeId)?.count ?? 0;
-    const untilMs = this.#context.clock.now() + Math.min(IGNORED_MS_MAX, IGNORED_MS * 2 ** count);
+    const untilMs = this.#context.clock.now() + backoffMs(count, IGNORED_MS, IGNORED_MS_MAX);
     this.#failures.set(storeId, { count: count + 1, untilMs });
     this.#heard.delete(storeId);
     return count === 0;

@@ -8,7 +8,7 @@ import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { speaksVersion6 } from '../../protocol/floor.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
-import { pauseAfter } from '../../timing/share.ts';
+import { pauseAfter } from '../../timing/pauses.ts';
 import type { InCharge } from './in-charge.ts';
 
 /*
