@@ -1,6 +1,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Retired } from '../protocol/retirement.ts';
+import { serialQueue } from '../timing/serial-queue.ts';
 import { PRIVATE_FILE, syncToDisk } from './files.ts';
 
 /** The fields of a position that have names of registers. */
@@ -19,7 +20,7 @@ export class StreamPositionFile {
   readonly #draft: string;
   readonly #storeId: string;
   readonly #rules: Pick<Retired, 'covers'>;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = serialQueue();
   /** Whether a power failure could bring back an earlier file. */
   #isUnsynced = true;
 
@@ -79,11 +80,5 @@ export class StreamPositionFile {
     this.#isUnsynced = true;
     await writeFile(this.#draft, text, { mode: PRIVATE_FILE, flush: true });
     await rename(this.#draft, this.#file);
-  }
-
-  #inTurn(use: () => Promise<void>): Promise<void> {
-    const turn = this.#lastTurn.then(use);
-    this.#lastTurn = turn.catch(() => undefined);
-    return turn;
   }
 }

@@ -1,3 +1,5 @@
+import { serialQueue } from '../timing/serial-queue.ts';
+
 /*
  * JetStream hides a message before it overwrites it. If the overwrite fails, or the server is killed, no request can tell
  * that the files still have the value. So a member saves the sequences before it asks, and drops each one only on
@@ -34,7 +36,7 @@ export function overwritesInMemory(): OverwritesFile {
 /** A member's lasting record of the overwrites that it has asked for, and that JetStream has not confirmed. */
 export class OverwriteRecord {
   readonly #file: OverwritesFile;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = serialQueue();
 
   constructor(file: OverwritesFile) {
     this.#file = file;
@@ -78,11 +80,5 @@ export class OverwriteRecord {
   async #read(created: string): Promise<readonly number[]> {
     const saved = await this.#file.read();
     return saved?.created === created ? saved.sequences : [];
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const turn = this.#lastTurn.then(work);
-    this.#lastTurn = turn.catch(() => undefined);
-    return turn;
   }
 }

@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import type { Followed } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Retired } from '../../protocol/retirement.ts';
+import { serialQueue } from '../../timing/serial-queue.ts';
 import { closingOnFailure, createPrivate, exists, sideFilesOf } from '../files.ts';
 import { RESULT, resultCode } from '../sqlite/codes.ts';
 import { Database, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';
@@ -64,7 +65,7 @@ export class IndexFile {
   #database: Database;
   #scrubber: Scrubber;
   #isOpen = true;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = serialQueue();
 
   private constructor(state: IndexState, database: Database, path: string) {
     this.state = state;
@@ -185,12 +186,6 @@ export class IndexFile {
     const checksum = checksumOf(['followed', this.state.storeId, member, mark]);
     await this.#database.write('INSERT OR REPLACE INTO followed VALUES (?, ?, ?)', 1, [member, mark, checksum]);
     await this.#scrubber.afterWrite(mark.length);
-  }
-
-  #inTurn<Result>(use: () => Promise<Result>): Promise<Result> {
-    const turn = this.#lastTurn.then(use);
-    this.#lastTurn = turn.catch(() => undefined);
-    return turn;
   }
 }
 

@@ -1,5 +1,6 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { serialQueue } from '../../timing/serial-queue.ts';
 import { PRIVATE_FILE } from '../files.ts';
 
 /**
@@ -9,7 +10,7 @@ import { PRIVATE_FILE } from '../files.ts';
 export class ScanPositionFile {
   readonly #file: string;
   readonly #storeId: string;
-  #lastWrite: Promise<void> = Promise.resolve();
+  readonly #inTurn = serialQueue();
 
   constructor(dataDir: string, storeId: string) {
     this.#file = join(dataDir, 'stele-scan.json');
@@ -33,12 +34,11 @@ export class ScanPositionFile {
       await writeFile(draft, JSON.stringify({ storeId: this.#storeId, after }), { mode: PRIVATE_FILE });
       await rename(draft, this.#file);
     };
-    this.#lastWrite = this.#lastWrite.then(replace).catch(() => undefined);
-    return this.#lastWrite;
+    return this.#inTurn(replace).catch(() => undefined);
   }
 
   /** Resolves when all writes have ended. */
   idle(): Promise<void> {
-    return this.#lastWrite;
+    return this.#inTurn(() => undefined);
   }
 }

@@ -1,4 +1,5 @@
 import type { NamePage, NameRange } from '../../ports.ts';
+import { serialQueue } from '../../timing/serial-queue.ts';
 import type { AppliedRules } from '../erase/applied-rules.ts';
 import type { Keydir } from '../index/keydir.ts';
 import type { Extent } from '../journal/block.ts';
@@ -30,7 +31,7 @@ interface NameIndexParts {
 export class NameIndex {
   readonly #parts: NameIndexParts;
   #runs: Runs | undefined;
-  #lastTurn: Promise<unknown> = Promise.resolve();
+  readonly #enqueue = serialQueue();
   #failedMs = Number.NEGATIVE_INFINITY;
   /** The cause of the last failure, if it came soon after another. */
   #problem: string | undefined;
@@ -103,7 +104,7 @@ export class NameIndex {
 
   /** Closes the file after the present step. The caller takes no further ones. */
   async close(): Promise<void> {
-    await this.#lastTurn;
+    await this.#enqueue(() => undefined);
     await this.#parts.file.close();
   }
 
@@ -135,9 +136,7 @@ export class NameIndex {
 
   /** Uses the runs after all earlier users. Returns undefined if the file failed. */
   #inTurn<Result>(use: (runs: Runs) => Promise<Result>): Promise<Result | undefined> {
-    const turn = this.#lastTurn.then(() => (this.#lastingProblem === undefined ? this.#attempt(use) : undefined));
-    this.#lastTurn = turn.catch(() => undefined);
-    return turn;
+    return this.#enqueue(() => (this.#lastingProblem === undefined ? this.#attempt(use) : undefined));
   }
 
   async #attempt<Result>(use: (runs: Runs) => Promise<Result>): Promise<Result | undefined> {

@@ -5,6 +5,7 @@ import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
 import { NatsUnfitError } from '../../contract/errors.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { createNode, initStore, type SteleNode } from '../../node/index.ts';
+import { serialQueue } from '../../timing/serial-queue.ts';
 import { shiftWithMarks } from '../time/members-time.ts';
 import { ShiftedGlobals } from '../time/shifted-globals.ts';
 import { connectTo } from './connect.ts';
@@ -21,8 +22,8 @@ export class Members {
   readonly #ids: readonly string[];
   readonly #running = new Map<string, { readonly node: SteleNode; readonly nats: NatsConnection }>();
   readonly #globals = new ShiftedGlobals();
-  /** The last change of the running members. The next one waits for it. */
-  #changing: Promise<unknown> = Promise.resolve();
+  /** Changes the running members, one change at a time. */
+  readonly #change = serialQueue();
   #stopped: Promise<void> | undefined;
 
   private constructor(directory: string, server: NatsServer, members: number) {
@@ -82,12 +83,6 @@ export class Members {
       await this.#server.kill();
     });
     return this.#stopped;
-  }
-
-  #change(change: () => Promise<void>): Promise<void> {
-    const changed = this.#changing.then(change);
-    this.#changing = changed.catch(() => undefined);
-    return changed;
   }
 
   async #found(): Promise<void> {
