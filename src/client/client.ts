@@ -4,6 +4,7 @@ import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } f
 import { problemWithPattern } from '../contract/patterns.ts';
 import { problemWithRetiredName } from '../contract/retirement.ts';
 import type { Subjects } from '../contract/subjects.ts';
+import { within } from '../timing/timers.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { type Kept, readDecisions } from './decisions/reader.ts';
@@ -298,14 +299,9 @@ export class Client implements RegisterClient {
   }
 
   async #delayWrites(started: Promise<void>): Promise<void> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const over = Promise.race([
-      started,
-      new Promise<void>((resolve) => (timer = setTimeout(resolve, READER_START_MS))),
-    ]);
+    const over = within(started, READER_START_MS);
     this.#shared.startingReaders.add(over);
     await over;
-    clearTimeout(timer);
     this.#shared.startingReaders.delete(over);
   }
 

@@ -26,6 +26,16 @@ export function sleep(durationMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, durationMs));
 }
 
+/** Waits until a promise settles, or `waitMs` have passed. Never rejects. */
+export async function within(promise: Promise<unknown>, waitMs: number): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const timeUp = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, waitMs);
+  });
+  await Promise.race([promise.catch(() => undefined), timeUp]);
+  clearTimeout(timer);
+}
+
 /**
  * Returns the monotonic clock of this process: a change of the wall clock does not affect its timers.
  * @param onBroken receives the errors of timers, which would otherwise end the process that embeds the member.

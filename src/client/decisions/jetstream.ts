@@ -3,6 +3,7 @@ import { RefusedError } from '../../contract/errors.ts';
 import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { within } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 import { type ConnectionListener, ConnectionWatch, closedError } from './connection-watch.ts';
@@ -177,13 +178,8 @@ export class JetStream {
 
   /** Waits until the server has read all that was sent, and its earlier messages have arrived. Never rejects. */
   async flush(waitMs = ASK_TIMEOUT_MS): Promise<void> {
-    let timer: ReturnType<typeof setTimeout> | undefined;
     const flush = async () => await this.#connection.flush();
-    await Promise.race([
-      flush().catch(() => undefined),
-      new Promise((resolve) => (timer = setTimeout(resolve, waitMs))),
-    ]);
-    clearTimeout(timer);
+    await within(flush(), waitMs);
   }
 
   async #ask(verb: string, body: object, timeout = ASK_TIMEOUT_MS): Promise<ApiResponse> {

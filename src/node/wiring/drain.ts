@@ -1,6 +1,7 @@
 import { ServiceStoppedError } from '../../contract/errors.ts';
+import { within } from '../../timing/timers.ts';
 import type { WiredService } from './service.ts';
-import { END_MS, type Wiring, within } from './wiring.ts';
+import { END_MS, type Wiring } from './wiring.ts';
 
 /**
  * Hands the writes over, finishes the requests that the service has taken, and drains the member. Published writes wait

@@ -5,8 +5,9 @@ import { Pulse } from '../../nats-libraries/pulse.ts';
 import { MemberMetrics } from '../../observe/metrics.ts';
 import { diskUsageOf } from '../../store/files.ts';
 import { SCHEMA_VERSION } from '../../store/sqlite/schema.ts';
+import { within } from '../../timing/timers.ts';
 import { VERSION } from '../../version.ts';
-import { type Wiring, within } from './wiring.ts';
+import { type Wiring } from './wiring.ts';
 
 /** The longest that a scrape waits for the store. */
 const MEASURE_MS = 250;

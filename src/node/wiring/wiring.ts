@@ -1,6 +1,7 @@
 import type { NatsConnection } from 'nats';
 import type { Clock, Store } from '../../ports.ts';
 import type { Settings } from '../../settings.ts';
+import { within } from '../../timing/timers.ts';
 import type { Epochs } from '../epochs.ts';
 
 /** How long to wait for a part that stops at once, unless NATS is away. */
@@ -26,14 +27,4 @@ export interface Wiring {
 
 export async function endAll(endings: Endings): Promise<void> {
   await within(Promise.allSettled(endings.map(async (end) => await end())), END_MS);
-}
-
-/** Waits until a promise settles, or `waitMs` have passed. Never rejects. */
-export async function within(promise: Promise<unknown>, waitMs: number): Promise<void> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const timeUp = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, waitMs);
-  });
-  await Promise.race([promise.catch(() => undefined), timeUp]);
-  clearTimeout(timer);
 }
