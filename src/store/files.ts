@@ -1,5 +1,5 @@
 import { constants, fsync } from 'node:fs';
-import { access, chmod, type FileHandle, mkdir, open, rm, stat, statfs } from 'node:fs/promises';
+import { access, chmod, type FileHandle, mkdir, open, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { StoreFailedError } from '../contract/errors.ts';
@@ -211,4 +211,10 @@ export async function diskUsageOf(dataDir: string): Promise<DiskUsage> {
     freeBytes: bavail * bsize,
     totalBytes: blocks * bsize,
   };
+}
+
+/** Replaces a file with JSON by renaming `<file>.draft`, which `flush` syncs first. The directory is not synced. */
+export async function replaceJson(file: string, content: object, { flush }: { flush: boolean }): Promise<void> {
+  await writeFile(`${file}.draft`, JSON.stringify(content), { mode: PRIVATE_FILE, flush });
+  await rename(`${file}.draft`, file);
 }

@@ -1,7 +1,7 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../contract/thrown.ts';
-import { PRIVATE_FILE, syncToDisk } from './files.ts';
+import { replaceJson, syncToDisk } from './files.ts';
 import { isErrno } from './sqlite/codes.ts';
 
 interface Overwrites {
@@ -15,7 +15,6 @@ interface Overwrites {
  */
 export function overwritesFileIn(dataDir: string) {
   const file = join(dataDir, 'stele-overwrites.json');
-  const draft = `${file}.draft`;
   return {
     async read(): Promise<Overwrites | undefined> {
       try {
@@ -33,8 +32,7 @@ export function overwritesFileIn(dataDir: string) {
 
     async write(overwrites: Overwrites): Promise<void> {
       try {
-        await writeFile(draft, JSON.stringify(overwrites), { mode: PRIVATE_FILE, flush: true });
-        await rename(draft, file);
+        await replaceJson(file, overwrites, { flush: true });
         await syncToDisk(dataDir, 'directory');
       } catch (cause) {
         throw new Error(`Overwriting waits until ${file} can be saved: ${asError(cause).message}`, { cause });

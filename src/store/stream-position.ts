@@ -1,8 +1,8 @@
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Retired } from '../protocol/retirement.ts';
 import { serialQueue } from '../timing/serial-queue.ts';
-import { PRIVATE_FILE, syncToDisk } from './files.ts';
+import { replaceJson, syncToDisk } from './files.ts';
 
 /** The fields of a position that have names of registers. */
 interface Naming {
@@ -17,7 +17,6 @@ interface Naming {
 export class StreamPositionFile {
   readonly #directory: string;
   readonly #file: string;
-  readonly #draft: string;
   readonly #storeId: string;
   readonly #rules: Pick<Retired, 'covers'>;
   readonly #inTurn = serialQueue();
@@ -31,7 +30,6 @@ export class StreamPositionFile {
   constructor(dataDir: string, storeId: string, rules: Pick<Retired, 'covers'>) {
     this.#directory = dataDir;
     this.#file = join(dataDir, 'stele-stream.json');
-    this.#draft = `${this.#file}.draft`;
     this.#storeId = storeId;
     this.#rules = rules;
   }
@@ -63,7 +61,7 @@ export class StreamPositionFile {
       if (position === undefined) await remove();
       else if (this.#hasRetired(position)) await this.#replace(position).catch(remove);
       if (!this.#isUnsynced) return;
-      await rm(this.#draft, { force: true });
+      await rm(`${this.#file}.draft`, { force: true });
       await syncToDisk(this.#directory, 'directory');
       this.#isUnsynced = false;
     });
@@ -76,9 +74,7 @@ export class StreamPositionFile {
   async #replace(all: Naming): Promise<void> {
     const open = all.open?.filter((name) => !this.#rules.covers(name));
     const witness = all.witness && this.#rules.covers(all.witness.name) ? undefined : all.witness;
-    const text = JSON.stringify({ storeId: this.#storeId, position: { ...all, open, witness } });
     this.#isUnsynced = true;
-    await writeFile(this.#draft, text, { mode: PRIVATE_FILE, flush: true });
-    await rename(this.#draft, this.#file);
+    await replaceJson(this.#file, { storeId: this.#storeId, position: { ...all, open, witness } }, { flush: true });
   }
 }

@@ -1,7 +1,7 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { serialQueue } from '../../timing/serial-queue.ts';
-import { PRIVATE_FILE } from '../files.ts';
+import { replaceJson } from '../files.ts';
 
 /**
  * A small file beside the store, with the commit after which the next process continues the scan. It is not part of
@@ -29,11 +29,7 @@ export class ScanPositionFile {
 
   /** Replaces the position, after all earlier calls. After a failure the old one remains. */
   write(after: number): Promise<void> {
-    const draft = `${this.#file}.draft`;
-    const replace = async () => {
-      await writeFile(draft, JSON.stringify({ storeId: this.#storeId, after }), { mode: PRIVATE_FILE });
-      await rename(draft, this.#file);
-    };
+    const replace = () => replaceJson(this.#file, { storeId: this.#storeId, after }, { flush: false });
     return this.#inTurn(replace).catch(() => undefined);
   }
 
