@@ -48,19 +48,16 @@ import { outcomeInVain, outcomeOf } from './register.ts';
 import { isClosed, mustTakeRules, onRetiredRequest } from './retirement.ts';
 import {
   acceptsOf,
-  isFar,
   isFromHome,
-  isHome,
   isOpeningSettled,
   isWhole,
   mayOpen,
-  mayTakeWrites,
-  mustStandIn,
   onOpened,
   openedOf,
   openingBallot,
   outcomesOf,
 } from './round-zero.ts';
+import { isFar, isHome, mayTakeWrites, mustStandIn } from './succession.ts';
 
 /**
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches

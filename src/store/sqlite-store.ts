@@ -14,7 +14,7 @@ import {
   type RegisterState,
 } from '../protocol/register.ts';
 import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
-import { succession } from '../protocol/round-zero.ts';
+import { succession } from '../protocol/succession.ts';
 import { backgroundClockOf } from '../timing/timers.ts';
 import { Pace } from './background/pace.ts';
 import { Commits, type StoreParts } from './commits.ts';

@@ -6,7 +6,7 @@ import type { Change, Decision, RegisterState } from '../protocol/register.ts';
 import { isOfSystem, isRetirementEntry } from '../protocol/register.ts';
 import { Retirements } from '../protocol/retirement.ts';
 import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
-import { succession } from '../protocol/round-zero.ts';
+import { succession } from '../protocol/succession.ts';
 import { isErasable } from './erasable.ts';
 
 /** The store of a member, in memory. A save completes at once. `test/faults/doubles/` compares it with the one on SQLite. */

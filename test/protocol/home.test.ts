@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { succession } from '../../src/protocol/round-zero.ts';
+import { succession } from '../../src/protocol/succession.ts';
 
 const members = fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9_-]{1,32}$/), { minLength: 1, maxLength: 9 });
 const shuffled = members.chain((list) =>

@@ -1,16 +1,8 @@
 import { expect, test } from 'vitest';
 import { journalsToOpen, rejectionByFloor, speaksVersion6 } from '../../src/protocol/floor.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
-import {
-  isFar,
-  isFromHome,
-  isHome,
-  isWhole,
-  mayOpen,
-  mayTakeWrites,
-  mustStandIn,
-  OpenedNames,
-} from '../../src/protocol/round-zero.ts';
+import { isFromHome, isWhole, mayOpen, OpenedNames } from '../../src/protocol/round-zero.ts';
+import { isFar, isHome, mayTakeWrites, mustStandIn } from '../../src/protocol/succession.ts';
 import { accepted, ballot, proposal, state } from '../support/paxos.ts';
 
 test('the home is the first member', () => {

@@ -1,4 +1,4 @@
-import { succession } from '../../protocol/round-zero.ts';
+import { succession } from '../../protocol/succession.ts';
 import { say } from '../output.ts';
 
 /** Names the home of a new cluster, as a sentence. */

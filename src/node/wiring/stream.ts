@@ -4,7 +4,7 @@ import type { DecisionPublisher } from '../../nats/decision-publisher.ts';
 import { NatsDecisionsStream, type NatsDecisionsStreamOptions } from '../../nats/decisions-stream.ts';
 import { type Finding, MissingStream } from '../../nats/missing-stream.ts';
 import { followStatus } from '../../nats-libraries/connection-status.ts';
-import { isHome } from '../../protocol/round-zero.ts';
+import { isHome } from '../../protocol/succession.ts';
 import { StreamEraser } from '../../stream/eraser.ts';
 import { StreamKeeper } from '../../stream/keeper.ts';
 import type { OverwritesFile } from '../../stream/overwrite-record.ts';

@@ -9,7 +9,7 @@ import type { Change, Decision, RegisterState } from '../../../src/protocol/regi
 import { isOfSystem, isRetirementEntry } from '../../../src/protocol/register.ts';
 import { Retirements } from '../../../src/protocol/retirement.ts';
 import { applyAmong } from '../../../src/protocol/retirement-log.ts';
-import { succession } from '../../../src/protocol/round-zero.ts';
+import { succession } from '../../../src/protocol/succession.ts';
 import { isErasable } from '../../../src/testing/erasable.ts';
 import type { Dice } from './dice.ts';
 import { type Disk, damageUnder, loseIndex } from './disk.ts';
