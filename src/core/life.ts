@@ -1,8 +1,8 @@
 import { type Actor, type AnyActorRef, createActor } from 'xstate';
 import type { Emit, MemberState } from '../events.ts';
 import type { Clock, Ports, Random } from '../ports.ts';
+import { SESSION_PREFIX } from '../protocol/capabilities.ts';
 import type { Credentials } from '../protocol/membership.ts';
-import { REGION_SESSION_MARK } from '../protocol/passing.ts';
 import type { Settings } from '../settings.ts';
 import type { Child } from './child.ts';
 import { type MemberInput, type MemberMachineEvent, memberMachine } from './member-machine.ts';
@@ -90,5 +90,5 @@ function newSession(random: Random): string {
     Math.floor(random() * 2 ** 32)
       .toString(16)
       .padStart(8, '0');
-  return REGION_SESSION_MARK + word() + word();
+  return SESSION_PREFIX + word() + word();
 }

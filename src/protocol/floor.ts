@@ -112,14 +112,3 @@ export function isAtOwnFloor(
 export function mustRaiseFloor(standsInMs: number, homeAwayMs: number): boolean {
   return homeAwayMs > 0 && standsInMs >= homeAwayMs;
 }
-
-/**
- * Starts the session of every process that speaks version 6 of the messages. Peers save its session, so even after a
- * restart they know whether a member that is down would understand a floor.
- */
-export const SESSION_MARK = '6-';
-
-/** Returns whether the process with this session speaks version 6 of the messages: it knows floors and retirement. */
-export function speaksVersion6(session: string): boolean {
-  return session.startsWith(SESSION_MARK);
-}

@@ -1,7 +1,6 @@
 import type { MemberId } from './ballot.ts';
 import type { Opening } from './messages.ts';
 import { majority } from './quorum.ts';
-import { STRICT_SESSION_MARK } from './retirement-log.ts';
 
 /*
  * One round trip from another region. A member passes its writes to the member that opens. The openings name it as a
@@ -45,11 +44,4 @@ export function awaitedFor(lastQuorum: readonly MemberId[], passers: readonly Me
 /** Returns whether a member sends its vote to the passers. Of three members, a passer and the opener are a quorum. */
 export function sharesVote(member: MemberId, { ballot }: Pick<Opening, 'ballot'>, members: number): boolean {
   return member === ballot.member || majority(members) > 2;
-}
-
-/** Starts the session of every process that knows regions. */
-export const REGION_SESSION_MARK = `${STRICT_SESSION_MARK}r`;
-
-export function knowsRegions(session: string): boolean {
-  return session.startsWith(REGION_SESSION_MARK);
 }

@@ -1,4 +1,3 @@
-import { SESSION_MARK } from './floor.ts';
 import { broken } from './invariant.ts';
 import { type Change, isRetirementEntry, type RegisterState, retirementEntryOf } from './register.ts';
 import type { Retirement, Retirements, RuleOfKind } from './retirement.ts';
@@ -18,14 +17,6 @@ type StoredRule = Retirement | StrictMarks;
 const KINDS: readonly string[] = ['name', 'number', 'time', 'keep', 'strict'] satisfies StoredRule['kind'][];
 /** The most entries that are loaded or copied at once. */
 const ENTRIES_AT_ONCE = 256;
-
-/** Starts the session of every process that knows strict marks. Earlier sessions continue with a hexadecimal digit. */
-export const STRICT_SESSION_MARK = `${SESSION_MARK}s`;
-
-/** Returns whether the process with this session can apply a strict mark. Any other would stop at it. */
-export function knowsStrictMarks(session: string): boolean {
-  return session.startsWith(STRICT_SESSION_MARK);
-}
 
 export function encodeEntry(rules: readonly Retirement[]): Uint8Array {
   const stored: StoredRule[] = [];

@@ -6,12 +6,12 @@ import type { Tasks } from '../core/proposer/tasks.ts';
 import { countsIn, GoneError, type Source } from '../follow/source.ts';
 import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { knowsStrictMarks, speaksVersion6 } from '../protocol/capabilities.ts';
 import type { Replica } from '../protocol/epochs.ts';
-import { speaksVersion6 } from '../protocol/floor.ts';
 import { majority } from '../protocol/quorum.ts';
 import { retirementEntryOf, sameProposal } from '../protocol/register.ts';
 import type { Retirement } from '../protocol/retirement.ts';
-import { encodeEntry, knowsStrictMarks } from '../protocol/retirement-log.ts';
+import { encodeEntry } from '../protocol/retirement-log.ts';
 
 export interface RuleLogParts {
   readonly tasks: Pick<Tasks, 'write'>;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { knowsRegions, knowsStrictMarks, SESSION_PREFIX } from '../../src/protocol/capabilities.ts';
 import { OpeningLearner } from '../../src/protocol/learner.ts';
 import type { Opened, Opening } from '../../src/protocol/messages.ts';
-import { awaitedFor, knowsRegions, REGION_SESSION_MARK, sharesVote, takesRegion } from '../../src/protocol/passing.ts';
-import { knowsStrictMarks } from '../../src/protocol/retirement-log.ts';
+import { awaitedFor, sharesVote, takesRegion } from '../../src/protocol/passing.ts';
 import { accepted, ballotOf, proposal } from '../support/paxos.ts';
 
 const HOME = ballotOf(0, 'n1', 1);
@@ -112,7 +112,7 @@ test('only the opener shares its vote, unless a passer needs a third one', () =>
 });
 
 test('a session shows whether its process knows regions, and earlier releases still find their marks in it', () => {
-  const session = `${REGION_SESSION_MARK}0a`;
+  const session = `${SESSION_PREFIX}0a`;
   expect([session, knowsRegions(session), knowsRegions('6-s0a'), knowsStrictMarks(session)]).toEqual([
     '6-sr0a',
     true,

@@ -1,14 +1,8 @@
 import { expect, test } from 'vitest';
+import { knowsStrictMarks } from '../../src/protocol/capabilities.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
-import {
-  applySaved,
-  decidesEntry,
-  decodeEntry,
-  encodeEntry,
-  entriesAfter,
-  knowsStrictMarks,
-} from '../../src/protocol/retirement-log.ts';
+import { applySaved, decidesEntry, decodeEntry, encodeEntry, entriesAfter } from '../../src/protocol/retirement-log.ts';
 import { ballot, state } from '../support/paxos.ts';
 
 /** The state of an entry that retires one name. */

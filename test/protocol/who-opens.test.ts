@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { journalsToOpen, rejectionByFloor, speaksVersion6 } from '../../src/protocol/floor.ts';
+import { speaksVersion6 } from '../../src/protocol/capabilities.ts';
+import { journalsToOpen, rejectionByFloor } from '../../src/protocol/floor.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { isFromHome, isWhole, mayOpen, OpenedNames } from '../../src/protocol/round-zero.ts';
 import { isFar, isHome, mayTakeWrites, mustStandIn } from '../../src/protocol/succession.ts';

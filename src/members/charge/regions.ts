@@ -7,7 +7,8 @@ import type { Openers } from '../../core/proposer/passer.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { isSpread, knowsRegions, type RegionReport } from '../../protocol/passing.ts';
+import { knowsRegions } from '../../protocol/capabilities.ts';
+import { isSpread, type RegionReport } from '../../protocol/passing.ts';
 import type { InCharge } from './in-charge.ts';
 
 export interface RegionsParts {

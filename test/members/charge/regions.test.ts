@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Regions } from '../../../src/members/charge/regions.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
-import { REGION_SESSION_MARK } from '../../../src/protocol/passing.ts';
+import { SESSION_PREFIX } from '../../../src/protocol/capabilities.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
@@ -13,7 +13,7 @@ function world(region: string | undefined) {
   const { context, clock, store, asked } = contextOf({ self: 'n3' });
   const meet = (member: string, session: string) =>
     store.peers.set(member, { ...processOf(member), session, enrolled: true });
-  for (const member of ['n1', 'n2']) meet(member, `${REGION_SESSION_MARK}1`);
+  for (const member of ['n1', 'n2']) meet(member, `${SESSION_PREFIX}1`);
   const takes: boolean[] = [];
   const inCharge = { takesWrites: false, isAvailable: true };
   const regions = new Regions(
