@@ -27,12 +27,12 @@ export type PeerMessage =
       readonly opening: Opening;
       readonly awaited: readonly MemberId[];
       /** The members that count the votes too, if any: see `protocol/passing.ts`. */
-      readonly passers?: readonly MemberId[] | undefined;
+      readonly forwarders?: readonly MemberId[] | undefined;
     }
   | { readonly type: 'opened'; readonly sender: Credentials; readonly opened: Opened }
   /** Asks the member that opens to carry out writes. `replies` answer it: see `takePassedWrites`. */
   | { readonly type: 'pass'; readonly sender: Credentials; readonly writes: readonly Write[] }
-  /** Gives a passer the sender's answer to the opening with this ballot. It is on disk. */
+  /** Gives a forwarder the sender's answer to the opening with this ballot. It is on disk. */
   | { readonly type: 'vote'; readonly sender: Credentials; readonly ballot: Ballot; readonly opened: Opened }
   /** Asks one member about its region, and answers that. */
   | { readonly type: 'region'; readonly sender: Credentials; readonly report: RegionReport }

@@ -16,7 +16,7 @@ export class Messenger {
   readonly #peers: Hearing;
   readonly #acceptor: Acceptor;
   /** The members that wait for writes that they have passed to this one, with the number of those messages. */
-  readonly #passers = new Map<MemberId, number>();
+  readonly #forwarders = new Map<MemberId, number>();
 
   constructor(context: MemberContext, peers: Hearing, acceptor: Acceptor) {
     this.#context = context;
@@ -69,16 +69,16 @@ export class Messenger {
   ): () => void {
     const { self, rules, emit, transport, credentials } = this.#context;
     emit({ type: 'opening', opening });
-    const passers = this.#passers.size === 0 ? undefined : [...this.#passers.keys()];
-    const awaited = rules.awaitedFor(lastQuorum, passers ?? []);
-    const question = { type: 'open', sender: credentials(), opening, awaited, passers } as const;
+    const forwarders = this.#forwarders.size === 0 ? undefined : [...this.#forwarders.keys()];
+    const awaited = rules.awaitedFor(lastQuorum, forwarders ?? []);
+    const question = { type: 'open', sender: credentials(), opening, awaited, forwarders } as const;
     const stop = askPeers(transport, this.#peers, question, ({ sender, opened }) => onOpened(sender.member, opened));
     let listening = true;
     // The NATS library writes to its socket in a microtask. Let that write go first, since peers take longer to answer.
     void Promise.resolve().then(() =>
       this.#acceptor.askOpening(self, opening, (opened) => {
         onSaved();
-        if (passers !== undefined) this.shareVote(opening, opened, passers);
+        if (forwarders !== undefined) this.shareVote(opening, opened, forwarders);
         if (listening) onOpened(self, opened);
       }),
     );
@@ -88,24 +88,24 @@ export class Messenger {
     };
   }
 
-  /** Sends this member's saved vote on an opening to the other passers, if they need it. */
-  shareVote({ ballot }: Opening, opened: Opened, passers: readonly MemberId[]): void {
+  /** Sends this member's saved vote on an opening to the other forwarders, if they need it. */
+  shareVote({ ballot }: Opening, opened: Opened, forwarders: readonly MemberId[]): void {
     const { self, rules, members, settings, transport, credentials } = this.#context;
     if (!rules.sharesVote(self, { ballot }, members)) return;
     const fitting = fittingOpened(opened, ballot, batchBytesMaxOf(settings, transport));
     const vote = { type: 'vote', sender: credentials(), ballot, opened: fitting } as const;
-    for (const learner of passers) if (learner !== self) transport.tell(vote, learner);
+    for (const learner of forwarders) if (learner !== self) transport.tell(vote, learner);
   }
 
   /**
-   * Names a member as a passer in this member's openings.
+   * Names a member as a forwarder in this member's openings.
    * @returns a function that takes that back.
    */
-  addPasser(member: MemberId): () => void {
+  addForwarder(member: MemberId): () => void {
     const add = (count: number) => {
-      const sum = (this.#passers.get(member) ?? 0) + count;
-      if (sum === 0) this.#passers.delete(member);
-      else this.#passers.set(member, sum);
+      const sum = (this.#forwarders.get(member) ?? 0) + count;
+      if (sum === 0) this.#forwarders.delete(member);
+      else this.#forwarders.set(member, sum);
     };
     add(1);
     return () => add(-1);

@@ -5,13 +5,13 @@ import type { Requests } from './requests.ts';
 
 export interface PassedWritesParts {
   readonly requests: Pick<Requests, 'writePassed'>;
-  readonly messenger: Pick<Messenger, 'addPasser'>;
+  readonly messenger: Pick<Messenger, 'addForwarder'>;
   readonly regions: { readonly isOpening: boolean };
 }
 
 /**
- * Carries out the writes that another member has passed to this one: see `Passer`. All openings name that member as a
- * passer meanwhile.
+ * Carries out the writes that another member has passed to this one: see `Forwarder`. All openings name that member as a
+ * forwarder meanwhile.
  * @param respond gets the decisions that the sender may have missed, once all writes are over. If some were refused it
  * also gets an empty list, which tells the sender to propose them itself.
  */
@@ -25,12 +25,12 @@ export function takePassedWrites(
     respond([]);
     return;
   }
-  const removePasser = messenger.addPasser(from);
+  const removeForwarder = messenger.addForwarder(from);
   const decided: DecidedReply[] = [];
   let left = writes.length;
   let isDeclined = false;
   const finish = () => {
-    removePasser();
+    removeForwarder();
     if (decided.length > 0) respond(decided);
     if (isDeclined) respond([]);
   };

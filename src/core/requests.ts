@@ -252,7 +252,7 @@ export class Requests {
     const unknown: WriteResult = hearsMajority ? SLOW_WRITE : { outcome: 'unknown' };
     if (result.type === 'empty' || rules.outcomeInVain(result.isProposed) === 'unknown') return unknown;
     if (result.type === 'retired') return refusedAsRetired(name);
-    // The write waited behind others that got no votes. The cause is the same, and is not overload. A passer,
+    // The write waited behind others that got no votes. The cause is the same, and is not overload. A forwarder,
     // however, must be told that nothing is in flight. Slow disks delay probes too, but writes are still decided.
     if (!isPassed && (!hearsMajority || (isStalled && this.#decided === decidedBefore))) return unknown;
     this.#refusedMs = this.#context.clock.now();

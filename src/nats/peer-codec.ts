@@ -70,7 +70,7 @@ type Sent = Exclude<PeerMessage, Pulled | Presence> | SentPresence;
 
 const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 
-const passers = added(list(member, 'passers of an opening', MEMBERS_MAX));
+const forwarders = added(list(member, 'passers of an opening', MEMBERS_MAX));
 const absent: BinaryCodec<undefined> = { put: () => undefined, read: () => undefined };
 const regionReport = struct<RegionReport>({
   region: maybe(token('the name of a region'), 'whether a region has a name'),
@@ -84,7 +84,7 @@ const TYPES_OF_6: ReadonlySet<string> = new Set(ADDED_IN_6);
 const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  open: [3, { sender, opening: OPENING_5, awaited, passers: absent }],
+  open: [3, { sender, opening: OPENING_5, awaited, forwarders: absent }],
   opened: [4, { sender, opened }],
   probe: [5, { sender }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
@@ -102,7 +102,7 @@ const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = 
 
 const message = tagged<Sent>('a message', {
   ...KINDS_5,
-  open: [3, { sender, opening, awaited, passers }],
+  open: [3, { sender, opening, awaited, forwarders }],
   raise: [14, { sender, ballot: floor }],
   floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
   region: [16, { sender, report: regionReport }],
@@ -229,7 +229,7 @@ export class PeerCodec {
 }
 
 function needsVersion6(one: PeerMessage): boolean {
-  return one.type === 'open' ? isFloor(one.opening.ballot) || one.passers !== undefined : TYPES_OF_6.has(one.type);
+  return one.type === 'open' ? isFloor(one.opening.ballot) || one.forwarders !== undefined : TYPES_OF_6.has(one.type);
 }
 
 /** Returns the version to answer a message in. */

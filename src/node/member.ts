@@ -9,7 +9,7 @@ import { DecisionCache } from '../core/decision-cache.ts';
 import { Learner } from '../core/learner.ts';
 import { Life } from '../core/life.ts';
 import { Messenger } from '../core/messenger.ts';
-import { Passer } from '../core/proposer/passer.ts';
+import { Forwarder } from '../core/proposer/forwarder.ts';
 import { Proposer } from '../core/proposer/proposer.ts';
 import { Tasks } from '../core/proposer/tasks.ts';
 import { QuorumReader } from '../core/reader/reader.ts';
@@ -114,7 +114,7 @@ export class Member {
     const messenger = new Messenger(context, peers, acceptor);
     const proposer = new Proposer(context, messenger, learner, acceptor, () => this.isSpread);
     const regions = new Regions(context, { peers, inCharge, proposer });
-    const tasks = new Tasks(context, new Passer(context, { proposer, messenger, learner, openers: regions }));
+    const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
     const reader = new QuorumReader(context, messenger, learner, tasks);
     this.requests = new Requests(context, { prefix: presence, peers: messenger }, tasks, reader, decisions);
 

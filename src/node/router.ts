@@ -129,7 +129,7 @@ export class Router {
     });
   }
 
-  #onOpening({ sender, opening, awaited, passers }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
+  #onOpening({ sender, opening, awaited, forwarders }: Extract<PeerMessage, { type: 'open' }>, respond: Respond): void {
     const { acceptor, learner, messenger } = this.#parts;
     const { self, rules, settings, transport, emit } = this.#context;
     if (!rules.isFromHome(opening, sender, this.#home) && !rules.isAtOwnFloor(opening, sender)) {
@@ -142,9 +142,9 @@ export class Router {
     const answer = (opened: Opened) => {
       const fitting = fittingOpened(opened, opening.ballot, batchBytesMaxOf(settings, transport));
       respond({ type: 'opened', sender: this.#context.credentials(), opened: fitting });
-      if (passers === undefined) return;
-      messenger.shareVote(opening, opened, passers);
-      if (passers.includes(self)) learner.onVote(opening.ballot, self, opened);
+      if (forwarders === undefined) return;
+      messenger.shareVote(opening, opened, forwarders);
+      if (forwarders.includes(self)) learner.onVote(opening.ballot, self, opened);
     };
     acceptor.askOpening(sender.member, opening, answer, awaited.length > 0 && !awaited.includes(self));
   }

@@ -13,7 +13,7 @@ interface OpeningRecord {
   /** The registers that the acceptor accepted. Undefined until its vote is on disk. */
   saved: readonly string[] | undefined;
   isChosen: boolean;
-  /** The votes that this member has counted, if the opening names it as a passer: see `passing.ts`. */
+  /** The votes that this member has counted, if the opening names it as a forwarder: see `passing.ts`. */
   vote?: OpeningVote;
 }
 

@@ -95,7 +95,7 @@ export const anyBatchMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
     sender: credentials,
     opening,
     awaited: fc.constant([]),
-    passers: fc.array(member, { maxLength: 9 }),
+    forwarders: fc.array(member, { maxLength: 9 }),
   }),
   fc.record({ type: fc.constant('opened' as const), sender: credentials, opened }),
   fc.record({ type: fc.constant('vote' as const), sender: credentials, ballot, opened }),

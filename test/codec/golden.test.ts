@@ -102,7 +102,7 @@ const ABOUT_REGIONS: readonly PeerMessage[] = [
     sender,
     opening: { ballot: { ...later, round: 0 }, number: 1, writes: [{ name: 'a', proposal }], chosen: [] },
     awaited: [],
-    passers: ['n2', 'n3'],
+    forwarders: ['n2', 'n3'],
   },
   { type: 'vote', sender, ballot: later, opened: { number: 1, refusals: [{ type: 'retired', name: 'a' }] } },
 ];

@@ -67,7 +67,7 @@ test('tasks get every decision, and a change of members only those of epochs', (
   expect([learned, ofEpochs]).toEqual([[NAME, epoch], [epoch]]);
 });
 
-test('a passer holds an opening once it has counted a quorum that includes its own saved vote', () => {
+test('a forwarder holds an opening once it has counted a quorum that includes its own saved vote', () => {
   const { learner, learned } = world();
   const opened = { number: 1, refusals: [] };
   learner.onSaved(

@@ -69,17 +69,17 @@ describe('the member that opens', () => {
     passed.get('b')?.(WON);
     open()();
     await settled();
-    expect([asked[0]?.message, told]).toMatchObject([{ awaited: [], passers: ['n3'] }, []]);
+    expect([asked[0]?.message, told]).toMatchObject([{ awaited: [], forwarders: ['n3'] }, []]);
     jobs[0]?.respond(acceptedOf(opening));
     const vote = { type: 'vote', sender: processOf('n1'), ballot: opening.ballot, opened: { number: 1, refusals: [] } };
     expect([told, toldTo]).toEqual([[vote], ['n3']]);
     passed.get('a')?.(WON);
     open();
-    expect(asked[1]?.message).toMatchObject({ awaited: ['n2'], passers: undefined });
+    expect(asked[1]?.message).toMatchObject({ awaited: ['n2'], forwarders: undefined });
   });
 });
 
-test('another member sends its vote to the passers but itself, and only in a cluster of more than three', () => {
+test('another member sends its vote to the forwarders but itself, and only in a cluster of more than three', () => {
   const recipientsAmong = (members: string[]) => {
     const { messenger, toldTo } = world({ members });
     messenger.shareVote(openingOf('a'), { number: 1, refusals: [] }, ['n2', 'n3']);

@@ -6,14 +6,14 @@ import { ballotOf } from '../support/paxos.ts';
 
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-describe('a passer that an opening names', () => {
+describe('a forwarder that an opening names', () => {
   const opening = openingOf('a');
-  const open = (...passers: string[]): PeerMessage => ({
+  const open = (...forwarders: string[]): PeerMessage => ({
     type: 'open',
     sender: processOf('n1'),
     opening,
     awaited: [],
-    passers,
+    forwarders,
   });
   const voteOf = (sender = processOf('n1')): PeerMessage => ({
     type: 'vote',

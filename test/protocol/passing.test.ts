@@ -102,11 +102,11 @@ test.each([
   expect(takesRegion('east', reports, members)).toBe(takes);
 });
 
-test('an opening with passers awaits all members', () => {
+test('an opening with forwarders awaits all members', () => {
   expect([awaitedFor(['n2'], []), awaitedFor(['n2'], ['n3'])]).toEqual([['n2'], []]);
 });
 
-test('only the opener shares its vote, unless a passer needs a third one', () => {
+test('only the opener shares its vote, unless a forwarder needs a third one', () => {
   const shares = (member: string, members: number) => sharesVote(member, { ballot: HOME }, members);
   expect([shares('n1', 3), shares('n2', 3), shares('n2', 4)]).toEqual([true, false, true]);
 });

@@ -8,7 +8,7 @@ import type { DiskSpeed } from '../disk-speed.ts';
  * quarter of the phase timeout, and slow from half of it. The syncs of a slow disk do not count, since a smaller batch needs
  * them too.
  *
- * Only regions need it. On a thin link, large batches delay everything behind them, until passers run rounds of their own
+ * Only regions need it. On a thin link, large batches delay everything behind them, until forwarders run rounds of their own
  * and add to the load. Elsewhere, batches are slow because a member is busy, and smaller ones would get less done.
  */
 

@@ -10,7 +10,7 @@ import type { Settings } from '../../settings.ts';
  *   whether batches overlap, and how closely.
  * - The quickest of the recent round trips follows a change within seconds. Timeouts grow with it.
  *
- * An estimate that is too low makes a passer run rounds of its own, and repeats pages of journals. One that is too high sends more and smaller batches,
+ * An estimate that is too low makes a forwarder run rounds of its own, and repeats pages of journals. One that is too high sends more and smaller batches,
  * and notices a lost message later. Neither affects safety.
  */
 

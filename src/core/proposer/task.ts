@@ -52,7 +52,7 @@ export class Task {
   isDone = false;
   /** Set before the first proposal is sent. */
   isProposed = false;
-  /** Called when the task is done: see `Passer`. */
+  /** Called when the task is done: see `Forwarder`. */
   onDone: ((isDecided: boolean) => void) | undefined;
   readonly #owner: TaskOwner;
   #isInFlight = false;

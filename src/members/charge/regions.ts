@@ -3,7 +3,7 @@ import { runbookOf } from '../../contract/runbook.ts';
 import { askPeer } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import { memberWithout } from '../../core/earlier-peers.ts';
-import type { Openers } from '../../core/proposer/passer.ts';
+import type { Openers } from '../../core/proposer/forwarder.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';

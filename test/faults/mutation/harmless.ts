@@ -135,8 +135,8 @@ export const HARMLESS: Reasons = {
   'core/learner.ts': {
     'Learner.learn': [[TYPE_ERROR, 'this.#awaiting?.reconfiguration ⟶ this.#awaiting.reconfiguration']],
   },
-  'core/proposer/passer.ts': {
-    'Passer.#runBatch': [
+  'core/proposer/forwarder.ts': {
+    'Forwarder.#runBatch': [
       ['A decided state has a proposal.', 'state.accepted !== null ⟶ true'],
       ['Without an opener nothing is passed.', 'opener === undefined ⟶ false'],
     ],

@@ -66,7 +66,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       ],
       'messenger.ts': ['Messenger.askOpening', 'Messenger.shareVote'],
       'passed-writes.ts': ['takePassedWrites'],
-      'proposer/passer.ts': ['Passer.open', 'Passer.#runBatch', 'Passer.#learn'],
+      'proposer/forwarder.ts': ['Forwarder.open', 'Forwarder.#runBatch', 'Forwarder.#learn'],
       'proposer/opening-series.ts': ['OpeningSeries.next'],
       'proposer/proposer.ts': [
         'Proposer.open',

@@ -8,9 +8,9 @@ function openingOf({ ballot, proposal }: Vote): Opening {
 }
 
 /** Returns whether an acceptor waits for a timer before it saves an opening. The third member formed the last quorum. */
-export function lingers({ passer = '' }: WorldSpec, rules: Rules, member: string, { ballot }: Vote): boolean {
-  const third = MEMBERS.filter((one) => one !== passer && one !== ballot.member);
-  const awaited = rules.awaitedFor(third, [passer]);
+export function lingers({ forwarder = '' }: WorldSpec, rules: Rules, member: string, { ballot }: Vote): boolean {
+  const third = MEMBERS.filter((one) => one !== forwarder && one !== ballot.member);
+  const awaited = rules.awaitedFor(third, [forwarder]);
   return awaited.length > 0 && !awaited.includes(member);
 }
 
@@ -19,15 +19,15 @@ export function lingers({ passer = '' }: WorldSpec, rules: Rules, member: string
  * openings. Unless the world has no clock, it hears all members, as in a cluster of five.
  */
 export function* conclusions(spec: WorldSpec, rules: Rules, { stores, openers }: State): Generator<Learned> {
-  const epoch = stores[MEMBERS.indexOf(spec.passer as 'a')]?.epoch;
+  const epoch = stores[MEMBERS.indexOf(spec.forwarder as 'a')]?.epoch;
   const answers = MEMBERS.flatMap((member, at) =>
     (stores[at]?.answers ?? [])
       .filter(({ opening }) => opening.epoch === epoch)
-      .filter(({ opening }) => member === spec.passer || rules.sharesVote(member, opening, spec.hasNoClock ? 3 : 5))
+      .filter(({ opening }) => member === spec.forwarder || rules.sharesVote(member, opening, spec.hasNoClock ? 3 : 5))
       .map((answer) => ({ ...answer, member })),
   );
   for (const held of openers.flatMap(({ openings }) => openings).filter((one) => one.epoch === epoch)) {
-    for (const heard of sequencesOf(answers)) yield* conclude(rules, spec.passer, held, heard);
+    for (const heard of sequencesOf(answers)) yield* conclude(rules, spec.forwarder, held, heard);
   }
 }
 

@@ -166,18 +166,18 @@ export class Steps {
     );
     if (isFloor(ballot) && counted.length < rules.journalsToOpen(MEMBERS.length)) return;
     if (!rules.mayOpen(state === UNTOUCHED ? undefined : state, unsaved !== null)) return;
-    for (const value of [`${MEMBERS[at]}${openings.length + 1}`, ...(this.#spec.passer ? [PASSED] : [])]) {
+    for (const value of [`${MEMBERS[at]}${openings.length + 1}`, ...(this.#spec.forwarder ? [PASSED] : [])]) {
       const vote = { epoch, ballot, proposal: proposalOf(value) };
       const opener = { left: { ...left, writes: left.writes - 1 }, unsaved: vote, openings: [...openings, vote] };
       this.#add(at, { opener }, () => `opens ${describe(vote)}`);
     }
   }
 
-  /** Lets the passer count votes, or give its write up. */
+  /** Lets the forwarder count votes, or give its write up. */
   #answerClient(): void {
     const rules = this.#rules;
     const { told, rival } = this.#state.others;
-    const at = MEMBERS.indexOf(this.#spec.passer as 'a');
+    const at = MEMBERS.indexOf(this.#spec.forwarder as 'a');
     if (at < 0 || told !== null) return;
     const { state } = this.#store(at);
     for (const { decides, markDecided } of conclusions(this.#spec, rules, this.#state)) {
@@ -250,9 +250,9 @@ export class Steps {
 
   /** @param opener set for the opening of the acceptor's own member. */
   #onOpening(at: number, vote: Vote, opener?: Partial<Opener>): void {
-    const { hasNoClock, passer } = this.#spec;
+    const { hasNoClock, forwarder } = this.#spec;
     if (hasNoClock && opener === undefined && lingers(this.#spec, this.#rules, MEMBERS[at] as string, vote)) return;
-    this.#onAccept(at, vote, opener, passer !== undefined);
+    this.#onAccept(at, vote, opener, forwarder !== undefined);
   }
 
   #onAccept(at: number, vote: Vote, opener?: Partial<Opener>, keepsAnswer = false): void {
@@ -283,7 +283,7 @@ export class Steps {
 
   #bindRival(ballot: Ballot, majority: readonly number[]): void {
     if (this.#state.others.rival !== null) return;
-    let round: Round = this.#rules.startRound(name, ballot, proposalOf(this.#spec.passer ? PASSED : 'rival'));
+    let round: Round = this.#rules.startRound(name, ballot, proposalOf(this.#spec.forwarder ? PASSED : 'rival'));
     for (const at of majority) {
       const { promise } = this.#store(at);
       if (promise === null) return;

@@ -41,8 +41,8 @@ export interface WorldSpec {
   /** Whether each store may apply a rule that retires the register, at any step. It erases the register at once. */
   readonly retires?: true;
   /** The member that has passed the write `PASSED` on, and counts the votes on openings. The rival is its own round. */
-  readonly passer?: MemberId;
-  /** Whether no timer ever fires. The passer must then learn the outcome all the same. */
+  readonly forwarder?: MemberId;
+  /** Whether no timer ever fires. The forwarder must then learn the outcome all the same. */
   readonly hasNoClock?: true;
 }
 
@@ -71,7 +71,7 @@ export interface Store {
   readonly promise: { readonly accepted: Accepted | null } | null;
   /** Everything that it has ever accepted. */
   readonly votes: readonly Vote[];
-  /** All its answers to openings, in a world with a passer. */
+  /** All its answers to openings, in a world with a forwarder. */
   readonly answers: readonly Answer[];
 }
 
@@ -90,7 +90,7 @@ export interface Opener {
 }
 
 export interface Others {
-  /** What the passer has told its client: that it refuses the write, or which value the register has. */
+  /** What the forwarder has told its client: that it refuses the write, or which value the register has. */
   readonly told: 'refused' | { readonly value: string } | null;
   /** The accept request of the rival. */
   readonly rival: Vote | null;
@@ -120,7 +120,7 @@ export interface Rules extends ProtocolRules {
   readonly startsAgain: boolean;
   /** Whether a write counts as proposed once it was passed on. */
   readonly passingIsProposing: boolean;
-  /** Whether the passer keeps it to itself that the opener has declined its write. */
+  /** Whether the forwarder keeps it to itself that the opener has declined its write. */
   readonly hidesRefusals: boolean;
 }
 

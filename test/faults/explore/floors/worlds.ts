@@ -50,7 +50,7 @@ const FALLBACK = { round: 2, member: 'c', incarnation: 1 };
 const PASSED_HOME: WorldSpec = {
   title: 'a write passed to the home, and proposed again',
   budgets: { a: HOME },
-  passer: 'c',
+  forwarder: 'c',
   rival: FALLBACK,
 };
 const PASSED_FLOOR: WorldSpec = {
@@ -61,18 +61,18 @@ const PASSED_FLOOR: WorldSpec = {
 const PASSED_RESTART: WorldSpec = {
   title: 'a write passed to a home that restarts',
   budgets: { a: { writes: 2, restarts: 1 } },
-  passer: 'c',
+  forwarder: 'c',
 };
 const PASSED_QUICKLY: WorldSpec = {
   title: 'a write passed to the home, without a clock',
   budgets: { a: HOME },
-  passer: 'c',
+  forwarder: 'c',
   hasNoClock: true,
 };
 const PASSED_TO_BOTH: WorldSpec = {
   title: 'a write passed to the home and to a floor',
   budgets: { a: HOME, b: STAND_IN },
-  passer: 'c',
+  forwarder: 'c',
 };
 
 /** The worlds that the tests search whole. */
@@ -114,7 +114,7 @@ export const WHOLE_WORLDS: readonly WorldSpec[] = [
     title: 'a write passed to the homes of two epochs',
     budgets: { a: HOME, c: HOME },
     hasSecondEpoch: true,
-    passer: 'b',
+    forwarder: 'b',
   },
 ];
 

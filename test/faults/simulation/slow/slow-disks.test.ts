@@ -82,7 +82,7 @@ test('a stand-in raises the floor although a commit outlasts a heartbeat', () =>
 test.each<[string, Options['wayMs'], number]>([
   ['commits take a second', [30, 30], 1_000],
   ['a round trip is longer than the phase timeout', [225, 225], 0],
-])('a passer begins no rounds of its own while %s', (_, wayMs, diskMs) =>
+])('a forwarder begins no rounds of its own while %s', (_, wayMs, diskMs) =>
   measure({ ...AS_SHIPPED, regions: 3, wayMs }, async (scene) => {
     setDisks(scene, diskMs, diskMs, diskMs);
     await writeFor(scene, 5);

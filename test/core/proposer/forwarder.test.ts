@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Passer } from '../../../src/core/proposer/passer.ts';
+import { Forwarder } from '../../../src/core/proposer/forwarder.ts';
 import type { TaskResult } from '../../../src/core/proposer/task.ts';
 import { Tasks } from '../../../src/core/proposer/tasks.ts';
 import type { Decide, Reply } from '../../../src/protocol/messages.ts';
@@ -39,7 +39,7 @@ function world(settings: Partial<Settings> = {}) {
   const learn = (decides: readonly Decide[]) => {
     for (const { type, name, decision } of decides) if (type === 'decide') tasks.onDecided(name, decision);
   };
-  const passer = new Passer(context, {
+  const forwarder = new Forwarder(context, {
     proposer,
     openers,
     learner: { learn },
@@ -53,7 +53,7 @@ function world(settings: Partial<Settings> = {}) {
       },
     },
   });
-  const tasks: Tasks = new Tasks(context, passer);
+  const tasks: Tasks = new Tasks(context, forwarder);
   const begin = (name: string) => tasks.write(name, proposal('v'), (result) => results.set(name, result));
   const write = async (...names: string[]) => {
     for (const name of names) begin(name);

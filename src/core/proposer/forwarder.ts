@@ -20,7 +20,7 @@ export interface Openers {
   giveUp(member: MemberId): void;
 }
 
-export interface PasserParts {
+export interface ForwarderParts {
   readonly proposer: Pick<Proposer, 'open' | 'propose' | 'isOpening'>;
   readonly messenger: Pick<Messenger, 'pass' | 'recordDecided'>;
   readonly learner: Pick<Learner, 'learn'>;
@@ -34,15 +34,15 @@ type PassEnd = 'decided' | 'declined' | 'unanswered';
  * settles them when it has counted the votes, or when that member reports their decisions. All other writes, and
  * those that the opener declines or leaves unanswered, go to this member's own proposer.
  */
-export class Passer implements Proposing {
+export class Forwarder implements Proposing {
   readonly #context: MemberContext;
-  readonly #parts: PasserParts;
+  readonly #parts: ForwarderParts;
   readonly #queue: BatchQueue<Task>;
   #passes = 0;
   /** When a passed write was last decided, and the number of its pass. */
   readonly #progress = { atMs: Number.NEGATIVE_INFINITY, pass: 0 };
 
-  constructor(context: MemberContext, parts: PasserParts) {
+  constructor(context: MemberContext, parts: ForwarderParts) {
     const { settings, transport, clock, distance, fail } = context;
     this.#context = context;
     this.#parts = parts;
