@@ -58,10 +58,10 @@ export function workerPool<Work>({ life }: MemberContext, role: string, logic: A
 
 /** How a machine waits for the answers of a phase, however long they take: see `Probes`. */
 export interface PhaseWait {
-  /** The silence after which the machine checks `isInVain`, and otherwise probes. */
+  /** The silence after which the machine checks `shouldGiveUp`, and otherwise probes. */
   readonly pauseMs: number;
   /** Whether the missing answers are lost, and not merely late. */
-  readonly isInVain: boolean;
+  readonly shouldGiveUp: boolean;
   probe(): void;
 }
 
@@ -85,10 +85,10 @@ export abstract class WorkerBatch implements PhaseWait {
     this.pauseMs = context.settings.phaseTimeoutMs / 2;
   }
 
-  get isInVain(): boolean {
+  get shouldGiveUp(): boolean {
     const { probes, hearsMajority } = this.messenger;
     if (this.#probeAtPause === this.#probeAtStart) return false;
-    return this.context.rules.isInVain(this.isOvertakenBy(probes.answeredAfter(this.#probeAtStart)), hearsMajority);
+    return this.context.rules.shouldGiveUp(this.isOvertakenBy(probes.answeredAfter(this.#probeAtStart)), hearsMajority);
   }
 
   /** Sends a probe, unless another phase has sent one during this pause. */

@@ -34,6 +34,6 @@ export function tally(yes: number, no: number, members: number): Tally {
  * @param isOvertaken whether a quorum has answered a request that was sent later.
  * @param hearsMajority false if most members send nothing at all, not even heartbeats.
  */
-export function isInVain(isOvertaken: boolean, hearsMajority: boolean): boolean {
+export function shouldGiveUp(isOvertaken: boolean, hearsMajority: boolean): boolean {
   return isOvertaken || !hearsMajority;
 }

@@ -67,7 +67,7 @@ export function outcomeOf(proposal: Proposal, decision: Decision): 'won' | 'lost
  * Returns the outcome of a write that timed out. Once it was proposed, it may still be chosen
  * later. Otherwise it never will be.
  */
-export function outcomeInVain(isProposed: boolean): 'unknown' | 'refused' {
+export function outcomeOnTimeout(isProposed: boolean): 'unknown' | 'refused' {
   return isProposed ? 'unknown' : 'refused';
 }
 

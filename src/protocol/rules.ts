@@ -42,9 +42,9 @@ import {
 } from './membership.ts';
 import { awaitedFor, sharesVote, takesRegion } from './passing.ts';
 import { acceptOf, onReply, prepareOf, startRound } from './proposer.ts';
-import { isInVain } from './quorum.ts';
+import { shouldGiveUp } from './quorum.ts';
 import { findingOf, mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from './reader.ts';
-import { outcomeInVain, outcomeOf } from './register.ts';
+import { outcomeOf, outcomeOnTimeout } from './register.ts';
 import { isClosed, mustTakeRules, onRetiredRequest } from './retirement.ts';
 import {
   acceptsOf,
@@ -63,7 +63,7 @@ import { isFar, isHome, mayTakeWrites, mustStandIn } from './succession.ts';
  * Every rule that the proof relies on, as one object that a member is given. `npm run explore` searches
  * these functions, the simulation runs them, and a planted mistake replaces one of them.
  *
- * `isInVain`, `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
+ * `shouldGiveUp`, `isFar` and `patienceMs` are only policy: they decide how long a member waits, and no result of theirs is unsafe.
  * They are here so that the simulation can replace them.
  */
 export const RULES = Object.freeze({
@@ -77,7 +77,7 @@ export const RULES = Object.freeze({
   prepareOf,
   acceptOf,
   onReply,
-  isInVain,
+  shouldGiveUp,
   /** Home, in round 0. */
   isHome,
   mayOpen,
@@ -154,7 +154,7 @@ export const RULES = Object.freeze({
   isFar,
   /** Outcomes for clients. */
   outcomeOf,
-  outcomeInVain,
+  outcomeOnTimeout,
 });
 
 export type Rules = { readonly [Name in keyof typeof RULES]: (typeof RULES)[Name] };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mayAnswerEmpty, mayJoin, onAnswer, startInquiry } from '../../src/protocol/reader.ts';
-import { outcomeInVain, outcomeOf } from '../../src/protocol/register.ts';
+import { outcomeOf, outcomeOnTimeout } from '../../src/protocol/register.ts';
 import { accepted, heldReply, proposal } from '../support/paxos.ts';
 
 test('a write has won only if the decision has its operation id and its bytes', () => {
@@ -9,7 +9,7 @@ test('a write has won only if the decision has its operation id and its bytes', 
 });
 
 test('a write that timed out is refused only if it was never proposed', () => {
-  expect([false, true].map(outcomeInVain)).toEqual(['refused', 'unknown']);
+  expect([false, true].map(outcomeOnTimeout)).toEqual(['refused', 'unknown']);
 });
 
 test('a read is empty only by answers that were given after it began', () => {

@@ -39,7 +39,7 @@ export const proposerMachine = setup({
   guards: {
     isOpening: ({ context }) => context.worker.work.isOpening,
     isBound: ({ context }) => context.worker.work.isBound,
-    mayBeLate: ({ context }) => !context.worker.work.isInVain,
+    mayBeLate: ({ context }) => !context.worker.work.shouldGiveUp,
   },
   actions: {
     prepare: ({ context }) => context.worker.work.prepare(),

@@ -27,7 +27,7 @@ export const readerMachine = setup({
     events: {} as ReaderEvent,
     input: {} as { readonly worker: { readonly work: ReaderWork } },
   },
-  guards: { mayBeLate: ({ context }) => !context.worker.work.isInVain },
+  guards: { mayBeLate: ({ context }) => !context.worker.work.shouldGiveUp },
   actions: {
     ask: ({ context }) => context.worker.work.ask(),
     probe: ({ context }) => context.worker.work.probe(),

@@ -93,7 +93,7 @@ export class Coordinator {
       await seals.ask((sealed) => this.#isEnough(sealed));
       step.waitsFor(`waits for ${seals.missing.join(', ')} to answer`);
       if (rules.hasEnded(epoch, storesOf(seals.all))) rounds += 1;
-      if (!step.signal.aborted && this.#isInVain(seals, rounds)) this.#abandon(seals.missing);
+      if (!step.signal.aborted && this.#shouldGiveUp(seals, rounds)) this.#abandon(seals.missing);
     }
     seals.stop();
     // A later attempt may be under way, with seals of its own.
@@ -215,7 +215,7 @@ export class Coordinator {
   }
 
   /** Returns whether to stop waiting for the seals of the next members, after some requests that reached a majority. */
-  #isInVain({ all, missing }: Seals, rounds: number): boolean {
+  #shouldGiveUp({ all, missing }: Seals, rounds: number): boolean {
     if (rounds < SEAL_ROUNDS || this.#isEnough(all)) return false;
     const { clock, settings } = this.#context;
     const sinceMs = clock.now() - settings.phaseTimeoutMs;

@@ -18,7 +18,7 @@ function world() {
     if (worker === undefined) throw new Error('no worker is free');
     const work: ReaderWork = {
       pauseMs: 400,
-      isInVain: true,
+      shouldGiveUp: true,
       probe: () => log.push(`probe ${name}`),
       readGraceMs: 30,
       ask: () => log.push(`ask ${name}`),

@@ -186,7 +186,7 @@ export class Steps {
       this.#add(at, { store, others: { told: { value } } }, () => `counts a quorum for "${value}"`);
     }
     const others = { told: 'refused' } as const;
-    if (rules.outcomeInVain(rules.passingIsProposing || rival !== null) === 'refused') {
+    if (rules.outcomeOnTimeout(rules.passingIsProposing || rival !== null) === 'refused') {
       this.#add(at, { others }, () => 'refuses its write, whose time is up');
     }
     if (!rules.hidesRefusals && rival !== null) this.#add(at, { others }, () => 'refuses its write, as the opener did');

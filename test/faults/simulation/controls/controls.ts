@@ -126,7 +126,11 @@ export const CONTROLS: readonly Control[] = [
     },
     scenario: lostVotes,
   },
-  { name: 'a write that had left reported as refused', rules: { outcomeInVain: () => 'refused' }, scenario: lostVotes },
+  {
+    name: 'a write that had left reported as refused',
+    rules: { outcomeOnTimeout: () => 'refused' },
+    scenario: lostVotes,
+  },
   {
     name: 'a retry that loses to itself',
     rules: { outcomeOf: (proposal, decision) => (decision.proposal === proposal ? 'won' : 'lost') },

@@ -14,13 +14,13 @@ import type { Control } from './control.ts';
 export const LATE_CONTROLS: readonly Control[] = [
   {
     name: 'a late vote that is thrown away after a timeout',
-    rules: { isInVain: () => true },
+    rules: { shouldGiveUp: () => true },
     scenario: underSlowness([{}, { diskMs: 450 }, 'dead']),
     world: AS_SHIPPED,
   },
   {
     name: 'a lost vote that is taken for a late vote for ever',
-    rules: { isInVain: () => false },
+    rules: { shouldGiveUp: () => false },
     scenario: lostVotesOnAnOpening,
   },
   { name: 'a late vote that reaches the next process', tampering: { keepsInbox: true }, scenario: votesAcrossARestart },
