@@ -10,8 +10,8 @@ import { majority } from '../../protocol/quorum.ts';
 import { sleep } from '../../timing/timers.ts';
 import { STATUS_PATIENCE_MS } from '../cluster/answers.ts';
 import { hasSilentDisk, lookAt, type Present, type Where } from '../cluster/present.ts';
+import { ChangeWait } from './change-wait.ts';
 import { type ChangeKind, needsLearner, requireDisks, requireName, requireSense } from './checks.ts';
-import { Readiness } from './readiness.ts';
 
 /** The interval of requests for the state of the members. */
 const LOOK_DELAY_MS = 200;
@@ -60,7 +60,7 @@ function isMissing(learner: MemberId | undefined, { learners }: Present): boolea
 }
 
 /**
- * Waits until the change would pause the writes only briefly: see `Readiness`.
+ * Waits until the change would pause the writes only briefly: see `ChangeWait`.
  * @returns the store of the learner, if the change has one.
  */
 async function untilReady(
@@ -69,11 +69,11 @@ async function untilReady(
   member: MemberId,
   options: ChangeOptions,
 ): Promise<readonly Replica[]> {
-  const readiness = new Readiness(change, member, options.timeoutMs, performance.now());
+  const changeWait = new ChangeWait(change, member, options.timeoutMs, performance.now());
   const learner = needsLearner(change) ? member : undefined;
   for (; ; await sleep(LOOK_DELAY_MS)) {
     const present = await lookAt(connection, options, learner);
-    const awaited = readiness.awaited(present, performance.now());
+    const awaited = changeWait.awaited(present, performance.now());
     if (awaited !== undefined) {
       options.tell(awaited);
       continue;

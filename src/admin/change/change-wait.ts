@@ -16,7 +16,7 @@ type Copy = Pick<Voter, 'member' | 'registers' | 'behindMs'>;
  * A large store takes long to copy, so the deadline moves on whenever the stores get closer to the fullest one. At the
  * deadline, a store that has nearly all registers counts as ready: it is only comparing names with a slow member.
  */
-export class Readiness {
+export class ChangeWait {
   readonly #change: ChangeKind;
   readonly #member: MemberId;
   readonly #timeoutMs: number;

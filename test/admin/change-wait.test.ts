@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { ChangeWait } from '../../src/admin/change/change-wait.ts';
 import { requireSense } from '../../src/admin/change/checks.ts';
-import { Readiness } from '../../src/admin/change/readiness.ts';
 import type { Present, PresentLearner, Voter } from '../../src/admin/cluster/present.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -19,41 +19,41 @@ function present(voters: readonly Partial<Voter>[], learner?: Partial<PresentLea
 const withLearner = (registers: number) => present([{}, {}, {}], { registers, behindMs: null });
 
 test('a learner that copies nothing ends the change at the deadline', () => {
-  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
-  expect(readiness.awaited(withLearner(0), 0)).toBe('n3 has copied 0 % of the registers');
-  expect(() => readiness.awaited(withLearner(0), TIMEOUT_MS)).toThrow(/has 0 of 1000 registers.*Nothing was changed/);
+  const changeWait = new ChangeWait('replace', 'n3', TIMEOUT_MS, 0);
+  expect(changeWait.awaited(withLearner(0), 0)).toBe('n3 has copied 0 % of the registers');
+  expect(() => changeWait.awaited(withLearner(0), TIMEOUT_MS)).toThrow(/has 0 of 1000 registers.*Nothing was changed/);
 });
 
 test('a learner that gets closer may take longer than the timeout', () => {
-  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  const changeWait = new ChangeWait('replace', 'n3', TIMEOUT_MS, 0);
   for (const tenths of [0, 1, 2, 3]) {
-    expect(readiness.awaited(withLearner(100 * tenths), tenths * TIMEOUT_MS)).toContain(`${10 * tenths} %`);
+    expect(changeWait.awaited(withLearner(100 * tenths), tenths * TIMEOUT_MS)).toContain(`${10 * tenths} %`);
   }
-  expect(readiness.awaited(present([{}, {}, {}], {}), 4 * TIMEOUT_MS)).toBeUndefined();
+  expect(changeWait.awaited(present([{}, {}, {}], {}), 4 * TIMEOUT_MS)).toBeUndefined();
 });
 
 test('a learner that copies more slowly than clients write ends the change', () => {
-  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
-  readiness.awaited(withLearner(0), 0);
+  const changeWait = new ChangeWait('replace', 'n3', TIMEOUT_MS, 0);
+  changeWait.awaited(withLearner(0), 0);
   const later = present([{ registers: 2_000 }, {}, {}], { registers: 500, behindMs: null });
-  expect(() => readiness.awaited(later, TIMEOUT_MS)).toThrow('got no closer in 10 s');
+  expect(() => changeWait.awaited(later, TIMEOUT_MS)).toThrow('got no closer in 10 s');
 });
 
 test('a learner that stops answering while the members compare ends the change', () => {
-  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
-  expect(readiness.awaited(present([{}, FAR_BEHIND, {}], {}), 0)).toContain('n2 compares');
-  expect(() => readiness.awaited(present([{}, {}, {}]), TIMEOUT_MS)).toThrow('no longer answers');
+  const changeWait = new ChangeWait('replace', 'n3', TIMEOUT_MS, 0);
+  expect(changeWait.awaited(present([{}, FAR_BEHIND, {}], {}), 0)).toContain('n2 compares');
+  expect(() => changeWait.awaited(present([{}, {}, {}]), TIMEOUT_MS)).toThrow('no longer answers');
 });
 
 test('a change that would wait for a damaged journal is refused at the deadline, before writes pause', () => {
   const comparing = { behindMs: null };
   const awaitedWith = (third: Partial<Voter>) => {
-    const [readiness, now] = [
-      new Readiness('remove', 'n1', TIMEOUT_MS, 0),
+    const [changeWait, now] = [
+      new ChangeWait('remove', 'n1', TIMEOUT_MS, 0),
       present([{ state: 'down' }, comparing, third]),
     ];
-    readiness.awaited(now, 0);
-    return readiness.awaited(now, TIMEOUT_MS);
+    changeWait.awaited(now, 0);
+    return changeWait.awaited(now, TIMEOUT_MS);
   };
   expect(awaitedWith({})).toBeUndefined();
   expect(() => awaitedWith({ storeDamaged: true })).toThrow('Nothing was changed');
@@ -61,19 +61,19 @@ test('a change that would wait for a damaged journal is refused at the deadline,
 
 test('a member that is far behind delays only a change that needs it', () => {
   const lagging = present([{}, {}, FAR_BEHIND]);
-  expect(new Readiness('home', 'n2', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
-  expect(new Readiness('remove', 'n3', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
+  expect(new ChangeWait('home', 'n2', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
+  expect(new ChangeWait('remove', 'n3', TIMEOUT_MS, 0).awaited(lagging, 0)).toBeUndefined();
   const needed = present([{ state: 'down' }, {}, FAR_BEHIND]);
-  const readiness = new Readiness('home', 'n2', TIMEOUT_MS, 0);
-  expect(readiness.awaited(needed, 0)).toContain('n3 compares');
-  expect(() => readiness.awaited(needed, TIMEOUT_MS)).toThrow(/needs n3.*Nothing was changed/);
+  const changeWait = new ChangeWait('home', 'n2', TIMEOUT_MS, 0);
+  expect(changeWait.awaited(needed, 0)).toContain('n3 compares');
+  expect(() => changeWait.awaited(needed, TIMEOUT_MS)).toThrow(/needs n3.*Nothing was changed/);
 });
 
 test('members that cannot compare with a stuck one remove it at the deadline', () => {
   const stuck = present([{ behindMs: null }, { behindMs: null }, FAR_BEHIND]);
-  const readiness = new Readiness('remove', 'n3', TIMEOUT_MS, 0);
-  expect(readiness.awaited(stuck, 0)).toContain('compare');
-  expect(readiness.awaited(stuck, TIMEOUT_MS)).toBeUndefined();
+  const changeWait = new ChangeWait('remove', 'n3', TIMEOUT_MS, 0);
+  expect(changeWait.awaited(stuck, 0)).toContain('compare');
+  expect(changeWait.awaited(stuck, TIMEOUT_MS)).toBeUndefined();
 });
 
 test('a replacement is refused while too few of the other members are up', () => {
@@ -81,8 +81,8 @@ test('a replacement is refused while too few of the other members are up', () =>
 });
 
 test('a learner that hears no member is never ready, however many registers it has', () => {
-  const readiness = new Readiness('replace', 'n3', TIMEOUT_MS, 0);
+  const changeWait = new ChangeWait('replace', 'n3', TIMEOUT_MS, 0);
   const cutOff = present([{}, {}, {}], { behindMs: null, isCutOff: true });
-  expect(readiness.awaited(cutOff, 0)).toBe('waits for n3 to hear a member');
-  expect(() => readiness.awaited(cutOff, TIMEOUT_MS)).toThrow(/hears none of the members.*Nothing was changed/);
+  expect(changeWait.awaited(cutOff, 0)).toBe('waits for n3 to hear a member');
+  expect(() => changeWait.awaited(cutOff, TIMEOUT_MS)).toThrow(/hears none of the members.*Nothing was changed/);
 });
