@@ -7,6 +7,7 @@ import type { Settings } from '../settings.ts';
 import { Lifetime } from '../timing/lifetime.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { Distance } from './flow/distance.ts';
+import { type Timeouts, timeoutsOf } from './flow/timeouts.ts';
 import type { Life } from './life.ts';
 
 /** The peers that this member has admitted and can hear. */
@@ -23,8 +24,8 @@ export interface MemberContext extends Ports {
   /** The size of the cluster, this member included. */
   readonly members: number;
   readonly rules: Rules;
-  /** The settings, with timeouts adapted to the distance of the other members. */
   readonly settings: Settings;
+  readonly timeouts: Timeouts;
   readonly distance: Distance;
   readonly disk: Pick<DiskWatch, 'waitingMs' | 'isSaving' | 'speed'>;
   readonly wallClock: () => number;
@@ -53,7 +54,7 @@ export function newContext(
 ): MemberContext {
   const { member, members } = ports.store.identity;
   const isObserver = ports.passOn !== undefined;
-  const distance = new Distance(members.length, rules.isFar, settings);
+  const distance = new Distance(members.length, rules.isFar);
   const disk = new DiskWatch(ports.clock, before?.disk.speed);
   return {
     ...ports,
@@ -65,7 +66,8 @@ export function newContext(
     members: members.length,
     rules,
     distance,
-    settings: distance.settings,
+    settings,
+    timeouts: timeoutsOf(settings, distance, disk),
     credentials: life.credentials,
     life,
     lifetime: new Lifetime(ports.clock, fail),

@@ -62,16 +62,13 @@ export class Requests {
     reader: QuorumReader,
     decisions: DecisionCache,
   ) {
-    const { operationTimeoutMs } = context.settings;
     this.#context = context;
     this.#around = around;
     this.#tasks = tasks;
     this.#reader = reader;
     this.#decisions = decisions;
-    // On a slow disk a write takes a few commits however short the queue is, so refusing others would not help it.
-    const waitMs = () => Math.max(operationTimeoutMs / 2, 3 * context.disk.speed.slowMs);
-    this.#writes = new Backlog(context.clock, waitMs);
-    this.#reads = new Backlog(context.clock, waitMs);
+    this.#writes = new Backlog(context.clock, () => context.timeouts.backlogMs);
+    this.#reads = new Backlog(context.clock, () => context.timeouts.backlogMs);
   }
 
   /**

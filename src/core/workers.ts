@@ -82,7 +82,7 @@ export abstract class WorkerBatch implements PhaseWait {
     this.messenger = messenger;
     this.#worker = worker;
     // A lost message takes two pauses to notice: one before the probe, and one for its answers.
-    this.pauseMs = context.settings.phaseTimeoutMs / 2;
+    this.pauseMs = context.timeouts.phaseMs / 2;
   }
 
   get shouldGiveUp(): boolean {

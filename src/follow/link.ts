@@ -23,7 +23,7 @@ const OVERDUE_MAX = 128;
 
 interface LinkContext {
   readonly clock: Pick<Clock, 'now'>;
-  readonly settings: { readonly phaseTimeoutMs: number };
+  readonly timeouts: { readonly phaseMs: number };
 }
 
 /** The connection to a peer, as measured by the pages of its journal. */
@@ -31,13 +31,13 @@ export class Link {
   /** The pulls that were given up. Their answers still tell how long pages take. */
   readonly overdue = new OpenRequests(OVERDUE_MAX);
   readonly #slowest: RecentPeak;
-  readonly #settings: { readonly phaseTimeoutMs: number };
+  readonly #timeouts: { readonly phaseMs: number };
   #pageBytes = PAGE_BYTES_INITIAL;
   #isMeasured = false;
 
-  constructor({ clock, settings }: LinkContext) {
+  constructor({ clock, timeouts }: LinkContext) {
     this.#slowest = new RecentPeak(clock, HALF_LIFE_MS);
-    this.#settings = settings;
+    this.#timeouts = timeouts;
   }
 
   /** The size of the next page to ask for. */
@@ -47,7 +47,7 @@ export class Link {
 
   /** The time to wait for a page before asking again. */
   get timeoutMs(): number {
-    return Math.max(this.#settings.phaseTimeoutMs, this.#slowest.timeoutMs);
+    return Math.max(this.#timeouts.phaseMs, this.#slowest.timeoutMs);
   }
 
   /** The number of halvings from the largest page to this link's pages. 0 if the link is fast, or was not measured. */
@@ -58,7 +58,7 @@ export class Link {
   /** Records a page that arrived, in time or not. */
   note(bytes: number, tookMs: number): void {
     this.#slowest.note(Math.min(tookMs, bytes / BYTES_PER_MS_MIN));
-    const fitting = Math.floor((bytes * this.#settings.phaseTimeoutMs) / 2 / Math.max(1, tookMs));
+    const fitting = Math.floor((bytes * this.#timeouts.phaseMs) / 2 / Math.max(1, tookMs));
     // The time of a small page is mostly latency, so it can show only that the link is fast.
     if (bytes < this.#pageBytes / 2 && fitting <= this.#pageBytes) return;
     this.#pageBytes = Math.min(PAGE_BYTES_MAX, Math.max(PAGE_BYTES_MIN, this.#pageBytes >> 1, fitting));

@@ -20,7 +20,7 @@ const SINGLE_READ_FACTOR = 1.5;
 
 interface WindowContext {
   readonly clock: Pick<Clock, 'now'>;
-  readonly settings: { readonly phaseTimeoutMs: number };
+  readonly timeouts: { readonly phaseMs: number };
 }
 
 /** The budget of a member for background reads. */
@@ -63,7 +63,7 @@ export class ReadWindow {
 
   #onSuccess(used: number, tookMs: number): void {
     if (used === 1 || tookMs < this.#singleMs) this.#singleMs = tookMs;
-    const quickMs = Math.max(this.#context.settings.phaseTimeoutMs, SINGLE_READ_FACTOR * this.#singleMs);
+    const quickMs = Math.max(this.#context.timeouts.phaseMs, SINGLE_READ_FACTOR * this.#singleMs);
     this.#window.note(used, tookMs, quickMs);
   }
 }

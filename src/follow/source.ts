@@ -139,7 +139,7 @@ export function followsOf(store: Store, replica: Replica): Follows {
 interface SourceContext {
   readonly transport: Pick<Transport, 'askOne'>;
   readonly clock: Clock;
-  readonly settings: { readonly phaseTimeoutMs: number };
+  readonly timeouts: { readonly phaseMs: number };
 }
 
 /**
@@ -148,10 +148,10 @@ interface SourceContext {
  * @param link what earlier sources have measured of the same peer.
  */
 export function peerSource(
-  { transport, clock, settings }: SourceContext,
+  { transport, clock, timeouts }: SourceContext,
   { member }: Pick<Replica, 'member'>,
   isWanted: (sender: Credentials) => boolean,
-  link = new Link({ clock, settings }),
+  link = new Link({ clock, timeouts }),
 ): Source {
   return (pull) =>
     new Promise((resolve, reject) => {

@@ -7,7 +7,7 @@ import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 
 const BATCH_WINDOW = new BatchWindow({
-  disk: { speed: { slowMs: 0 } },
+  timeouts: { phaseMs: DEFAULT_SETTINGS.phaseTimeoutMs, batchSavingMs: 0 },
   clock: new ManualClock(),
   settings: { ...DEFAULT_SETTINGS, batchRegistersMax: 100 },
 });

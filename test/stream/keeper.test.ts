@@ -66,7 +66,7 @@ class World {
       setTimeout: this.clock.setTimeout.bind(this.clock),
       clearTimeout: this.clock.clearTimeout.bind(this.clock),
     };
-    const window = new ReadWindow({ clock, settings: DEFAULT_SETTINGS });
+    const window = new ReadWindow({ clock, timeouts: { phaseMs: DEFAULT_SETTINGS.phaseTimeoutMs } });
     const parts = { store, source, stream, clock, lifetime, read, window, positions };
     const keeper = new StreamKeeper({ ...parts, isHome: () => isHome });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
@@ -208,7 +208,7 @@ test('a check counts what the stream lacks, and publishes it only for a repair',
   const keeper = new StreamKeeper({
     ...world,
     read: (name, done) => done(name === 'a' ? { outcome: 'decided', decision: decisionOf(1) } : { outcome: 'empty' }),
-    window: new ReadWindow({ clock: new ManualClock(), settings: DEFAULT_SETTINGS }),
+    window: new ReadWindow({ clock: new ManualClock(), timeouts: { phaseMs: DEFAULT_SETTINGS.phaseTimeoutMs } }),
     positions: { read: async () => undefined, write: async () => undefined },
     isHome: () => true,
   });

@@ -1,7 +1,7 @@
 import type { Clock } from '../../ports.ts';
 import type { Settings } from '../../settings.ts';
 import { Window } from '../../timing/window.ts';
-import type { DiskSpeed } from '../disk-speed.ts';
+import type { Timeouts } from './timeouts.ts';
 
 /*
  * Limits the registers in a batch by how long the last ones took. A batch is quick if it takes less than a
@@ -14,13 +14,11 @@ import type { DiskSpeed } from '../disk-speed.ts';
 
 /** The initial limit, and the lowest. */
 const REGISTERS_MIN = 128;
-/** A batch waits for the commit in progress, and then for its own. */
-const COMMITS_PER_BATCH = 2;
 
 interface BatchWindowContext {
   readonly clock: Pick<Clock, 'now'>;
-  readonly disk: { readonly speed: Pick<DiskSpeed, 'slowMs'> };
-  readonly settings: Pick<Settings, 'batchRegistersMax' | 'phaseTimeoutMs'>;
+  readonly settings: Pick<Settings, 'batchRegistersMax'>;
+  readonly timeouts: Pick<Timeouts, 'phaseMs' | 'batchSavingMs'>;
 }
 
 /** Adapts the size of batches to the speed of the members. */
@@ -43,11 +41,11 @@ export class BatchWindow {
 
   /** Runs a batch, and learns from its duration. */
   async run(registers: number, batch: () => Promise<void>): Promise<void> {
-    const { clock, disk, settings } = this.#context;
+    const { clock, timeouts } = this.#context;
     const startedMs = clock.now();
     await batch();
-    const tookMs = clock.now() - startedMs - COMMITS_PER_BATCH * disk.speed.slowMs;
-    if (tookMs >= settings.phaseTimeoutMs / 2) this.#window.onSlow(registers);
-    else if (tookMs < settings.phaseTimeoutMs / 4) this.#window.onQuick(registers);
+    const tookMs = clock.now() - startedMs - timeouts.batchSavingMs;
+    if (tookMs >= timeouts.phaseMs / 2) this.#window.onSlow(registers);
+    else if (tookMs < timeouts.phaseMs / 4) this.#window.onQuick(registers);
   }
 }

@@ -1,6 +1,5 @@
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
-import type { Settings } from '../../settings.ts';
 
 /*
  * Estimates how far the other members are, from the time in which they answer hellos. It keeps two estimates, and both
@@ -28,40 +27,21 @@ const BUSY_MS = 50;
 const BUSY_TRIPS = 4;
 /** The number of batches that are in flight at once to members that are far. */
 const BATCHES_IN_FLIGHT = 16;
-/** A phase may take this many round trips to a majority: members also save, and wait for their turn. */
-const PHASE_TRIPS = 8;
-/** A phase may also take this many recent round trips to the farthest member, since nearer ones may be down. */
-const LATE_TRIPS = 3;
+const NEAR = { toMajorityMs: 0, toFarthestMs: 0 };
 
-type Timeouts = Pick<Settings, 'phaseTimeoutMs' | 'readGraceMs'>;
-
-/** The distance to the other members, and the timeouts that follow from it. */
+/** The distance to the other members. */
 export class Distance {
-  /** The settings for this distance. Timeouts change with it, so read them at each use. */
-  readonly settings: Settings;
+  /** The round trips that `Timeouts` follow. Both are 0 while all members are near. */
+  far = NEAR;
   readonly #members: number;
   readonly #isFar: (roundTripMs: number) => boolean;
   readonly #minRttMs = new Map<MemberId, number>();
   /** The minimum round-trip time of the nearest majority. */
   #toMajorityMs = 0;
   #recent: { readonly member: MemberId; readonly tookMs: number }[] = [];
-  #timeouts: Timeouts;
-  readonly #given: Timeouts;
 
   /** @param members the size of the cluster. */
-  constructor(members: number, isFar: (roundTripMs: number) => boolean, settings: Settings) {
-    const timeouts = () => this.#timeouts;
-    this.settings = {
-      ...settings,
-      get phaseTimeoutMs() {
-        return timeouts().phaseTimeoutMs;
-      },
-      get readGraceMs() {
-        return timeouts().readGraceMs;
-      },
-    };
-    this.#timeouts = settings;
-    this.#given = settings;
+  constructor(members: number, isFar: (roundTripMs: number) => boolean) {
     this.#members = members;
     this.#isFar = isFar;
   }
@@ -85,17 +65,8 @@ export class Distance {
     const slowestFirst = this.#recent.toSorted((a, b) => b.tookMs - a.tookMs);
     const quickestMs = new Map(slowestFirst.map(({ member, tookMs }) => [member, tookMs]));
     this.#toMajorityMs = this.#quorumRttMs(Array.from(quickestMs.keys(), (member) => this.#minRttMs.get(member) ?? 0));
-    this.#adapt(Math.max(0, ...quickestMs.values()));
-  }
-
-  #adapt(recentToFarthestMs: number): void {
-    const { phaseTimeoutMs, readGraceMs } = this.#given;
-    const tripsMs = PHASE_TRIPS * this.#toMajorityMs;
-    const far = {
-      phaseTimeoutMs: Math.max(phaseTimeoutMs, tripsMs, LATE_TRIPS * recentToFarthestMs),
-      readGraceMs: Math.max(readGraceMs, recentToFarthestMs),
-    };
-    this.#timeouts = this.#isFar(recentToFarthestMs) ? far : this.#given;
+    const toFarthestMs = Math.max(0, ...quickestMs.values());
+    this.far = this.#isFar(toFarthestMs) ? { toMajorityMs: this.#toMajorityMs, toFarthestMs } : NEAR;
   }
 
   /** Returns the time of the slowest member in the nearest majority, of which this member is a part. */

@@ -1,4 +1,3 @@
-import { DISK_SILENT_MS } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Decide, Reply, Write } from '../../protocol/messages.ts';
 import { isOfSystem } from '../../protocol/register.ts';
@@ -95,23 +94,14 @@ export class Forwarder implements Proposing {
     }
   }
 
-  /**
-   * The time that a pass may take because this member's disk is slow. Its own rounds would be no quicker. The pass waits
-   * for one opening and then travels in the next, and either may wait for another commit.
-   */
-  get #savingMs(): number {
-    const { disk } = this.#context;
-    return 4 * Math.max(disk.speed.slowMs, Math.min(disk.waitingMs, DISK_SILENT_MS));
-  }
-
   get #isOpenerWorking(): boolean {
-    const { clock, settings } = this.#context;
-    return clock.now() - this.#progress.atMs < Math.min(settings.phaseTimeoutMs, settings.operationTimeoutMs);
+    const { clock, settings, timeouts } = this.#context;
+    return clock.now() - this.#progress.atMs < Math.min(timeouts.phaseMs, settings.operationTimeoutMs);
   }
 
   /** Passes writes, and waits for at most `operationTimeoutMs` unless the disk is slow, however many retries keep their tasks alive. */
   #pass(opener: MemberId, tasks: readonly Task[], writes: readonly Write[]): Promise<PassEnd> {
-    const { clock, settings, lifetime } = this.#context;
+    const { clock, settings, timeouts, lifetime } = this.#context;
     const pass = lifetime.child();
     this.#passes += 1;
     const number = this.#passes;
@@ -130,11 +120,11 @@ export class Forwarder implements Proposing {
     };
     for (const task of tasks) task.onDone = onDone;
     // An opener that still decides earlier passes is only busy, and rounds with both phases would add to its load. If it
-    // decides later ones, this pass or its answer was lost.
+    // decides later ones, this pass or its answer was lost. On a slow disk, this member's own rounds would be no quicker.
     const wait = (waitedMs: number) => {
       const isBusy = waitedMs === 0 || (this.#isOpenerWorking && this.#progress.pass <= number);
-      const leftMs = Math.max(isBusy ? settings.operationTimeoutMs : 0, this.#savingMs) - waitedMs;
-      const stepMs = Math.min(settings.phaseTimeoutMs, Math.ceil(leftMs));
+      const leftMs = Math.max(isBusy ? settings.operationTimeoutMs : 0, timeouts.forwardSavingMs) - waitedMs;
+      const stepMs = Math.min(timeouts.phaseMs, Math.ceil(leftMs));
       if (stepMs > 0) pass.after(stepMs, () => wait(waitedMs + stepMs));
       else pass.end();
     };

@@ -22,7 +22,7 @@ export class InquiryBatch extends WorkerBatch implements ReaderWork {
     super(context, messenger, worker);
     this.#inquiries = new Map(names.map((name) => [name, context.rules.startInquiry(name)]));
     this.#onDone = onDone;
-    this.readGraceMs = context.settings.readGraceMs;
+    this.readGraceMs = context.timeouts.readGraceMs;
   }
 
   ask(): void {

@@ -217,8 +217,8 @@ export class Coordinator {
   /** Returns whether to stop waiting for the seals of the next members, after some requests that reached a majority. */
   #shouldGiveUp({ all, missing }: Seals, rounds: number): boolean {
     if (rounds < SEAL_ROUNDS || this.#isEnough(all)) return false;
-    const { clock, settings } = this.#context;
-    const sinceMs = clock.now() - settings.phaseTimeoutMs;
+    const { clock, timeouts } = this.#context;
+    const sinceMs = clock.now() - timeouts.phaseMs;
     const isHeard = (member: MemberId) => (this.#parts.peers.get(member)?.heardMs ?? sinceMs) > sinceMs;
     return rounds >= SEAL_ROUNDS_IF_HEARD || !missing.some(isHeard);
   }

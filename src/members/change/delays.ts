@@ -24,10 +24,10 @@ interface Account {
 
 /** The time for which each member has delayed the end of an epoch. */
 export class Delays {
-  readonly #context: Pick<MemberContext, 'clock' | 'settings' | 'rules'>;
+  readonly #context: Pick<MemberContext, 'clock' | 'timeouts' | 'rules'>;
   readonly #accounts = new Map<MemberId, Account>();
 
-  constructor(context: Pick<MemberContext, 'clock' | 'settings' | 'rules'>) {
+  constructor(context: Pick<MemberContext, 'clock' | 'timeouts' | 'rules'>) {
     this.#context = context;
   }
 
@@ -53,7 +53,7 @@ export class Delays {
 
   /** Returns the seals without those of much slower members. The result is enough if all of them are. */
   withoutSlow<One extends Seal>(seals: readonly One[], isEnough: (some: readonly One[]) => boolean): readonly One[] {
-    const { rules, settings } = this.#context;
+    const { rules, timeouts } = this.#context;
     const closest = rules.bestSeals(seals, isEnough);
     // A member whose journal is far from the others has cost nothing yet, but it would.
     const expectedMs = (one: One) =>
@@ -63,7 +63,7 @@ export class Delays {
     const costs = seals.map((one) => ({ one, costMs: this.#accountOf(one.member).totalMs + expectedMs(one) }));
     const upTo = (limitMs: number) => costs.filter(({ costMs }) => costMs <= limitMs).map(({ one }) => one);
     const leastMs = Math.min(...costs.map(({ costMs }) => costMs).filter((costMs) => isEnough(upTo(costMs))));
-    return upTo(2 * leastMs + settings.phaseTimeoutMs);
+    return upTo(2 * leastMs + timeouts.phaseMs);
   }
 
   /** Returns the account of a member, brought up to date. */

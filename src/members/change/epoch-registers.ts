@@ -62,7 +62,7 @@ export class EpochRegisters {
     registers: readonly PulledRegister[],
     step: Step,
   ): Promise<readonly string[] | undefined> {
-    const { settings, transport, clock, rules } = this.#context;
+    const { settings, timeouts, transport, clock, rules } = this.#context;
     const bytes = registers.reduce((sum, register) => sum + pulledBytes(register), 0);
     const partBytes = Math.max(PART_BYTES, bytes / PARTS_USUAL_MAX);
     const parts = rules.carryoverParts(registers, Math.min(partBytes, batchBytesMaxOf(settings, transport) / 2));
@@ -73,7 +73,7 @@ export class EpochRegisters {
       const startedMs = clock.now();
       const some = parts.slice(names.length, names.length + window.size);
       names.push(...(await Promise.all(some.map((part) => this.#writePart(number, part, step)))));
-      window.note(some.length, clock.now() - startedMs, settings.phaseTimeoutMs / 2);
+      window.note(some.length, clock.now() - startedMs, timeouts.phaseMs / 2);
     }
     return step.signal.aborted ? undefined : names;
   }

@@ -51,7 +51,7 @@ export class Seals {
    * enough have, or after a phase timeout.
    */
   async ask(isEnough: (sealed: readonly Sealed[]) => boolean): Promise<void> {
-    const { transport, clock, settings, credentials, store, members } = this.#context;
+    const { transport, clock, timeouts, credentials, store, members } = this.#context;
     const { acceptor, catchUp, peers } = this.#parts;
     const epoch = store.identity.epoch + 1;
     await acceptor.seal();
@@ -59,7 +59,7 @@ export class Seals {
     if (members === 1) return;
     await new Promise<void>((resolve) => {
       const answered = new Set<MemberId>();
-      let timer = clock.setTimeout(resolve, settings.phaseTimeoutMs);
+      let timer = clock.setTimeout(resolve, timeouts.phaseMs);
       const stop = askPeers(transport, peers, { type: 'seal', sender: credentials(), epoch }, (answer) => {
         this.#note(answer.sender, answer.follows);
         answered.add(answer.sender.member);

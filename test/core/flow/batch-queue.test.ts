@@ -100,7 +100,7 @@ test.each([
   { helloMs: 5, batches: 1 },
   { helloMs: 60, batches: 25 },
 ])('a first burst is $batches batches if a hello takes $helloMs ms', async ({ helloMs, batches }) => {
-  const distance = new Distance(3, RULES.isFar, DEFAULT_SETTINGS);
+  const distance = new Distance(3, RULES.isFar);
   distance.note('n2', helloMs);
   const { clock, add, sizes } = world({ distance });
   await add(3_000);

@@ -7,9 +7,9 @@ const SLOW_MS = 200;
 function world(registersMax = 2_048) {
   const clock = new ManualClock();
   const batchWindow = new BatchWindow({
-    disk: { speed: { slowMs: 0 } },
+    timeouts: { phaseMs: 2 * SLOW_MS, batchSavingMs: 0 },
     clock,
-    settings: { batchRegistersMax: registersMax, phaseTimeoutMs: 2 * SLOW_MS },
+    settings: { batchRegistersMax: registersMax },
   });
   /** Runs batches side by side, each with as many registers as it may have unless told otherwise. */
   const run = async (tookMs: number, batches = 1, registers = batchWindow.batchRegistersMax) => {

@@ -1,13 +1,21 @@
 import { describe, expect, test } from 'vitest';
+import { DiskSpeed } from '../../../src/core/disk-speed.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
+import { timeoutsOf } from '../../../src/core/flow/timeouts.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 
 /** The distance of members that answer in these times. */
 function distanceOf(members: number, ...answersMs: number[]): Distance {
-  const distance = new Distance(members, RULES.isFar, DEFAULT_SETTINGS);
+  const distance = new Distance(members, RULES.isFar);
   for (const [index, answerMs] of answersMs.entries()) distance.note(`n${index + 2}`, answerMs);
   return distance;
+}
+
+/** Returns the settings as they apply at a distance. */
+function settingsAt(distance: Distance) {
+  const { phaseMs, readGraceMs } = timeoutsOf(DEFAULT_SETTINGS, distance, { waitingMs: 0, speed: new DiskSpeed() });
+  return { ...DEFAULT_SETTINGS, phaseTimeoutMs: phaseMs, readGraceMs };
 }
 
 describe('the next batch', () => {
@@ -46,25 +54,23 @@ describe('the next batch', () => {
 
 test('what waits for answers keeps its setting, and waits longer where the members are far', () => {
   const { phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
-  expect(distanceOf(3, 30, 40).settings).toEqual({
+  expect(settingsAt(distanceOf(3, 30, 40))).toEqual({
     ...DEFAULT_SETTINGS,
     readGraceMs: 40,
   });
   const distance = distanceOf(3);
-  const { settings } = distance;
-  expect(settings).toEqual(DEFAULT_SETTINGS);
+  expect(settingsAt(distance)).toEqual(DEFAULT_SETTINGS);
   for (const member of ['n2', 'n3']) distance.note(member, 150);
-  expect(settings.phaseTimeoutMs).toBe(Math.max(phaseTimeoutMs, 1_200));
-  expect(settings.readGraceMs).toBe(Math.max(readGraceMs, 150));
+  expect(settingsAt(distance).phaseTimeoutMs).toBe(Math.max(phaseTimeoutMs, 1_200));
+  expect(settingsAt(distance).readGraceMs).toBe(Math.max(readGraceMs, 150));
 });
 
 test('timeouts follow a longer way after three answers, and forget a member that no longer answers', () => {
   const distance = distanceOf(3, 2, 2);
-  const { settings } = distance;
   const after = (...answers: (readonly [string, number])[]) =>
     Array.from({ length: 3 }, () => {
       for (const [member, tookMs] of answers) distance.note(member, tookMs);
-      return settings.phaseTimeoutMs;
+      return settingsAt(distance).phaseTimeoutMs;
     });
   expect(after(['n2', 2], ['n3', 300])).toEqual([400, 400, 900]);
   expect(after(['n2', 2], ['n2', 2])).toEqual([900, 900, 400]);
@@ -76,12 +82,12 @@ test('the time on the way to a far member is no work', () => {
 });
 
 test('an answer that a suspended process heard a minute later changes no timeout', () => {
-  expect(distanceOf(3, 60_000, 60_000).settings).toEqual(DEFAULT_SETTINGS);
+  expect(settingsAt(distanceOf(3, 60_000, 60_000))).toEqual(DEFAULT_SETTINGS);
 });
 
 test('overlaps batches once the only near member is down, or has stopped answering', () => {
   const withNearMember = () => {
-    const distance = new Distance(3, (roundTripMs) => roundTripMs >= 10, DEFAULT_SETTINGS);
+    const distance = new Distance(3, (roundTripMs) => roundTripMs >= 10);
     distance.note('near', 1);
     distance.note('far', 80);
     expect(distance.nextBatchAfterMs(80)).toBeUndefined();

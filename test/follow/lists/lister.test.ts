@@ -63,7 +63,7 @@ function startWorld(rules = RULES) {
       for (const answer of batch.splice(0)) answer(isLost);
     });
   };
-  const window = new ReadWindow({ clock, settings: DEFAULT_SETTINGS });
+  const window = new ReadWindow({ clock, timeouts: { phaseMs: DEFAULT_SETTINGS.phaseTimeoutMs } });
   const lifetime = new Lifetime(clock, (cause) => expect.unreachable(String(cause)));
   const barrier = new ListBarrier(
     { store: own, clock, rules, settings: DEFAULT_SETTINGS, lifetime },

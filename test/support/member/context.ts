@@ -3,6 +3,7 @@ import type { Child } from '../../../src/core/child.ts';
 import type { MemberContext } from '../../../src/core/context.ts';
 import { DiskSpeed } from '../../../src/core/disk-speed.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
+import { timeoutsOf } from '../../../src/core/flow/timeouts.ts';
 import { type MemberMachineEvent, memberMachine } from '../../../src/core/member-machine.ts';
 import type { MemberEvent, MemberState } from '../../../src/events.ts';
 import type { Clock, PeerMessage, Store, Transport } from '../../../src/ports.ts';
@@ -70,14 +71,18 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
     askOne: ask,
     announce: () => () => undefined,
   };
+  const settings = { ...DEFAULT_SETTINGS, ...around.settings };
+  const distance = new Distance(members.length, RULES.isFar);
+  const disk = { waitingMs: 0, isSaving: false, speed: new DiskSpeed() };
   const context: MemberContext = {
     self,
     members: members.length,
     wallClock: Date.now,
     rules: { ...RULES, ...around.rules },
-    settings: { ...DEFAULT_SETTINGS, ...around.settings },
-    distance: new Distance(members.length, RULES.isFar, DEFAULT_SETTINGS),
-    disk: { waitingMs: 0, isSaving: false, speed: new DiskSpeed() },
+    settings,
+    distance,
+    disk,
+    timeouts: timeoutsOf(settings, distance, disk),
     transport,
     store: Object.assign(memory, around.store),
     clock: around.clock ?? clock,

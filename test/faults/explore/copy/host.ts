@@ -41,7 +41,13 @@ export class Host extends MemoryStore {
 
   /** What the shipped classes need of a member. */
   get context() {
-    return { store: this, rules: this.rules, clock: new ManualClock(), settings: DEFAULT_SETTINGS };
+    return {
+      store: this,
+      rules: this.rules,
+      clock: new ManualClock(),
+      settings: DEFAULT_SETTINGS,
+      timeouts: { phaseMs: DEFAULT_SETTINGS.phaseTimeoutMs },
+    };
   }
 
   get journal(): Source {
