@@ -43,7 +43,7 @@ const NO_TARGET: Target = { lacking: () => [], take: () => undefined };
  * Copies a journal from a source to a target. It keeps the position and the undecided registers, so after an error it
  * continues where it was.
  */
-export class Follower {
+export class JournalFollower {
   readonly #source: Source;
   readonly #target: Target;
   readonly #options: FollowerOptions;

@@ -4,7 +4,7 @@ import type { Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
 import type { QuorumRead } from './copy.ts';
-import { Follower } from './follower.ts';
+import { JournalFollower } from './follower.ts';
 import type { ReadWindow } from './read-window.ts';
 import { unretired } from './retired-source.ts';
 import { SavedPosition } from './saved-position.ts';
@@ -47,7 +47,7 @@ export class PeerJournal {
   readonly #context: FollowerContext;
   readonly #source: Source;
   readonly #target: FollowingStore;
-  readonly #follower: Follower;
+  readonly #follower: JournalFollower;
   readonly #saved: SavedPosition;
   /**
    * The end of the journal at an earlier time, up to which this member has everything. Undefined until it reached
@@ -73,7 +73,7 @@ export class PeerJournal {
     this.replica = replica;
     this.#source = source;
     this.#target = target;
-    this.#follower = new Follower(source, {
+    this.#follower = new JournalFollower(source, {
       ...this.#saved.start,
       target: { lacking, take },
       read,

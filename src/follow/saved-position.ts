@@ -1,6 +1,6 @@
 import type { Follows, Store } from '../ports.ts';
 import type { Replica } from '../protocol/epochs.ts';
-import type { Follower, FollowerOptions } from './follower.ts';
+import type { FollowerOptions, JournalFollower } from './follower.ts';
 import { followedBy, followsOf } from './source.ts';
 
 /** The most undecided registers that a position lists. Those of all peers have to fit into one message. */
@@ -27,7 +27,7 @@ export class SavedPosition {
   }
 
   /** Returns the position of a follower. With too many undecided registers, it lies before the first of them. */
-  of({ commit, undecided, settledCommit }: Follower): Follows {
+  of({ commit, undecided, settledCommit }: JournalFollower): Follows {
     const { storeId } = this.#replica;
     const isListed = undecided.length <= UNDECIDED_LISTED_MAX;
     return isListed ? { storeId, commit, undecided } : { storeId, commit: settledCommit, undecided: [] };
@@ -38,7 +38,7 @@ export class SavedPosition {
   }
 
   /** Saves the position of a follower if it has advanced. */
-  save(follower: Follower): void {
+  save(follower: JournalFollower): void {
     if (this.#isClosed) return;
     const { storeId, ...further } = this.of(follower);
     const commit = follower.settledCommit;

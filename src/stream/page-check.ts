@@ -1,6 +1,6 @@
 import { hasAllRules } from '../follow/all-rules.ts';
 import type { QuorumRead, Target } from '../follow/copy.ts';
-import { Follower } from '../follow/follower.ts';
+import { JournalFollower } from '../follow/follower.ts';
 import type { ReadWindow } from '../follow/read-window.ts';
 import { unretired } from '../follow/retired-source.ts';
 import type { PageFilter, Source } from '../follow/source.ts';
@@ -83,7 +83,7 @@ export class PageCheck implements Target {
       window: this.#parts.window,
       withProposals: true,
     };
-    const follower = new Follower(this.#parts.source, options);
+    const follower = new JournalFollower(this.#parts.source, options);
     do {
       if (!(await follower.step(filter))) throw new Error('Some registers of the journal could not be read.');
     } while (!follower.isBetweenCommits);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { summaryOf, writeBackup } from '../../src/admin/backup/backup-file.ts';
 import { backupPages } from '../../src/admin/backup/backup-pages.ts';
 import { rewriteMembers } from '../../src/admin/recovery/rewrite.ts';
-import { Follower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/follow/follower.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Pulled } from '../../src/formats/journal.ts';
@@ -84,7 +84,7 @@ test('a backup has the rules that arrive while it is taken, in a format that ear
 });
 
 test('planted mistake: a backup without its rules is refused', async () => {
-  const file = await fileOf(new Follower(await retiringSource(), { withProposals: true }).pages());
+  const file = await fileOf(new JournalFollower(await retiringSource(), { withProposals: true }).pages());
   await expect(summaryOf(file)).rejects.toThrow('lacks the rules that retire them');
 });
 
@@ -94,7 +94,7 @@ test('a backup of a member without rules is as in earlier releases, after an emp
   expect(bytes).toMatch(/^stele backup 1\n/);
   const [pages, journal]: [Pulled[], Pulled[]] = [[], []];
   for await (const page of backupPages(source)) pages.push(page);
-  for await (const page of new Follower(source, { withProposals: true }).pages()) journal.push(page);
+  for await (const page of new JournalFollower(source, { withProposals: true }).pages()) journal.push(page);
   expect(pages.slice(1)).toEqual(journal);
   expect(pages[0]).toMatchObject({ registers: [], replicas: MEMBERS.map((member) => ({ member })) });
 });

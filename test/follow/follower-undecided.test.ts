@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
-import { Follower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/follow/follower.ts';
 import { DECISION, TestStore, VOTED } from '../support/member/test-store.ts';
 
 /** A follower of a journal with some votes. All of its reads have one result. */
@@ -8,7 +8,7 @@ async function world(...votes: string[]) {
   const peer = new TestStore('n2');
   await peer.put(VOTED, ...votes);
   const reads = { count: 0, result: { outcome: 'empty' } as ReadResult };
-  const follower = new Follower(peer.source, {
+  const follower = new JournalFollower(peer.source, {
     target: { lacking: (names) => names, take: () => undefined },
     read: (_, done) => {
       reads.count += 1;

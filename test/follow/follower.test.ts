@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { QuorumRead, Target } from '../../src/follow/copy.ts';
-import { Follower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/follow/follower.ts';
 import { ReadWindow } from '../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../src/follow/source.ts';
 import type { Decision } from '../../src/protocol/register.ts';
@@ -33,7 +33,7 @@ function targetOf(held: string[]): Target {
   };
 }
 
-async function namesFrom(follower: Follower, onPage = () => 0): Promise<string[]> {
+async function namesFrom(follower: JournalFollower, onPage = () => 0): Promise<string[]> {
   const names: string[] = [];
   for await (const { registers } of follower.pages()) {
     names.push(...registers.map(({ name }) => name));
@@ -44,20 +44,20 @@ async function namesFrom(follower: Follower, onPage = () => 0): Promise<string[]
 
 test('it ends where a growing journal ended at first, and continues there', async () => {
   const names = ['a', 'b'];
-  const follower = new Follower(journalOf(names));
+  const follower = new JournalFollower(journalOf(names));
   expect(await namesFrom(follower, () => names.push('later'))).toEqual(['a', 'b']);
   expect(await namesFrom(follower)).toEqual(['later', 'later']);
 });
 
 test('a page that its caller did not finish comes again', async () => {
-  const follower = new Follower(journalOf(['a', 'b', 'c']));
+  const follower = new JournalFollower(journalOf(['a', 'b', 'c']));
   for await (const { registers } of follower.pages()) if (registers[0]?.name === 'b') break;
   expect(await namesFrom(follower)).toEqual(['b', 'c']);
 });
 
 test('without reads, the target gets the marked decisions that it lacks, and the others stay undecided', async () => {
   const held = ['marked.1'];
-  const follower = new Follower(journalOf(['marked.1', 'voted', 'marked.2']), { target: targetOf(held) });
+  const follower = new JournalFollower(journalOf(['marked.1', 'voted', 'marked.2']), { target: targetOf(held) });
   await namesFrom(follower);
   expect(held).toEqual(['marked.1', 'marked.2']);
   expect(follower).toMatchObject({ commit: 3, undecided: ['voted'], settledCommit: 1 });
@@ -70,7 +70,7 @@ test('it fetches no value that the journal does not mark as decided', async () =
     fetched.push(...(pull.names ?? []));
     return journal(pull);
   };
-  await namesFrom(new Follower(source, { target: targetOf([]), withProposals: false }));
+  await namesFrom(new JournalFollower(source, { target: targetOf([]), withProposals: false }));
   expect(fetched).toEqual(['marked']);
 });
 
@@ -79,7 +79,7 @@ test('it does not pass a register that could not be read', async () => {
   let hasQuorum = false;
   const read: QuorumRead = (_, done) =>
     done(hasQuorum ? { outcome: 'decided', decision: DECISION } : { outcome: 'unavailable' });
-  const follower = new Follower(journalOf(['marked', 'voted']), { target: targetOf(held), read });
+  const follower = new JournalFollower(journalOf(['marked', 'voted']), { target: targetOf(held), read });
   await expect(namesFrom(follower)).rejects.toThrow(GoneError);
   expect(follower.commit).toBe(1);
   hasQuorum = true;
@@ -95,7 +95,11 @@ test('after reads have failed, it tries half as many as it did', async () => {
     reads += 1;
     done({ outcome: 'unavailable' });
   };
-  const follower = new Follower(onePage, { target: targetOf([]), read, window: new ReadWindow(contextOf().context) });
+  const follower = new JournalFollower(onePage, {
+    target: targetOf([]),
+    read,
+    window: new ReadWindow(contextOf().context),
+  });
   const counts: number[] = [];
   for (let step = 0; step < 3; step += 1) {
     reads = 0;

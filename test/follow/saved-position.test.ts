@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { Follower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/follow/follower.ts';
 import { SavedPosition } from '../../src/follow/saved-position.ts';
 import { TestStore } from '../support/member/test-store.ts';
 
@@ -7,8 +7,8 @@ const PEER = new TestStore('n2');
 const { storeId } = PEER.replica;
 
 /** A follower at a commit, with registers that are undecided after `settledCommit`. */
-function followerAt(commit: number, settledCommit = commit, undecided: readonly string[] = []): Follower {
-  return new Follower(PEER.source, { after: { commit, skip: 0 }, settledCommit, undecided });
+function followerAt(commit: number, settledCommit = commit, undecided: readonly string[] = []): JournalFollower {
+  return new JournalFollower(PEER.source, { after: { commit, skip: 0 }, settledCommit, undecided });
 }
 
 function world() {
@@ -20,7 +20,11 @@ test('a follower continues where the last one was, and still knows the undecided
   const { store, position } = world();
   position.save(followerAt(9, 4, ['a']));
   expect(store.followed.get('n2')).toEqual({ storeId, commit: 4, further: { commit: 9, undecided: ['a'] } });
-  expect(new Follower(PEER.source, position.start)).toMatchObject({ commit: 9, settledCommit: 4, undecided: ['a'] });
+  expect(new JournalFollower(PEER.source, position.start)).toMatchObject({
+    commit: 9,
+    settledCommit: 4,
+    undecided: ['a'],
+  });
   position.save(followerAt(9));
   expect(store.followed.get('n2')).toEqual({ storeId, commit: 9 });
   expect(position.start).toEqual({ after: { commit: 9, skip: 0 }, settledCommit: 9, undecided: [] });

@@ -2,7 +2,7 @@ import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
 import { memberSource } from '../../src/admin/journal/pull.ts';
 import { type Subjects, subjectsOf } from '../../src/contract/subjects.ts';
-import { Follower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/follow/follower.ts';
 import { JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 
 /** Pulls the journal of a member, page by page, up to its last commit at the time of the first page. */
@@ -14,7 +14,7 @@ export function pullJournal(
   timeoutMs?: number,
 ): AsyncGenerator<Pulled> {
   const source = memberSource(connection, subjects, { member, epoch: 0 }, timeoutMs);
-  return new Follower(source, { after, withProposals: true }).pages();
+  return new JournalFollower(source, { after, withProposals: true }).pages();
 }
 
 /**

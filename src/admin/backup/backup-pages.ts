@@ -1,4 +1,4 @@
-import { Follower } from '../../follow/follower.ts';
+import { JournalFollower } from '../../follow/follower.ts';
 import type { Source } from '../../follow/source.ts';
 import { JOURNAL_START, type Pulled } from '../../formats/journal.ts';
 import { isRetirementEntry, retirementEntryOf } from '../../protocol/register.ts';
@@ -50,7 +50,7 @@ export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
   if (replicas !== undefined) yield { type, sender, replicas, end, next: JOURNAL_START, registers: [] };
   const entries = new EntriesOfBackup();
   let last: Pulled | undefined;
-  for await (const page of new Follower(source, { withProposals: true }).pages()) {
+  for await (const page of new JournalFollower(source, { withProposals: true }).pages()) {
     entries.add(page);
     last = page;
     yield page;

@@ -5,7 +5,7 @@ import { Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { Target } from '../../follow/copy.ts';
-import { Follower } from '../../follow/follower.ts';
+import { JournalFollower } from '../../follow/follower.ts';
 import { countsIn, type Source } from '../../follow/source.ts';
 import { JOURNAL_END } from '../../formats/journal.ts';
 import { majority } from '../../protocol/quorum.ts';
@@ -103,7 +103,7 @@ async function followMajority(
   let failure: unknown;
   for (const journal of counted) {
     if (holdAllDecisions(pulled, size).answer === 'yes') break;
-    const follower = new Follower(journal.source, { target, withProposals: true });
+    const follower = new JournalFollower(journal.source, { target, withProposals: true });
     try {
       for await (const { next, sender } of follower.pages()) {
         onProgress((pulled.length + Math.min(1, next.commit / sender.commits)) / majority(size));

@@ -2,7 +2,7 @@ import { JOURNAL_START, type JournalPosition } from '../../formats/journal.ts';
 import type { Follows } from '../../ports.ts';
 import { hasReadJournal } from '../../protocol/catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
-import { Follower } from '../follower.ts';
+import { JournalFollower } from '../follower.ts';
 import type { FollowerContext } from '../peer-journal.ts';
 import type { ReadWindow } from '../read-window.ts';
 import { unretired } from '../retired-source.ts';
@@ -77,7 +77,7 @@ export class PeerNames {
     if (isRead !== 'no') return isRead === 'yes';
     // The catch-up copies the same page from its start. In the same order, both would fetch each value at once.
     const target = { lacking: (names: readonly string[]) => this.#lacking(names.toReversed()), take };
-    const follower = new Follower(source, { after: this.#position, target, read, window, rules });
+    const follower = new JournalFollower(source, { after: this.#position, target, read, window, rules });
     for await (const { next } of follower.pages()) {
       this.#moveTo(next, follower.undecided);
       this.advancedMs = clock.now();

@@ -1,5 +1,5 @@
 import type { MemberContext } from '../../core/context.ts';
-import { Follower } from '../../follow/follower.ts';
+import { JournalFollower } from '../../follow/follower.ts';
 import { answersAt, heldAt, type Source, since } from '../../follow/source.ts';
 import { type PulledRegister, pulledBytes } from '../../formats/journal.ts';
 import { followedOf, type Held, type Replica } from '../../protocol/epochs.ts';
@@ -67,7 +67,7 @@ export class CarryoverSearch {
       others.flatMap(({ follows }) => follows.find((one) => one.storeId === seal.storeId)?.undecided ?? []),
     );
     const commit = Math.min(...others.map((other) => followedOf(other, seal)));
-    for await (const { registers } of new Follower(source, { after: { commit, skip: 0 } }).pages()) {
+    for await (const { registers } of new JournalFollower(source, { after: { commit, skip: 0 } }).pages()) {
       if (this.laggard !== undefined) return;
       await this.#examine(registers.map(({ name }) => name));
       this.#context.reach?.('collecting: page compared');

@@ -1,6 +1,6 @@
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
-import { Follower } from '../../follow/follower.ts';
+import { JournalFollower } from '../../follow/follower.ts';
 import { unretired } from '../../follow/retired-source.ts';
 import { SavedPosition } from '../../follow/saved-position.ts';
 import { heldAt, type Source, since } from '../../follow/source.ts';
@@ -27,7 +27,7 @@ export class StateTransfer {
   readonly #acceptor: Pick<Acceptor, 'take'>;
   readonly #donor: Donor;
   readonly #source: Source;
-  readonly #theirs: Follower;
+  readonly #theirs: JournalFollower;
   readonly #saved: SavedPosition;
   /** The registers that were undecided in this store when the transfer began, and how many of them are replaced. */
   #votes: readonly string[] | undefined;
@@ -45,7 +45,7 @@ export class StateTransfer {
       take: (decides: readonly Decide[]) => acceptor.take(decides),
     };
     this.#saved = new SavedPosition(store, donor);
-    this.#theirs = new Follower(this.#source, { ...this.#saved.start, target, rules });
+    this.#theirs = new JournalFollower(this.#source, { ...this.#saved.start, target, rules });
   }
 
   isFrom({ storeId, epoch }: Donor): boolean {

@@ -189,7 +189,7 @@ export const HARMLESS: Reasons = {
     'FloorJournals.#giveStates': [[NOTHING_TO_DO, 'unmarked.length === 0 ⟶ false']],
   },
   'follow/follower.ts': {
-    'Follower.recheckUndecided': [
+    'JournalFollower.recheckUndecided': [
       [NOTHING_TO_DO, 'this.#undecided.size === 0 ⟶ false'],
       [
         'It only limits how many registers are checked at a time. The others stay undecided.',
@@ -197,7 +197,7 @@ export const HARMLESS: Reasons = {
         'window?.room ?? UNDECIDED_MAX ⟶ window?.room && UNDECIDED_MAX',
       ],
     ],
-    'Follower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
+    'JournalFollower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
   },
   'follow/journal-pages.ts': {
     'JournalPages.#fill': [

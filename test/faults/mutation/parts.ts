@@ -104,12 +104,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'copy.ts': ['copyMarked', 'copyByReads'],
       'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
       'follower.ts': [
-        'Follower.settledCommit',
-        'Follower.pages',
-        'Follower.step',
-        'Follower.recheckUndecided',
-        'Follower.#readSome',
-        'Follower.#settle',
+        'JournalFollower.settledCommit',
+        'JournalFollower.pages',
+        'JournalFollower.step',
+        'JournalFollower.recheckUndecided',
+        'JournalFollower.#readSome',
+        'JournalFollower.#settle',
       ],
       'journal-pages.ts': [
         'JournalPages.pull',
