@@ -5,13 +5,13 @@ import type { Acceptor } from './acceptor/acceptor.ts';
 import { askPeer, askPeers } from './ask-peers.ts';
 import type { Hearing, MemberContext } from './context.ts';
 import { batchBytesMaxOf, fittingOpened } from './message-limits.ts';
-import { Probes } from './probes.ts';
+import { Sentinels } from './sentinels.ts';
 
 type OnReplies = (from: MemberId, replies: readonly Reply[]) => void;
 
 /** Sends requests to all other members, and to this member's own acceptor in memory. */
 export class Messenger {
-  readonly probes = new Probes((probe, onAnswer) => this.#send([probe], onAnswer));
+  readonly sentinels = new Sentinels((sentinel, onAnswer) => this.#send([sentinel], onAnswer));
   readonly #context: MemberContext;
   readonly #peers: Hearing;
   readonly #acceptor: Acceptor;
@@ -24,10 +24,10 @@ export class Messenger {
     this.#acceptor = acceptor;
   }
 
-  /** Whether no majority has answered either of the last two probes. */
+  /** Whether no majority has answered either of the last two sentinels. */
   get isStalled(): boolean {
-    const { sent } = this.probes;
-    return sent >= 2 && this.probes.answeredAfter(sent - 2).length < majority(this.#context.members);
+    const { sent } = this.sentinels;
+    return sent >= 2 && this.sentinels.answeredAfter(sent - 2).length < majority(this.#context.members);
   }
 
   get hearsMajority(): boolean {

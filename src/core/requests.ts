@@ -250,7 +250,7 @@ export class Requests {
     if (result.type === 'empty' || rules.outcomeOnTimeout(result.isProposed) === 'unknown') return unknown;
     if (result.type === 'retired') return refusedAsRetired(name);
     // The write waited behind others that got no votes. The cause is the same, and is not overload. A forwarder,
-    // however, must be told that nothing is in flight. Slow disks delay probes too, but writes are still decided.
+    // however, must be told that nothing is in flight. Slow disks delay sentinels too, but writes are still decided.
     if (!isPassed && (!hearsMajority || (isStalled && this.#decided === decidedBefore))) return unknown;
     this.#refusedMs = this.#context.clock.now();
     return refused(

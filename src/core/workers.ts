@@ -56,13 +56,13 @@ export function workerPool<Work>({ life }: MemberContext, role: string, logic: A
   return () => free.pop() ?? start();
 }
 
-/** How a machine waits for the answers of a phase, however long they take: see `Probes`. */
+/** How a machine waits for the answers of a phase, however long they take: see `Sentinels`. */
 export interface PhaseWait {
-  /** The silence after which the machine checks `shouldGiveUp`, and otherwise probes. */
+  /** The silence after which the machine checks `shouldGiveUp`, and otherwise sends a sentinel. */
   readonly pauseMs: number;
   /** Whether the missing answers are lost, and not merely late. */
   readonly shouldGiveUp: boolean;
-  probe(): void;
+  sendSentinel(): void;
 }
 
 /** A batch that a worker drives. It sends requests, counts replies, and notifies the machine at the end of a phase. */
@@ -73,29 +73,32 @@ export abstract class WorkerBatch implements PhaseWait {
   readonly #worker: Pick<Worker<unknown>, 'notify' | 'release'>;
   /** Functions that each stop listening for the replies to one message. */
   readonly #stops: (() => void)[] = [];
-  /** The number of the member's latest probe when the phase began, and after the phase's last pause. */
-  #probeAtStart = 0;
-  #probeAtPause = 0;
+  /** The number of the member's latest sentinel when the phase began, and after the phase's last pause. */
+  #sentinelAtStart = 0;
+  #sentinelAtPause = 0;
 
   constructor(context: MemberContext, messenger: Messenger, worker: Pick<Worker<unknown>, 'notify' | 'release'>) {
     this.context = context;
     this.messenger = messenger;
     this.#worker = worker;
-    // A lost message takes two pauses to notice: one before the probe, and one for its answers.
+    // A lost message takes two pauses to notice: one before the sentinel, and one for its answers.
     this.pauseMs = context.timeouts.phaseMs / 2;
   }
 
   get shouldGiveUp(): boolean {
-    const { probes, hearsMajority } = this.messenger;
-    if (this.#probeAtPause === this.#probeAtStart) return false;
-    return this.context.rules.shouldGiveUp(this.isOvertakenBy(probes.answeredAfter(this.#probeAtStart)), hearsMajority);
+    const { sentinels, hearsMajority } = this.messenger;
+    if (this.#sentinelAtPause === this.#sentinelAtStart) return false;
+    return this.context.rules.shouldGiveUp(
+      this.isOvertakenBy(sentinels.answeredAfter(this.#sentinelAtStart)),
+      hearsMajority,
+    );
   }
 
-  /** Sends a probe, unless another phase has sent one during this pause. */
-  probe(): void {
-    const { probes } = this.messenger;
-    if (probes.sent === this.#probeAtPause) probes.send();
-    this.#probeAtPause = probes.sent;
+  /** Sends a sentinel, unless another phase has sent one during this pause. */
+  sendSentinel(): void {
+    const { sentinels } = this.messenger;
+    if (sentinels.sent === this.#sentinelAtPause) sentinels.send();
+    this.#sentinelAtPause = sentinels.sent;
   }
 
   /** Returns whether a new attempt would be quicker than waiting, given the members that will send nothing more. */
@@ -106,8 +109,8 @@ export abstract class WorkerBatch implements PhaseWait {
   /** Begins a phase, and listens for its replies until the batch is over. `stop` is the result of `Messenger.ask`. */
   protected listenUntilDone(stop: () => void): void {
     this.#stops.push(stop);
-    this.#probeAtStart = this.messenger.probes.sent;
-    this.#probeAtPause = this.#probeAtStart;
+    this.#sentinelAtStart = this.messenger.sentinels.sent;
+    this.#sentinelAtPause = this.#sentinelAtStart;
   }
 
   /** Sends the machine an event, unless its worker has moved on to another batch. */

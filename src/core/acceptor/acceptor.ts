@@ -71,7 +71,7 @@ export class Acceptor implements AcceptorWork {
   #answerUntouched(job: Job): boolean {
     const { store, life } = this.#context;
     const { requests } = job;
-    // Probes ask for a register of epochs, and must keep their place in the queue.
+    // Sentinels ask for a register of epochs, and must keep their place in the queue.
     if (requests.length === 0 || requests.some(({ type, name }) => type !== 'query' || isOfEpochs(name))) return false;
     if (this.#isSealed || this.#hasStoppedVoting || life.hasEnded || store.find(namesIn([job]))?.size !== 0)
       return false;

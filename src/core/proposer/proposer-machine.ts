@@ -44,7 +44,7 @@ export const proposerMachine = setup({
   actions: {
     prepare: ({ context }) => context.worker.work.prepare(),
     accept: ({ context }) => context.worker.work.accept(),
-    probe: ({ context }) => context.worker.work.probe(),
+    sendSentinel: ({ context }) => context.worker.work.sendSentinel(),
     report: ({ context }) => context.worker.work.report(),
   },
   delays: { pause: ({ context }) => context.worker.work.pauseMs },
@@ -71,7 +71,7 @@ export const proposerMachine = setup({
       },
       after: {
         pause: [
-          { guard: 'mayBeLate', target: 'preparing', reenter: true, actions: 'probe' },
+          { guard: 'mayBeLate', target: 'preparing', reenter: true, actions: 'sendSentinel' },
           { guard: 'isBound', target: 'accepting', actions: 'accept' },
           { target: 'idle', actions: 'report' },
         ],
@@ -82,7 +82,7 @@ export const proposerMachine = setup({
       on: { ACCEPTED: { target: 'idle', actions: 'report' } },
       after: {
         pause: [
-          { guard: 'mayBeLate', target: 'accepting', reenter: true, actions: 'probe' },
+          { guard: 'mayBeLate', target: 'accepting', reenter: true, actions: 'sendSentinel' },
           { target: 'idle', actions: 'report' },
         ],
       },

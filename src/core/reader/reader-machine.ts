@@ -30,7 +30,7 @@ export const readerMachine = setup({
   guards: { mayBeLate: ({ context }) => !context.worker.work.shouldGiveUp },
   actions: {
     ask: ({ context }) => context.worker.work.ask(),
-    probe: ({ context }) => context.worker.work.probe(),
+    sendSentinel: ({ context }) => context.worker.work.sendSentinel(),
     report: ({ context }) => context.worker.work.report(),
   },
   delays: {
@@ -48,7 +48,7 @@ export const readerMachine = setup({
       on: { SETTLED: { target: 'idle', actions: 'report' }, DIVIDED: 'lingering' },
       after: {
         pause: [
-          { guard: 'mayBeLate', target: 'asking', reenter: true, actions: 'probe' },
+          { guard: 'mayBeLate', target: 'asking', reenter: true, actions: 'sendSentinel' },
           { target: 'idle', actions: 'report' },
         ],
       },

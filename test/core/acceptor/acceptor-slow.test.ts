@@ -29,7 +29,7 @@ test.each([
 
 test.each([
   ['a register with a vote', query('a')],
-  ['a probe', query('_epoch.-1')],
+  ['a sentinel', query('_epoch.-1')],
   ['a prepare', prepare('other')],
 ])('a message with %s keeps its place', async (_, request) => {
   const { send, replies } = await saving(1_000);

@@ -48,7 +48,7 @@ test('a round ignores a reply about a register that is not in its batch, and rep
   expect(events).toEqual([{ type: 'proposed', isOpening: false, outcomes: [] }]);
 });
 
-test('an opening counts its votes however late, while no quorum answers a probe', async () => {
+test('an opening counts its votes however late, while no quorum answers a sentinel', async () => {
   const { task, open, choose, clock, answering, learned, wentOn } = world();
   answering.delete('n1');
   await open(task('a'));
@@ -68,12 +68,12 @@ test('a round waits for a majority that is slow, and not for one that is down', 
   expect(wentOn).toMatchObject([{ phase: 'preparing' }]);
 });
 
-test('phases that wait together share their probes', async () => {
+test('phases that wait together share their sentinels', async () => {
   const { task, open, clock, answering, messenger } = world();
   answering.clear();
   await open(task('a'));
   await clock.pass(50);
   await open(task('b'));
   await clock.pass(2_000);
-  expect(messenger.probes.sent).toBe(10);
+  expect(messenger.sentinels.sent).toBe(10);
 });

@@ -19,7 +19,7 @@ function world() {
     const work: ProposerWork = {
       pauseMs: 400,
       shouldGiveUp: true,
-      probe: () => log.push(`probe ${name}`),
+      sendSentinel: () => log.push(`sentinel ${name}`),
       isOpening,
       isBound,
       prepare: () => log.push(`prepare ${name}`),

@@ -7,7 +7,7 @@ import type { Decide, Opened, Opening, Reply, Request } from '../../../src/proto
 import type { RegisterState } from '../../../src/protocol/register.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
-import { answeredProbes } from '../../support/member/probes.ts';
+import { answeredSentinels } from '../../support/member/sentinels.ts';
 import { proposal } from '../../support/paxos.ts';
 
 interface Asked {
@@ -50,9 +50,9 @@ export function world({ self = 'n1', batchBytesMax = 10_000, settings = {} } = {
     },
   });
   const namesOf = (decides: readonly Decide[]) => decides.map(({ name }) => name);
-  const { probes, answering } = answeredProbes();
+  const { sentinels, answering } = answeredSentinels();
   const messenger = {
-    probes,
+    sentinels,
     hearsMajority: true as boolean,
     askOpening: (opening, awaited, onOpened, onSaved) => {
       const hear: Asked['hear'] = (from, refusals = [], number = opening.number) => {

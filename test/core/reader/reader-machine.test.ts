@@ -19,7 +19,7 @@ function world() {
     const work: ReaderWork = {
       pauseMs: 400,
       shouldGiveUp: true,
-      probe: () => log.push(`probe ${name}`),
+      sendSentinel: () => log.push(`sentinel ${name}`),
       readGraceMs: 30,
       ask: () => log.push(`ask ${name}`),
       report: () => {

@@ -10,7 +10,7 @@ import type { RegisterState } from '../../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
-import { answeredProbes } from '../../support/member/probes.ts';
+import { answeredSentinels } from '../../support/member/sentinels.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 
 const { operationTimeoutMs, phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
@@ -32,9 +32,9 @@ function world({ loadFails = undefined as Error | undefined } = {}) {
       },
     },
   });
-  const { probes, answering } = answeredProbes();
+  const { sentinels, answering } = answeredSentinels();
   const messenger: Partial<Messenger> = {
-    probes,
+    sentinels,
     hearsMajority: true,
     ask: (requests: readonly Request[], onReplies) => {
       const names = requests.map(({ name }) => name);
@@ -240,7 +240,7 @@ describe('a read', () => {
   });
 });
 
-describe('while no majority answers a probe', () => {
+describe('while no majority answers a sentinel', () => {
   test('nothing is asked again, and late answers count', async () => {
     const { read, asked, clock, answering } = world();
     answering.clear();

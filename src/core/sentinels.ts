@@ -7,26 +7,26 @@ import { OpenRequests } from '../timing/open-requests.ts';
 /*
  * Tells a lost answer from a late one, which no timeout can.
  *
- * A phase that meets silence sends a probe: a tiny query that waits in the same queues as the phase's own request, on the
- * links and at the acceptors. A member answers in order. So once it has answered the probe, nothing more will come from it
+ * A phase that meets silence sends a sentinel: a tiny query that waits in the same queues as the phase's own request, on the
+ * links and at the acceptors. A member answers in order. So once it has answered the sentinel, nothing more will come from it
  * for the phase. Repeating the request itself would add its values to the very queue that delays it.
  *
  * If messages are reordered after all, a phase may end just before its votes arrive, and is begun again.
  */
 
 /** Nobody writes this register, and sealed acceptors answer for it too. */
-const PROBE: Query = { type: 'query', name: registerOfEpoch(NO_EPOCH) };
-/** The most probes whose answers are awaited. By default that is nearly a minute of them. */
+const SENTINEL: Query = { type: 'query', name: registerOfEpoch(NO_EPOCH) };
+/** The most sentinels whose answers are awaited. By default that is nearly a minute of them. */
 const OPEN_MAX = 256;
 
 /** Asks all acceptors, and returns a function that stops listening. */
-type Ask = (probe: Query, onAnswer: (from: MemberId) => void) => () => void;
+type Ask = (sentinel: Query, onAnswer: (from: MemberId) => void) => () => void;
 
-/** The probes of a member, numbered from 1. All of its phases share them. */
-export class Probes {
+/** The sentinels of a member, numbered from 1. All of its phases share them. */
+export class Sentinels {
   readonly #ask: Ask;
   readonly #open = new OpenRequests(OPEN_MAX);
-  /** The latest probe that each member has answered. */
+  /** The latest sentinel that each member has answered. */
   readonly #answered = new Map<MemberId, number>();
   #sent = 0;
 
@@ -34,7 +34,7 @@ export class Probes {
     this.#ask = ask;
   }
 
-  /** The number of the latest probe. */
+  /** The number of the latest sentinel. */
   get sent(): number {
     return this.#sent;
   }
@@ -43,11 +43,11 @@ export class Probes {
     this.#sent += 1;
     const number = this.#sent;
     this.#open.add(
-      this.#ask(PROBE, (from) => this.#answered.set(from, Math.max(number, this.#answered.get(from) ?? 0))),
+      this.#ask(SENTINEL, (from) => this.#answered.set(from, Math.max(number, this.#answered.get(from) ?? 0))),
     );
   }
 
-  /** Returns the members that have answered a later probe than the one with this number. */
+  /** Returns the members that have answered a later sentinel than the one with this number. */
   answeredAfter(number: number): MemberId[] {
     return [...this.#answered].flatMap(([member, latest]) => (latest > number ? member : []));
   }
