@@ -13,17 +13,17 @@ import { receiveOn } from './connection.ts';
  * from a leaf node that crosses a gateway for another subscriber. A member knows neither the layout nor the versions of
  * the servers behind its own, so it tries.
  *
- * Before each hello it sends a probe to a queue group of all members, which also subscribe to it outside the group.
- * Whoever gets it through the group publishes a receipt. Receipts of two members for one probe prove the fault. Probes
+ * Before each hello it sends a canary to a queue group of all members, which also subscribe to it outside the group.
+ * Whoever gets it through the group publishes a receipt. Receipts of two members for one canary prove the fault. Canaries
  * carry that finding, so a member that restarts knows of it before it is welcomed.
  */
 
-/** The finding expires after this many rounds in which all members were heard, and no probe was duplicated. */
+/** The finding expires after this many rounds in which all members were heard, and no canary was duplicated. */
 const ROUNDS_OF_DOUBT = 30;
-/** The number of latest probes whose first receipt is remembered. */
-const PROBES_MAX = 256;
+/** The number of latest canaries whose first receipt is remembered. */
+const CANARIES_MAX = 256;
 /** The id of the sending process, a serial number, and the rounds of doubt that the sender has left. */
-const PROBE = /^([\w-]{1,64}) \d{1,16} (\d{1,2})$/;
+const CANARY = /^([\w-]{1,64}) \d{1,16} (\d{1,2})$/;
 
 export interface QueueCheckOptions {
   readonly connection: NatsConnection;
@@ -38,12 +38,12 @@ export class QueueCheck {
   readonly #options: QueueCheckOptions;
   readonly #subjects: Subjects;
   readonly #process = randomUUID();
-  readonly #firstReceivers = new LRUCache<string, MemberId>({ max: PROBES_MAX });
+  readonly #firstReceivers = new LRUCache<string, MemberId>({ max: CANARIES_MAX });
   readonly #metProcesses = new RecentNames();
   readonly #heardInRound = new Set<MemberId>();
   #others: readonly MemberId[] = [];
   #subscriptions: readonly Subscription[] = [];
-  #probes = 0;
+  #canaries = 0;
   #roundsOfDoubt = 0;
 
   constructor(options: QueueCheckOptions) {
@@ -56,8 +56,8 @@ export class QueueCheck {
     return this.#roundsOfDoubt > 0;
   }
 
-  /** Sends a probe. Only a store with a vote may call it, because no other takes writes. */
-  probe(others: readonly MemberId[]): void {
+  /** Sends a canary. Only a store with a vote may call it, because no other takes writes. */
+  sendCanary(others: readonly MemberId[]): void {
     this.#others = others;
     if (others.every((member) => this.#heardInRound.has(member))) {
       this.#heardInRound.clear();
@@ -66,7 +66,7 @@ export class QueueCheck {
     const { connection } = this.#options;
     if (others.length === 0 || connection.isClosed() || connection.isDraining()) return;
     this.#keepSubscribed();
-    this.#sendProbe();
+    this.#publishCanary();
   }
 
   stop(): void {
@@ -87,22 +87,22 @@ export class QueueCheck {
 
   #hear(message: Msg): void {
     const from = this.#subjects.senderIn(message.subject);
-    const [probe, process = '', rounds] = PROBE.exec(message.string()) ?? [];
-    if (probe === undefined) return;
-    if (this.#subjects.kindIn(message.subject) === 'receipt') this.#onReceipt(from, probe);
-    else if (this.#others.includes(from)) this.#onProbe(from, process, Number(rounds));
+    const [canary, process = '', rounds] = CANARY.exec(message.string()) ?? [];
+    if (canary === undefined) return;
+    if (this.#subjects.kindIn(message.subject) === 'receipt') this.#onReceipt(from, canary);
+    else if (this.#others.includes(from)) this.#onCanary(from, process, Number(rounds));
   }
 
-  #onProbe(from: MemberId, process: string, roundsOfDoubt: number): void {
+  #onCanary(from: MemberId, process: string, roundsOfDoubt: number): void {
     this.#heardInRound.add(from);
     // One round less, or the members would keep each other in doubt for ever.
     this.#doubtFor(roundsOfDoubt - 1);
-    if (this.#metProcesses.add(process)) this.#sendProbe();
+    if (this.#metProcesses.add(process)) this.#publishCanary();
   }
 
-  #onReceipt(from: MemberId, probe: string): void {
-    const first = this.#firstReceivers.get(probe);
-    if (first === undefined) this.#firstReceivers.set(probe, from);
+  #onReceipt(from: MemberId, canary: string): void {
+    const first = this.#firstReceivers.get(canary);
+    if (first === undefined) this.#firstReceivers.set(canary, from);
     else if (first !== from) this.#doubtFor(ROUNDS_OF_DOUBT);
   }
 
@@ -112,9 +112,9 @@ export class QueueCheck {
     if (this.hasDuplicates && !wasKnown) this.#options.onDuplicates();
   }
 
-  #sendProbe(): void {
-    this.#probes += 1;
-    this.#send('probe', `${this.#process} ${this.#probes} ${this.#roundsOfDoubt}`);
+  #publishCanary(): void {
+    this.#canaries += 1;
+    this.#send('probe', `${this.#process} ${this.#canaries} ${this.#roundsOfDoubt}`);
   }
 
   #send(kind: 'probe' | 'receipt', payload: Uint8Array | string): void {

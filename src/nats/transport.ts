@@ -54,7 +54,7 @@ export interface NatsTransportOptions {
   readonly onBroken?: OnFailure;
   /** Returns whether NATS is known to deny messages between members. */
   readonly isDenied?: () => boolean;
-  /** Probes before each hello. Undefined for a store without a vote. */
+  /** Sends a canary before each hello. Undefined for a store without a vote. */
   readonly queueCheck?: QueueCheck | undefined;
   readonly tracer?: Tracing;
 }
@@ -257,7 +257,7 @@ export class NatsTransport implements Transport {
 
   #publish(subject: string, message: Received, { reply, version, headers }: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
-    if (message.type === 'hello') this.#options.queueCheck?.probe(this.#others);
+    if (message.type === 'hello') this.#options.queueCheck?.sendCanary(this.#others);
     const bytesMax = this.payloadBytesMax;
     // These go to members of unknown versions.
     const isFirst = message.type === 'hello' || message.type === 'presence';

@@ -25,7 +25,7 @@ async function startChecks() {
   /** Lets members probe, and returns those that are in doubt afterwards. */
   const probe = async (rounds: number, members = MEMBERS) => {
     for (let round = 0; round < rounds; round += 1) {
-      for (const member of members) checks.get(member)?.probe(MEMBERS.filter((other) => other !== member));
+      for (const member of members) checks.get(member)?.sendCanary(MEMBERS.filter((other) => other !== member));
       for (const _step of ['probe', 'probe for a new process', 'receipt']) await connection.flush();
     }
     return MEMBERS.filter((member) => checks.get(member)?.hasDuplicates);
