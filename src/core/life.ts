@@ -84,7 +84,7 @@ export class Life {
   }
 }
 
-/** Draws the token that identifies a process: a mark for the release, and 64 random bits in hex. */
+/** Draws the token that identifies a process: the capabilities of its release, and 64 random bits in hex. */
 function newSession(random: Random): string {
   const word = () =>
     Math.floor(random() * 2 ** 32)

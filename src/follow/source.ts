@@ -115,10 +115,10 @@ export function offerAt(source: Source, names: readonly string[]): Offer {
 /** Offers the registers of a page without proposals. Only decided values are fetched: a read sends the others anyway. */
 export function offerOfMarks(source: Source, registers: readonly PulledRegister[]): Offer {
   const marked = new Set(registers.flatMap(({ name, decided }) => (decided ? [name] : [])));
-  const isMarked = (name: string) => marked.has(name);
+  const hasDecidedFlag = (name: string) => marked.has(name);
   return {
     names: registers.map(({ name }) => name),
-    statesOf: (some, lacking) => answersAt(source, some.filter(isMarked), lacking),
+    statesOf: (some, lacking) => answersAt(source, some.filter(hasDecidedFlag), lacking),
   };
 }
 

@@ -12,17 +12,17 @@ export function mustTake(own: RegisterState | undefined): boolean {
 }
 
 /**
- * Returns whether a page of a journal shows that a register is decided. The mark counts as the reply `decided` does for
- * a read: the member that set it knew that the proposal was chosen. A vote without the mark is the peer's own. Copying
+ * Returns whether a page of a journal shows that a register is decided. The flag counts as the reply `decided` does for
+ * a read: the member that set it knew that the proposal was chosen. A vote without the flag is the peer's own. Copying
  * it could break a promise, and taking it for a decision could contradict one.
  */
-export function isMarked({ decided }: NonNullable<Held>): boolean {
+export function hasDecidedFlag({ decided }: NonNullable<Held>): boolean {
   return decided;
 }
 
 /** Returns the decision that a page gives of a register; null if the register must be read. */
 export function decisionIn(held: Held): Decision | null {
-  return held !== undefined && isMarked(held) ? held.accepted : null;
+  return held !== undefined && hasDecidedFlag(held) ? held.accepted : null;
 }
 
 /**

@@ -202,7 +202,7 @@ export class SqliteStore implements Store {
   }
 
   seemsDecided(name: string): boolean {
-    return this.#parts.keydir.isMarked(name);
+    return this.#parts.keydir.hasDecidedFlag(name);
   }
 
   /**

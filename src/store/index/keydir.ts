@@ -121,7 +121,7 @@ export class Keydir {
   }
 
   /** Returns whether a register that has a state is marked as decided. `false` tells nothing. */
-  isMarked(name: string): boolean {
+  hasDecidedFlag(name: string): boolean {
     const segment = this.segment(this.segmentOf(name));
     const slot = segment.find(this.#print);
     return slot !== -1 && segment.isDecidedAt(slot) && segment.find(this.#print, slot) === -1;

@@ -106,7 +106,7 @@ export class IndexFile {
    * @param last the last commit of this store, which has the results.
    */
   writeFollowed(member: MemberId, followed: Followed, last: number, rules: Covering): Promise<void> {
-    return this.#inTurn(() => this.#putMark(member, { ...followed, last }, rules));
+    return this.#inTurn(() => this.#putPosition(member, { ...followed, last }, rules));
   }
 
   /**
@@ -114,11 +114,11 @@ export class IndexFile {
    * time, and those from a time when the journal of this store was longer.
    */
   async readFollowed(lastCommit: number): Promise<Map<MemberId, Followed>> {
-    const marks = new Map<MemberId, Followed>();
-    for (const [member, { storeId, commit, further, last }] of await this.#inTurn(() => this.#readMarks())) {
-      if (last <= lastCommit) marks.set(member, { storeId, commit, ...(further && { further }) });
+    const positions = new Map<MemberId, Followed>();
+    for (const [member, { storeId, commit, further, last }] of await this.#inTurn(() => this.#readPositions())) {
+      if (last <= lastCommit) positions.set(member, { storeId, commit, ...(further && { further }) });
     }
-    return marks;
+    return positions;
   }
 
   /**
@@ -127,13 +127,13 @@ export class IndexFile {
    */
   purge(rules: Covering): Promise<boolean> {
     return this.#inTurn(async () => {
-      const marks = await this.#readMarks();
+      const positions = await this.#readPositions();
       // A scan would not make it clean, because it was written without `secure_delete`.
       const isNew = !this.#scrubber.isClean;
       if (isNew) await this.#renew();
-      for (const [member, mark] of marks) {
+      for (const [member, mark] of positions) {
         const hasRetired = mark.further?.undecided.some((name) => rules.covers(name));
-        if (isNew || hasRetired) await this.#putMark(member, mark, rules);
+        if (isNew || hasRetired) await this.#putPosition(member, mark, rules);
       }
       await this.#scrubber.emptyLog();
       return isNew;
@@ -170,17 +170,17 @@ export class IndexFile {
     await this.#scrubber.keepClean();
   }
 
-  async #readMarks(): Promise<Map<MemberId, Mark>> {
-    const marks = new Map<MemberId, Mark>();
+  async #readPositions(): Promise<Map<MemberId, SavedPosition>> {
+    const positions = new Map<MemberId, SavedPosition>();
     for (const { member, mark, checksum } of await this.#database.all('SELECT * FROM followed').catch(() => [])) {
       if (checksumOf(['followed', this.state.storeId, member, mark]) !== checksum) continue;
-      marks.set(String(member), JSON.parse(String(mark)));
+      positions.set(String(member), JSON.parse(String(mark)));
     }
-    return marks;
+    return positions;
   }
 
   /** A retired register counts as settled, as it does when a follower reads it. */
-  async #putMark(member: MemberId, { further: all, ...others }: Mark, rules: Covering): Promise<void> {
+  async #putPosition(member: MemberId, { further: all, ...others }: SavedPosition, rules: Covering): Promise<void> {
     const further = all && { ...all, undecided: all.undecided.filter((name) => !rules.covers(name)) };
     const mark = JSON.stringify({ ...others, further });
     const checksum = checksumOf(['followed', this.state.storeId, member, mark]);
@@ -190,7 +190,7 @@ export class IndexFile {
 }
 
 /** A position in the journal of a peer, with the last commit of this store at that time. */
-interface Mark extends Followed {
+interface SavedPosition extends Followed {
   readonly last: number;
 }
 
@@ -283,8 +283,8 @@ export function completeUpTo(index: SavedIndex | undefined): number {
 
 /** Returns the last commit that the index knows of. */
 export function lastKnownTo(index: SavedIndex | undefined): Watermark {
-  const marks = [...(index?.segments.values() ?? [])].map(({ last }) => last);
-  return marks.reduce((a, b) => (b.commit > a.commit ? b : a), { commit: 0, checksum: 0 });
+  const positions = [...(index?.segments.values() ?? [])].map(({ last }) => last);
+  return positions.reduce((a, b) => (b.commit > a.commit ? b : a), { commit: 0, checksum: 0 });
 }
 
 async function readState(database: Database): Promise<IndexState | undefined> {

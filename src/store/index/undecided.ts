@@ -19,7 +19,7 @@ export async function undecidedIn(
   for (let from = 0; from < commits.length; from += STEP_BLOCKS) {
     const blocks = await journal.read(commits.slice(from, from + STEP_BLOCKS));
     const names = [...blocks.values()].flatMap((block) => block.names);
-    const states = [...(await store.load(names.filter((name) => name !== '' && !keydir.isMarked(name))))];
+    const states = [...(await store.load(names.filter((name) => name !== '' && !keydir.hasDecidedFlag(name))))];
     for (const [name, { accepted, decided }] of states) if (accepted !== null && !decided) undecided.add(name);
     // Releases up to 0.2.1 did not mark what they saved as decided.
     store.markDecided(states.flatMap(([name, { decided }]) => (decided ? [name] : [])));

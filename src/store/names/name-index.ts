@@ -19,7 +19,7 @@ interface NameIndexParts {
   readonly file: NameFile;
   readonly journal: Journal;
   readonly rules: AppliedRules;
-  readonly keydir: Pick<Keydir, 'isMarked'>;
+  readonly keydir: Pick<Keydir, 'hasDecidedFlag'>;
   /** Has the last commit on disk. The index never reads a later one, which a crash could lose. */
   readonly commits: { readonly finished: Extent };
 }
@@ -125,7 +125,7 @@ export class NameIndex {
       .filter((entry) => !this.#parts.rules.covers(nameOf(entry)))
       .map((entry) => {
         const name = nameOf(entry);
-        return { name, isDecided: isDecidedEntry(entry) || this.#parts.keydir.isMarked(name) };
+        return { name, isDecided: isDecidedEntry(entry) || this.#parts.keydir.hasDecidedFlag(name) };
       });
     return { names, next };
   }
