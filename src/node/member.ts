@@ -3,17 +3,9 @@ import type { ListRequest, ListResult } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import type { MemberStatus } from '../contract/status.ts';
 import { asError } from '../contract/thrown.ts';
-import { Acceptor } from '../core/acceptor/acceptor.ts';
 import { type MemberContext, newContext } from '../core/context.ts';
-import { DecisionCache } from '../core/decision-cache.ts';
-import { Learner } from '../core/learner.ts';
 import { Life } from '../core/life.ts';
-import { Messenger } from '../core/messenger.ts';
-import { Forwarder } from '../core/proposer/forwarder.ts';
-import { Proposer } from '../core/proposer/proposer.ts';
-import { Tasks } from '../core/proposer/tasks.ts';
-import { QuorumReader } from '../core/reader/reader.ts';
-import { Requests } from '../core/requests.ts';
+import type { Requests } from '../core/requests.ts';
 import type { Listener, MemberEvent, MemberState } from '../events.ts';
 import type { ReadWindow } from '../follow/read-window.ts';
 import type { Source } from '../follow/source.ts';
@@ -21,7 +13,6 @@ import { Reconfiguration } from '../members/change/reconfiguration.ts';
 import { FloorRaiser } from '../members/charge/floor-raiser.ts';
 import { Homecoming } from '../members/charge/homecoming.ts';
 import { InCharge } from '../members/charge/in-charge.ts';
-import { Regions } from '../members/charge/regions.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { type Load, statusOf } from '../observe/health.ts';
@@ -38,6 +29,7 @@ import { RuleLog } from '../retire/rule-log.ts';
 import { changedSettings, type Settings } from '../settings.ts';
 import { Journals } from './journals.ts';
 import { Readiness } from './readiness.ts';
+import { createRoles } from './roles.ts';
 import { Router } from './router.ts';
 
 /**
@@ -58,12 +50,8 @@ export class Member {
   readonly #life: Life;
   readonly #peers: Peers;
   readonly #presence: PrefixWatch;
-  readonly #acceptor: Acceptor;
-  readonly #proposer: Proposer;
-  readonly #tasks: Tasks;
-  readonly #reader: QuorumReader;
+  readonly #roles: ReturnType<typeof createRoles>;
   readonly #inCharge: InCharge;
-  readonly #regions: Regions;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
   readonly #floorRaiser: FloorRaiser;
@@ -101,22 +89,12 @@ export class Member {
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
     this.readiness = new Readiness(context, peers, presence);
     const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, this.readiness, () =>
-      this.#regions.review(),
+      this.#roles.regions.review(),
     );
 
-    const decisions = new DecisionCache(settings.decisionsBytesMax);
-    const learner = new Learner(context, decisions);
-    const acceptor = new Acceptor(context, learner, () => {
-      context.reach?.('erasing: rule applied');
-      decisions.clear();
-      this.#markMover.wake();
-    });
-    const messenger = new Messenger(context, peers, acceptor);
-    const proposer = new Proposer(context, messenger, learner, acceptor, () => this.isSpread);
-    const regions = new Regions(context, { peers, inCharge, proposer });
-    const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
-    const reader = new QuorumReader(context, messenger, learner, tasks);
-    this.requests = new Requests(context, { prefix: presence, peers: messenger }, tasks, reader, decisions);
+    const roles = createRoles(context, { peers, presence, inCharge }, () => this.#markMover.wake());
+    const { acceptor, learner, proposer, tasks, reader } = roles;
+    this.requests = roles.requests;
 
     const journals = new Journals(context, { peers, presence, acceptor, learner, reader });
     const { catchUp, sourceOf, linkTo, own: journal } = journals;
@@ -126,9 +104,7 @@ export class Member {
       before === undefined ? undefined : before.#reconfiguration,
     );
     learner.deliverTo({ tasks, reconfiguration });
-    const roles = { acceptor, learner, messenger, requests: this.requests };
-    const parts = { ...roles, peers, presence, inCharge, regions, journal, reconfiguration };
-    this.#router = new Router(context, parts, inOrder[0]);
+    this.#router = new Router(context, { ...roles, peers, presence, inCharge, journal, reconfiguration }, inOrder[0]);
 
     this.#floorRaiser = new FloorRaiser(context, { peers, acceptor, proposer, journals: journals.forFloor });
     this.#homecoming = new Homecoming(
@@ -144,11 +120,7 @@ export class Member {
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;
-    this.#regions = regions;
-    this.#acceptor = acceptor;
-    this.#proposer = proposer;
-    this.#tasks = tasks;
-    this.#reader = reader;
+    this.#roles = roles;
     this.#journals = journals;
     this.#reconfiguration = reconfiguration;
     this.done = this.#life.ended.then(() => this.#shutDown());
@@ -204,7 +176,7 @@ export class Member {
 
   /** Whether the members are known to be in several regions. */
   get isSpread(): boolean {
-    return this.#regions.isSpread;
+    return this.#roles.regions.isSpread;
   }
 
   get state(): MemberState {
@@ -229,7 +201,7 @@ export class Member {
       peers: this.#peers.statuses(),
       learners: this.#presence.nonVoters,
       ...this.#retirement(),
-      ...(this.#regions.isKnown && this.#region()),
+      ...(this.#roles.regions.isKnown && this.#region()),
       ...(this.#context.transport.hasDuplicates && { natsDuplicates: true }),
     });
   }
@@ -241,7 +213,7 @@ export class Member {
       const roundTripMs = distance.roundTripMs(peer.member);
       return roundTripMs === undefined ? peer : { ...peer, roundTripMs: Math.round(10 * roundTripMs) / 10 };
     });
-    const takesRegionWrites = this.#regions.takesWrites && !this.#inCharge.takesWrites;
+    const takesRegionWrites = this.#roles.regions.takesWrites && !this.#inCharge.takesWrites;
     return {
       peers,
       ...(region !== undefined && { region }),
@@ -258,7 +230,7 @@ export class Member {
 
   /** Returns the fields of the status that apply only at times. NATS repeats the status for each endpoint. */
   #writePath(): Pick<MemberStatus, 'oneRoundTrip' | 'floor'> {
-    const { isOpening, floor } = this.#proposer;
+    const { isOpening, floor } = this.#roles.proposer;
     return {
       ...(this.#inCharge.takesWrites && { oneRoundTrip: isOpening }),
       ...(isFloor(floor) && { floor: formatBallot(floor) }),
@@ -267,7 +239,7 @@ export class Member {
 
   /** Returns the amount of work that is queued in this member. */
   load(): Load {
-    const { waiting } = this.#acceptor;
+    const { waiting } = this.#roles.acceptor;
     const { waitingMs: savingMs, speed } = this.#context.disk;
     const { pending, recalls } = this.requests;
     const { behind } = this.#journals.catchUp;
@@ -324,8 +296,8 @@ export class Member {
     // Stop this first, while the machines still run, so that the status and the service learn of it.
     this.#inCharge.stop();
     // Answer the pending requests now, or their clients would wait for a timeout.
-    this.#tasks.handBack();
-    this.#reader.handBack();
+    this.#roles.tasks.handBack();
+    this.#roles.reader.handBack();
     this.#life.send({ type: 'FAILED', reason: error.message });
   }
 
@@ -352,10 +324,10 @@ export class Member {
     this.#listeners.emit(event);
     if (isServing && this.#context.isObserver) this.readiness.watchAsObserver();
     if (!isServing || this.#context.isObserver) return;
-    this.#reader.start();
+    this.#roles.reader.start();
     this.#inCharge.start();
     if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
-    this.#regions.start();
+    this.#roles.regions.start();
     this.#journals.catchUp.start();
   }
 }

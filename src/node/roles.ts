@@ -1,0 +1,39 @@
+import { Acceptor } from '../core/acceptor/acceptor.ts';
+import type { MemberContext } from '../core/context.ts';
+import { DecisionCache } from '../core/decision-cache.ts';
+import { Learner } from '../core/learner.ts';
+import { Messenger } from '../core/messenger.ts';
+import { Forwarder } from '../core/proposer/forwarder.ts';
+import { Proposer } from '../core/proposer/proposer.ts';
+import { Tasks } from '../core/proposer/tasks.ts';
+import { QuorumReader } from '../core/reader/reader.ts';
+import { Requests } from '../core/requests.ts';
+import type { InCharge } from '../members/charge/in-charge.ts';
+import { Regions } from '../members/charge/regions.ts';
+import type { Peers } from '../members/peers.ts';
+import type { PrefixWatch } from '../members/presence.ts';
+
+/**
+ * Creates the roles of Paxos for one member, each from those before it: learner, acceptor, proposer and reader.
+ * @param onRetired called when the store has applied more rules of retirement.
+ */
+export function createRoles(
+  context: MemberContext,
+  { peers, presence, inCharge }: { peers: Peers; presence: PrefixWatch; inCharge: InCharge },
+  onRetired: () => void,
+) {
+  const decisions = new DecisionCache(context.settings.decisionsBytesMax);
+  const learner = new Learner(context, decisions);
+  const acceptor = new Acceptor(context, learner, () => {
+    context.reach?.('erasing: rule applied');
+    decisions.clear();
+    onRetired();
+  });
+  const messenger = new Messenger(context, peers, acceptor);
+  const proposer = new Proposer(context, messenger, learner, acceptor, (): boolean => regions.isSpread);
+  const regions = new Regions(context, { peers, inCharge, proposer });
+  const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
+  const reader = new QuorumReader(context, messenger, learner, tasks);
+  const requests = new Requests(context, { prefix: presence, peers: messenger }, tasks, reader, decisions);
+  return { learner, acceptor, messenger, proposer, regions, tasks, reader, requests };
+}
