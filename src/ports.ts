@@ -12,8 +12,8 @@ import type { Change, Decision, Proposal, RegisterState } from './protocol/regis
 import type { Retired } from './protocol/retirement.ts';
 
 /*
- * The ports of a member: a transport, a store, a clock and randomness. Production and
- * simulation differ in these four only.
+ * The ports of a member. The main ones are a transport, a store, a clock and randomness. The simulation replaces these,
+ * and the `Machine` of `node/assemble.ts`.
  */
 
 /** A message between members. Its body is parsed, but its sender is not checked yet. */

@@ -16,7 +16,7 @@ export function fitsMessage(valueBytes: number, { payloadBytesMax }: Room): bool
   return valueBytes <= payloadBytesMax - VALUE_AROUND_BYTES;
 }
 
-/** Returns the most bytes that the writes of one message may take at present. It cannot be split. */
+/** Returns the most bytes that the writes of an opening may take at present. An opening cannot be split. */
 export function batchBytesMaxOf(settings: Settings, { payloadBytesMax }: Room): number {
   return Math.min(settings.batchBytesMax, payloadBytesMax - VALUE_AROUND_BYTES);
 }

@@ -255,8 +255,8 @@ export class PrefixWatch {
 
   #noteCompanion({ sender: { session, member, storeId }, stage, isEarlier }: Presence): void {
     if (isEarlier !== true) {
-      // An older message of a stranger may arrive late. The stranger sent it before it knew the peer that
-      // gives it away.
+      // A stranger's older message may arrive late, from before it knew the peer that shows it to be of another
+      // cluster.
       const isPeer = member !== this.#context.self && !this.#foreign.has(session);
       if (stage === 'serving' && isPeer) this.#companions.add(session);
       return;

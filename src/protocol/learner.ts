@@ -201,7 +201,7 @@ export interface JournalEnd {
   readonly commit: number;
   /** The commit after which the journal has openings only: of one series, and in ascending order. */
   readonly openingsAfter: number;
-  /** That series: see `seriesOf`. Released formats give the field this name. */
+  /** The series of those openings: see `seriesOf`. Released formats give the field this name. */
   readonly incarnation: number;
   /** The number of the last opening. */
   readonly opening: number;

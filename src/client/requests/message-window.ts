@@ -21,7 +21,7 @@ const MESSAGES_MAX = 32;
 const PAUSE_MS_MIN = 4;
 /** The shortest round trip in which a further message has room. */
 const FAR_MS = 10;
-/** A message that takes this many round trips was delayed by load. So was any that takes `SLOW_MS`. */
+/** A message was delayed by load if it takes this many round trips, or `SLOW_MS`. */
 const SLOW_TRIPS = 2;
 const SLOW_MS = 500;
 /** The durations in one median. A minimum would not do, because a member answers a repeated write by itself. */
@@ -71,7 +71,7 @@ export class MessageWindow {
     return (ending) => {
       const tookMs = performance.now() - sentMs;
       this.#workMs -= workMs;
-      // A member next door knows earlier decisions, however far the others are.
+      // A nearby member answers from its earlier decisions, which says nothing about the distance of the others.
       if (ending === 'known' && tookMs < FAR_MS) return;
       if (ending !== 'failed') this.#measure(tookMs);
       if (ending !== 'failed' && this.#isDistance(tookMs)) this.#window.onQuick(size);

@@ -11,12 +11,9 @@ import type { TryTime } from './settle.ts';
 
 /** The time after which more messages may be sent, so that one slow register does not block the others. */
 const PATIENCE_MS = 100;
-/** The number of messages beyond the window after that time. More would only slow the members down. */
+/** The number of messages that may exceed the window after `PATIENCE_MS`. More would only slow the members down. */
 const IMPATIENT_MAX = 6;
-/**
- * The number of microtasks without a new call after which callers that were answered together have made their next
- * calls.
- */
+/** Callers that were answered together have called again once this many microtasks pass without a new call. */
 const QUIET_MICROTASKS = 8;
 
 /** The most calls in one message. The first answer waits for the last. */

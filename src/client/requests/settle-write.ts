@@ -17,7 +17,7 @@ const REMEMBERED_WRITES = 20_000;
 /** The number of calls in progress for each write with the caller's own id. */
 const inProgress = new Map<string, number>();
 const won = new RecentNames(REMEMBERED_WRITES);
-/** A caller can repeat these with the id of the outcome. They are many, and must not push out the others. */
+/** Wins with an id of the library, which callers can reuse. They are many, and must not push out the other wins. */
 const wonWithGeneratedId = new SeldomSearchedNames(REMEMBERED_WRITES);
 /** Kept apart from the writes that won, so that those do not push them out. */
 const inDoubt = new RecentNames(REMEMBERED_WRITES);

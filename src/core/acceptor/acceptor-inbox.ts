@@ -89,10 +89,7 @@ export class Inbox<Job extends QueuedJob> {
   }
 }
 
-/**
- * Returns whether a member waits for the reply. None waits after a decide, or after an opening that others
- * answer first.
- */
+/** Returns whether a member waits for the reply: none does for a decide, or an opening that others answer first. */
 function isUrgent({ requests, isDeferrable, onSaved }: QueuedJob): boolean {
   if (onSaved !== undefined) return true;
   return isDeferrable !== true && requests.some(({ type }) => type !== 'decide');

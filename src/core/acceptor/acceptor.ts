@@ -184,7 +184,7 @@ export class Acceptor implements AcceptorWork {
     const { entries } = store.retired;
     store.save(batch.ready.save).then(() => {
       this.#context.tracing?.onSaved(batch.ready.save);
-      // What a sealed store adopts can look like a vote on an opening in the same batch.
+      // A state that a sealed store adopts can look like a vote on an opening in the same batch.
       const openings = this.#isSealed ? [] : batch.jobs.flatMap(({ opening }) => opening ?? []);
       this.#journalEnd = extended(this.#journalEnd, store.commits, batch.ready.save, openings);
       disk.speed.noteSave(startedMs, clock.now());

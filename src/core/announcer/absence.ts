@@ -10,8 +10,8 @@ export type Whereabouts = Pick<MemberStatus, 'epoch' | 'notReady' | 'behindMs' |
  */
 export class Absence {
   /**
-   * `away`: the member itself was, while the subscribers beside it were served. `cut off`: it ran and was connected, but
-   * heard no majority, so its NATS server may have lost the others. Undefined if it is not behind.
+   * `away`: this member was down, but its subscribers were still served. `cut off`: it was connected but heard no
+   * majority, so its NATS server may have lost the others. Undefined if the member is not behind.
    */
   cause: 'away' | 'cut off' | undefined = 'away';
   readonly #clock: Pick<Clock, 'now'>;

@@ -12,26 +12,26 @@ import { Samples } from './samples.ts';
 import { Stamps } from './stamps.ts';
 
 /*
- * The member that gets a value chosen announces it before it tells anybody else, on the same connection. So a member that
- * it has told knows that the announcement came the same way. A decision that a member finds in any other manner, and is
- * not told of soon after, may not have been announced on its side of the network, and it announces that itself.
+ * The member that gets a value chosen announces it to subscribers first, and then notifies its peers on the same
+ * connection. So a notice proves that the announcement has reached the peer's side of the network. A member that finds
+ * a decision in another way, and gets no notice soon after, announces the decision itself.
  *
  * A found decision is published only by `#review`, right after a majority has confirmed that no rule of retirement is
  * missing. The backlog of an absence is never announced. See "Announcements" in docs/internals/PROTOCOL.md.
  */
 
 const REVIEW_MS = 500;
-/** How long a found decision waits for word from the member that got it chosen. */
+/** How long a found decision waits for the notice of the member that got it chosen. */
 const GRACE_MS = 1_500;
-/** After this time, a member that waited for word of a chosen value has announced it. */
+/** After this time, a peer that got no notice of a decision has announced that decision itself. */
 const AWAITED_MS = 2 * GRACE_MS;
-/** How long the member that took the writes before may still be completing them. */
+/** How long the previous member in charge may still be completing its writes. */
 const HANDOVER_MS = 1_500;
 /** A process whose review is this late was suspended, and NATS may have dropped it. */
 const SUSPENDED_MS = 5_000;
 /** The pause between two reports of a loss that goes on. */
 const REPORT_MS = 4_000;
-/** What one review may publish besides won writes, so that votes keep most of a thin link. */
+/** The limit on one review's announcements besides won writes, so that votes keep most of a thin link. */
 const BUDGET_BYTES = 131_072;
 const WAITING_BYTES_MAX = 16_777_216;
 const ANNOUNCED_NAMES = 16_384;
@@ -53,7 +53,7 @@ export interface AnnouncerParts {
 interface Found {
   readonly decide: Decide;
   readonly dueMs: number;
-  /** `won`: this member has given that answer. `missed`: it was not behind. Otherwise the cause of its absence. */
+  /** `won`: this member told a client so. `missed`: no notice came. Otherwise the reason why it was behind. */
   kind: 'won' | 'missed' | NonNullable<Absence['cause']>;
 }
 
@@ -64,7 +64,7 @@ export class Announcer implements Announcing {
   readonly #absence: Absence;
   readonly #samples = new Samples();
   #announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
-  /** Old votes that were found decided. The store saves that, and so would call them new when an overlapping read ends. */
+  /** Registers from before this process that were found decided. Once the store saves that, they no longer look old. */
   readonly #oldVotes = new RecentNames(ANNOUNCED_NAMES);
   /** The found decisions, the oldest first. */
   readonly #waiting = new Map<string, Found>();
@@ -134,8 +134,8 @@ export class Announcer implements Announcing {
   }
 
   /**
-   * What was sent last may be lost. So were the answers behind it, and their clients will ask again. In regions, however,
-   * another member has answered, and may yet be told over the new connection. So the latest values count as missed.
+   * The last announcements may be lost. The replies behind them were lost too, so those clients will ask again. In
+   * regions, however, a forwarder has replied, and may still get its notice. So the latest decisions count as missed.
    */
   onReconnect(): void {
     this.#areOwnAnnounced = false;
@@ -145,7 +145,7 @@ export class Announcer implements Announcing {
     for (const decide of latest.reverse()) if (!isOfSystem(decide.name)) this.#wait(decide, 'missed');
   }
 
-  /** A watcher notices a loss by the next number, and none follows the last announcements of the member before. */
+  /** Watchers cannot detect the loss of the previous writer's last announcements, because no number follows them. */
   onTakeOver(): void {
     if (this.#parts.store.registers > 0) this.#tookOverMs = this.#parts.clock.now();
   }
@@ -210,7 +210,7 @@ export class Announcer implements Announcing {
     else this.#samples.add(decide);
   }
 
-  /** Publishes a few of the left-out decisions with a stamp that makes watches yield a gap. Nothing else reaches them all. */
+  /** Publishes a few skipped decisions with a stamp that makes watches yield a gap. Watches receive only decisions. */
   #reportLoss(): void {
     const { clock, store, publish } = this.#parts;
     this.#reportedMs = clock.now();
@@ -233,7 +233,7 @@ export class Announcer implements Announcing {
     this.#waiting.delete(name);
   }
 
-  /** A store that has replaced this member's repeats its incarnations, so the ballots of old decisions can pass too. */
+  /** A replacement store repeats the incarnations of the old one, so an old decision can have such a ballot too. */
   #isOwn({ ballot }: Decision): boolean {
     const { member, incarnation } = this.#parts.store.identity;
     return ballot.member === member && ballot.incarnation === incarnation;

@@ -21,7 +21,7 @@ export class Samples {
     if (this.#byShape.size > SAMPLES_MAX) this.#byShape.delete(oldest);
   }
 
-  /** Removes and returns all of them, the latest first. */
+  /** Removes and returns the samples, the latest first. */
   take(): Decide[] {
     const all = [...this.#byShape.values()].reverse();
     this.#byShape.clear();

@@ -1,7 +1,7 @@
 import { familyOf, REPEATED, type Stamp } from '../../contract/announcement-stamp.ts';
 import type { Clock, Random } from '../../ports.ts';
 
-/** With more families the numbers start again, which a watcher does not take for a loss. */
+/** The most families of names that are numbered. Beyond it the numbers restart, which watchers take for no loss. */
 const FAMILIES_MAX = 4_096;
 
 /** Makes the stamps of a process's announcements. */

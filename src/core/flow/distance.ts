@@ -17,13 +17,13 @@ import { majority } from '../../protocol/quorum.ts';
 const DRIFT = 1.003;
 /** The number of recent answers that are kept for each member, on average. */
 const RECENT_ANSWERS = 3;
-/** An answer that took longer says nothing about the network: one of the processes was suspended. */
+/** An answer slower than this says nothing about the network: one of the processes was suspended. */
 const ANSWER_MS_MAX = 1_000;
 /** The shortest pause between two batches. */
 const PAUSE_MS_MIN = 1;
 /** A batch this much slower than two round trips was delayed by load, not by the network. */
 const BUSY_MS = 50;
-/** So was one that took this many. Slow members answer a hello as late as members that are a few milliseconds apart. */
+/** A batch slower than this many round trips was delayed by load. Slow members can look a few milliseconds away. */
 const BUSY_TRIPS = 4;
 /** The number of batches that are in flight at once to members that are far. */
 const BATCHES_IN_FLIGHT = 16;

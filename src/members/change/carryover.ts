@@ -105,7 +105,7 @@ export class CarryoverSearch {
     return held;
   }
 
-  /** Takes a decision out of the room of each store that has no vote for it. */
+  /** Subtracts the size of a decision from the allowance of each store that has no vote for it. */
   #charge(register: PulledRegister, marks: readonly ReadonlyMap<string, Held>[]): void {
     const { rules, store } = this.#context;
     if (rules.isClosed(store.retired, register.name)) return;

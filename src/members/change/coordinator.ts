@@ -42,9 +42,9 @@ const LACKED_BYTES_MAX = 65_536;
 const STALLED_MS = 3_000;
 /** A change is abandoned after this many requests for seals that reach a majority, but too few of the next members. */
 const SEAL_ROUNDS = 3;
-/** The same if one of those is heard meanwhile. A slow disk has to finish its commit first, and then save the seal. */
+/** The same limit if a missing member is heard meanwhile. A slow disk must finish its commit, then save the seal. */
 const SEAL_ROUNDS_IF_HEARD = 8;
-/** A coordinator that has worked for this long gives way to one that is further. A quick one has finished by then. */
+/** A coordinator that has worked this long yields to one that has made more progress. A quick one is done by then. */
 const GIVE_WAY_AFTER_MS = 3_000;
 
 /** Ends an epoch: seals the members, collects the carryover of the best majority, and gets the next members chosen. */
@@ -106,7 +106,7 @@ export class Coordinator {
   /** Finds the carryover of the best majority, unless one of its members lags, is slow, or is silent. */
   async collect(step: Step): Promise<Collected> {
     const counted = this.#best();
-    // Which seals count is a guess about speed. That they are enough must not depend on it.
+    // The choice of seals is a guess about speed, so safety must not depend on it: check that they are enough.
     if (!this.#isEnough(counted)) return 'FAILED';
     step.waitsFor(`compares the journals of ${counted.map(({ member }) => member).join(', ')}`);
     const roomOf = ({ member }: Sealed) => (this.#awaited.has(member) ? Number.POSITIVE_INFINITY : LACKED_BYTES_MAX);

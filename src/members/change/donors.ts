@@ -12,7 +12,7 @@ export interface Donor extends JournalBefore {
 
 /** A donor that has failed is ignored for this long. The time doubles with each failure. */
 const IGNORED_MS = 200;
-/** It grows no further than this, which is enough to end the epoch or to read its carryover meanwhile. */
+/** The longest that a donor is ignored. It is enough time to end the epoch, or to read its carryover. */
 const IGNORED_MS_MAX = 5_000;
 
 /** A copy turns to another donor in the middle of a step if that one's link has this much less `slowness`. */

@@ -15,7 +15,8 @@ export async function enterEpoch(
   reach?.('entering: ready');
   await store.enter(epoch);
   reach?.('entering: saved');
-  // Not sooner. After a crash, the store could still copy from an earlier epoch, and drop what it has adopted.
+  // Skip those journals only now. After an earlier crash, the store could copy from an older epoch, and drop adopted
+  // states.
   for (const { member, storeId, commit } of choice ? rules.heldJournals(choice, store.identity.member) : []) {
     if (commit > followedBy(store, { member, storeId })) store.noteFollowed(member, { storeId, commit });
   }

@@ -28,7 +28,7 @@ interface Ahead {
 
 /** The least number of probes whose answers a member waits for. It waits for each until a peer would count as down. */
 const PROBES_MIN = 8;
-/** After this time a slow answer earns a member half as much patience. */
+/** The time after which a slow answer extends a member's timeout only half as much. */
 const PATIENCE_HALF_LIFE_MS = 10_000;
 
 /**
@@ -64,7 +64,7 @@ export class InCharge {
   #cancelNextWatch: Cancel | undefined;
 
   /**
-   * @param succession see `protocol/round-zero.ts`.
+   * @param succession see `protocol/succession.ts`.
    * @param onChange called when the machine has entered a state.
    */
   constructor(

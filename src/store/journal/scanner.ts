@@ -52,7 +52,7 @@ export class Scanner implements Job {
     return this.#damage === undefined;
   }
 
-  /** Its share is the same in an idle store. */
+  /** Always true, so the scan stays slow in an idle store too. */
   isLoad(): boolean {
     return true;
   }
