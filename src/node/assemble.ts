@@ -1,22 +1,18 @@
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { SteleError } from '../contract/errors.ts';
-import { DUPLICATES_WARNING } from '../contract/routing.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { asError } from '../contract/thrown.ts';
 import { Announcer } from '../core/announcer/announcer.ts';
 import { hasAllRules } from '../follow/all-rules.ts';
 import { sharedNow } from '../formats/trace.ts';
 import { connectionClosed, problemWithEcho, problemWithLasting } from '../nats/connection.ts';
-import { Denials } from '../nats/denials.ts';
 import { createPassOn } from '../nats/pass-on.ts';
-import { QueueCheck } from '../nats/queue-check.ts';
-import { type Garbage, NatsTransport } from '../nats/transport.ts';
+import type { Garbage } from '../nats/transport.ts';
 import { followClosed } from '../nats-libraries/connection-status.ts';
 import type { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
 import type { Clock, Store } from '../ports.ts';
-import { NO_EPOCH } from '../protocol/epochs.ts';
 import { type RuleReport, RuleReporter } from '../retire/rule-reporter.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
@@ -33,6 +29,7 @@ import type { SteleNode } from './stele-node.ts';
 import { reportDamage, reportHungDisk } from './wiring/disk.ts';
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
+import { wirePeers } from './wiring/peers.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { reportLongCommits, reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
@@ -82,47 +79,30 @@ export async function assemble(
   endings: Endings,
   machine: Machine,
 ): Promise<SteleNode> {
-  const { member: id } = store.identity;
-  const denials = new Denials({
-    ...nats,
-    member: id,
-    isObserver,
-    onDenied: (what) => member.reportLasting(what, 'nats-denies'),
-  });
-  endings.push(() => denials.stop());
-  const queueCheck = new QueueCheck({
-    ...nats,
-    member: id,
-    onDuplicates: () => member.report(DUPLICATES_WARNING, runbookOf('nats-routing')),
-    onFailure: (error) => onFailure(error),
-  });
-  endings.push(() => queueCheck.stop());
-  let transport: NatsTransport | undefined;
-  const closeTransport = async () => await transport?.close();
+  // These parts are ports of the member, so they exist first. They report to it only once it runs.
   const tracer: Tracer = new Tracer({ store, nowMs: sharedNow, subscribe: (listener) => member.subscribe(listener) });
-  const newTransport = () => {
-    void closeTransport();
-    const { members, epoch } = store.identity;
-    // A store without a vote may have the id of the member that it will replace. Only that member answers tools.
-    const answersTools = isObserver || epoch !== NO_EPOCH;
-    const session = randomUUID();
-    const ofEpoch = { members, answersTools, queueCheck: epoch === NO_EPOCH ? undefined : queueCheck };
-    transport = new NatsTransport({ ...nats, ...ofEpoch, member: id, session, tracer, ...listening });
-    return transport;
+  const onFailure = (error: unknown): void => {
+    const runbook = error instanceof SteleError ? error.runbook : undefined;
+    member.report(asError(error).message, runbook);
   };
-  const onGarbage = ({ subject, reason }: Garbage) => {
+  const onGarbage = ({ subject, reason }: Garbage): void => {
     metrics.nats.dropped += 1;
     if (reason !== undefined) {
       member.report(`A message on ${subject} was dropped: ${reason}`, runbookOf('message-dropped'));
     }
   };
   // A member that threw halfway through a step must stop voting. The process that embeds it keeps running.
-  const onBroken = (error: unknown) => member.current.abort(asSteleError(error));
+  const onBroken = (error: unknown): void => member.current.abort(asSteleError(error));
   const clock = clockOf(onBroken);
-  const listening = { onGarbage, onBroken, isDenied: () => denials.isBetweenMembers };
-  endings.push(closeTransport);
+  const peers = wirePeers({ nats, store, isObserver, endings }, () => member, {
+    tracer,
+    onGarbage,
+    onBroken,
+    onFailure,
+  });
+  const { denials, queueCheck, newTransport } = peers;
   const timeoutMs = settings.operationTimeoutMs;
-  const passOn = createPassOn({ ...nats, member: id, timeoutMs, onFailure: onBroken });
+  const passOn = createPassOn({ ...nats, member: store.identity.member, timeoutMs, onFailure: onBroken });
   const announcer: Announcer = new Announcer({
     store,
     clock,
@@ -143,11 +123,7 @@ export async function assemble(
   const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
   const isStreamMissing = (): boolean => stream.isMissing();
-  const member = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ports });
-  const onFailure = (error: unknown) => {
-    const runbook = error instanceof SteleError ? error.runbook : undefined;
-    member.report(asError(error).message, runbook);
-  };
+  const member: Epochs = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ports });
   const wiring = { member, nats, store, clock, settings, isObserver, endings, onFailure, onBroken };
   const erasedInStream = () => stream.erasedEntries();
   const metrics = wireMetrics(wiring, { dataDir, erasedInStream, reusableBytes: machine.reusableBytes });

@@ -20,7 +20,7 @@ export interface Fingerprints {
   readonly fingerprint: string;
   /** Leaves out what may differ in a retry, such as the boundary of a form. */
   readonly alias?: string | undefined;
-  /** That of the bytes which a parser has read, if they differ from its result. A validator may have changed that. */
+  /** The fingerprint of the raw body, if that differs from the parsed one, which a validator may have changed. */
   readonly raw?: string | undefined;
 }
 
