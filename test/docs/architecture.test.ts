@@ -12,8 +12,11 @@ test('each source file that ARCHITECTURE or MECHANISMS names exists', () => {
 });
 
 test('each mechanism that tunes itself names a benchmark or a test that exists', () => {
-  const [, table = ''] = page.split('| needed by |');
-  const rows = table.split('\n').filter((line) => line.startsWith('| `'));
+  const [, ...tables] = page.split('| needed by |');
+  const rows = tables
+    .join('')
+    .split('\n')
+    .filter((line) => line.startsWith('| `'));
   const lacksProof = (row: string) => {
     const [, file, title = ''] = /`(\S+\.test\.ts)`: "(.+)" \|$/.exec(row) ?? [];
     if (file === undefined) return !row.includes('| `npm run bench -- ');
