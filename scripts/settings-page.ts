@@ -12,7 +12,8 @@ const CHANGE: Partial<Record<SettingName, string>> = {
   pendingOperationsMax: 'Lower it if members run out of memory before they refuse clients.',
   pendingBytesMax: 'Lower it if members run out of memory before they refuse clients.',
   operationTimeoutMs: 'Raise it if disks or the network need longer. Clients should keep trying for longer.',
-  phaseTimeoutMs: 'Lower it to notice a lost message sooner. Slow disks need no change.',
+  phaseTimeoutMs:
+    'Lower it to notice a lost message sooner. That also shrinks journal pages, background reads, and batches between regions. Slow disks need no change.',
   chargeSilentMs: 'Raise it if writes move between members while all of them run.',
   homeAwayMs: 'Set 0 during an upgrade that you may want to roll back.',
   heartbeatMs: 'Raise it with `peerSilentMs` if members pause for seconds.',
