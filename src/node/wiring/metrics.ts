@@ -7,7 +7,7 @@ import { diskUsageOf } from '../../store/files.ts';
 import { SCHEMA_VERSION } from '../../store/sqlite/schema.ts';
 import { within } from '../../timing/timers.ts';
 import { VERSION } from '../../version.ts';
-import { type Wiring } from './wiring.ts';
+import type { Wiring } from './wiring.ts';
 
 /** The longest that a scrape waits for the store. */
 const MEASURE_MS = 250;

@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { BatchQueue } from '../../../src/core/flow/batch-queue.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { ManualClock, settled } from '../../support/member/manual-clock.ts';
 
 const DELAY_MS = 2;
