@@ -46,7 +46,7 @@ export function offerOf(registers: readonly PulledRegister[]): Offer {
  * lose it, other copies into the same target skip it, and a coordinator that waits for this member sees it advance.
  * @returns the number of registers that the target lacked, and those of them that are left to `copyByReads`.
  */
-export async function copyDecided(
+export async function copyFlagged(
   { names, statesOf }: Offer,
   target: Target,
   rules = { decisionIn },

@@ -5,7 +5,7 @@ import type { Reserve } from '../protocol/floor.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { pauseAfter } from '../timing/pauses.ts';
-import { copyDecided, type Target } from './copy.ts';
+import { copyFlagged, type Target } from './copy.ts';
 import { unretired } from './retired-source.ts';
 import { followedBy, isSetback, offerAt, type Source } from './source.ts';
 
@@ -103,7 +103,7 @@ export class FloorJournals {
       },
       take,
     };
-    const { lacking, unmarked } = await copyDecided(offerAt(source, names), target, rules);
+    const { lacking, unmarked } = await copyFlagged(offerAt(source, names), target, rules);
     if (unmarked.length === 0) return lacking;
     await reserve(unmarked.map((name): Reserve => ({ type: 'reserve', name, ballot: floor })));
     this.#context.reach?.('floor: vote reserved');

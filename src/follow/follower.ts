@@ -1,6 +1,6 @@
 import { JOURNAL_START, type JournalPosition, type Pulled, type PulledRegister } from '../formats/journal.ts';
 import type { Rules } from '../protocol/rules.ts';
-import { copyByReads, copyDecided, offerOf, type QuorumRead, type Target } from './copy.ts';
+import { copyByReads, copyFlagged, offerOf, type QuorumRead, type Target } from './copy.ts';
 import type { ReadWindow } from './read-window.ts';
 import { answersAt, GoneError, heldAt, offerOfMarks, type PageFilter, type Source } from './source.ts';
 
@@ -146,7 +146,7 @@ export class JournalFollower {
     const { window, rules } = this.#options;
     const checked = [...this.#undecided].slice(0, window?.room ?? UNDECIDED_MAX);
     const offer = { names: checked.map(([name]) => name), statesOf: this.#marked.bind(this) };
-    const unmarked = new Set((await copyDecided(offer, this.#target, rules)).unmarked);
+    const unmarked = new Set((await copyFlagged(offer, this.#target, rules)).unmarked);
     const due: string[] = [];
     for (const [name, undecided] of checked) {
       // Registers that stay undecided move to the end, so that each has its turn.
@@ -171,7 +171,7 @@ export class JournalFollower {
     const { withProposals = this.isCopying, rules } = this.#options;
     const page = await this.#source({ type: 'pull', after: this.#position, withProposals }, filter);
     const offer = withProposals ? offerOf(page.registers) : offerOfMarks(this.#source, page.registers);
-    const { lacking, unmarked } = await copyDecided(offer, this.#target, rules);
+    const { lacking, unmarked } = await copyFlagged(offer, this.#target, rules);
     this.#lackedShare = lacking / Math.max(1, page.registers.length);
     this.#next = page.next;
     this.#unread = unmarked;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ReadResult } from '../../src/contract/outcomes.ts';
 import { refusedAsRetired } from '../../src/contract/retirement.ts';
-import { copyByReads, copyDecided, offerOf, type Target } from '../../src/follow/copy.ts';
+import { copyByReads, copyFlagged, offerOf, type Target } from '../../src/follow/copy.ts';
 import { GoneError, offerAt } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
 import { DECIDED, DECISION, decidedWith, TestStore, VOTED } from '../support/member/test-store.ts';
@@ -21,14 +21,14 @@ describe('a copy of a page', () => {
       { name: 'voted', ...VOTED },
       { name: '_epoch.1', ...DECIDED },
     ]);
-    expect(await copyDecided(page, target)).toEqual({ lacking: 2, unmarked: ['voted'] });
+    expect(await copyFlagged(page, target)).toEqual({ lacking: 2, unmarked: ['voted'] });
     expect(taken).toEqual([[{ type: 'decide', name: 'marked', decision: DECISION }]]);
   });
 
   test('hands over each decision once, 512 at a time', async () => {
     const { target, taken } = emptyTarget();
     const names = Array.from({ length: 1_024 }, (_, at) => `r${at}`);
-    await copyDecided(offerOf(names.map((name) => ({ name, ...DECIDED }))), target);
+    await copyFlagged(offerOf(names.map((name) => ({ name, ...DECIDED }))), target);
     expect(taken.map((decides) => decides.map(({ name }) => name))).toEqual([names.slice(0, 512), names.slice(512)]);
   });
 });
@@ -45,7 +45,7 @@ describe('a copy of values that take several answers', () => {
       lacking: (names) => names.filter((name) => !has.has(name)),
       take: (decides) => decides.map(({ name }) => has.add(name)),
     };
-    return { peer, has, copy: () => copyDecided(offerAt(peer.source, NAMES), target) };
+    return { peer, has, copy: () => copyFlagged(offerAt(peer.source, NAMES), target) };
   }
 
   test('keeps those that came before the peer fell silent', async () => {

@@ -101,7 +101,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   follow: {
     tests: ['follow/**/*'],
     files: {
-      'copy.ts': ['copyDecided', 'copyByReads'],
+      'copy.ts': ['copyFlagged', 'copyByReads'],
       'floor-journals.ts': ['FloorJournals.readUpTo', 'FloorJournals.#read', 'FloorJournals.#giveStates'],
       'follower.ts': [
         'JournalFollower.settledCommit',
