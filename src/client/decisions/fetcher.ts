@@ -1,4 +1,5 @@
 import { SteleError } from '../../contract/errors.ts';
+import { sleep } from '../../timing/timers.ts';
 import type { Message } from '../connection.ts';
 import { type Consumer, placeOf } from './consumers.ts';
 import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';
@@ -159,5 +160,5 @@ function isRetryable(error: unknown): boolean {
 
 /** Waits for a random time, because everybody who lost the same server returns at the same moment. */
 function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS * (0.5 + Math.random())));
+  return sleep(PAUSE_MS * (0.5 + Math.random()));
 }

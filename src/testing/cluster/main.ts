@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { within } from '../../timing/timers.ts';
 import { Members } from './members.ts';
 import { type Order, type Reply, toldError } from './messages.ts';
 
@@ -14,11 +15,8 @@ const [directory = '', members, natsServer = ''] = process.argv.slice(2);
 const started = Members.start(directory, Number(members), natsServer);
 
 function end(): void {
-  const exit = () => process.exit();
-  void Promise.race([started.then((all) => all.stop()), new Promise((resolve) => setTimeout(resolve, END_MS))]).then(
-    exit,
-    exit,
-  );
+  const stopped = started.then((all) => all.stop());
+  void within(stopped, END_MS).then(() => process.exit());
 }
 
 async function carryOut(order: Order): Promise<string> {
