@@ -1,3 +1,4 @@
+import { within } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import { type Answer, type Attempt, type Failure, type Interest, NO_ANSWER, type Unanswered } from './attempt.ts';
 
@@ -65,18 +66,14 @@ export class EarlierAttempts {
   }
 
   /** Waits for a time, unless an answer arrives, the signal is aborted, or `isDone` becomes true. */
-  wait(durationMs: number, signal: AbortSignal | undefined, isDone: () => boolean): Promise<void> {
-    return new Promise((resolve) => {
-      const end = () => {
-        clearTimeout(timer);
-        letGo();
-        resolve();
-      };
-      const timer = setTimeout(end, durationMs);
-      const letGo = onAbort(signal, end);
-      this.#onLate = () => (this.answer !== undefined || signal?.aborted || isDone()) && end();
-      this.#onLate();
+  async wait(durationMs: number, signal: AbortSignal | undefined, isDone: () => boolean): Promise<void> {
+    const woken = new Promise<void>((wake) => {
+      this.#onLate = () => (this.answer !== undefined || signal?.aborted || isDone()) && wake();
     });
+    const letGo = onAbort(signal, this.#onLate);
+    this.#onLate();
+    await within(woken, durationMs);
+    letGo();
   }
 
   /** Gives up the overdue attempts. */

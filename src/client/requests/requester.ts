@@ -14,7 +14,7 @@ import { deniedBy, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { type PendingRequest, track } from '../../nats-libraries/pending-request.ts';
 import { Pulse } from '../../nats-libraries/pulse.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
-import { after } from '../../timing/timers.ts';
+import { after, attempt } from '../../timing/timers.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
 import {
   type Answer,
@@ -200,7 +200,7 @@ export class Requester {
         const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
         resolve({ type: 'in-doubt', failure, late });
       };
-      const timer = listenMs > timeoutMs ? setTimeout(onOverdue, timeoutMs) : undefined;
+      const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
@@ -208,12 +208,7 @@ export class Requester {
         clearTimeout(timer);
         unwatch();
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
-        if (result === CANCELLED)
-          after(
-            timeoutMs,
-            () => spell?.end(false),
-            () => undefined,
-          );
+        if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);
         report(result);
       };
@@ -262,6 +257,7 @@ async function replyAmong(replies: Promise<AsyncIterable<Message>>, isOfService:
   return stranger;
 }
 
+const ignore = () => undefined;
 const CANCELLED = { type: 'aborted', isSent: true } as const;
 /** Stands in for the timeout of a request that is still open. It has the code of `nats` 2, and the name of `nats-core` 3. */
 const OVERDUE = Object.assign(new Error('TIMEOUT'), { name: 'TimeoutError', code: 'TIMEOUT' });
