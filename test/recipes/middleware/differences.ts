@@ -4,7 +4,7 @@ import type { Scenario } from './scenario.ts';
 /** A response that is held is sent in one piece, so its framing may differ. */
 const IGNORED = ['date', 'content-length', 'transfer-encoding', 'keep-alive', 'idempotent-replayed', ':status'];
 
-/** Lists how a response differs from that of the application without stele, beyond what IDEMPOTENCY.md allows. */
+/** Lists how a response differs from that of the application without stele, beyond what MIDDLEWARE.md allows. */
 export function differences(scenario: Scenario, got: Received, expected: Received): string[] {
   const [ours, theirs] = [partsOf(got), partsOf(expected)];
   const ignored = [...IGNORED, ...allowedIn(scenario, 'idempotent-replayed' in ours)];

@@ -54,7 +54,7 @@ const SENSELESS: Rules = {
 /** After Node 20, `pipeline` may refuse a response that has closed. */
 const IS_PIPELINE_STRICT = !process.version.startsWith('v20.');
 
-/** The limits of IDEMPOTENCY.md. Such a scenario may fail only if it also fails on the last two releases. */
+/** The limits of MIDDLEWARE.md. Such a scenario may fail only if it also fails on the last two releases. */
 const LIMITS: Rules = {
   'compression fails on an invalid response in its own way': (one) =>
     ['an invalid body', 'an invalid status text'].includes(one.ending) && uses(one, 'compression'),
