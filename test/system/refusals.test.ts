@@ -46,7 +46,7 @@ test('without a majority, writes are unknown and reads unavailable for as long a
   ]);
   expect(failure).toMatchObject({
     code: 'STELE_UNKNOWN',
-    message: expect.stringMatching(/whether members are slow or down/),
+    message: expect.stringMatching(/no majority/i),
   });
   expect(plain.map(({ outcome }) => outcome)).toEqual(['unknown', 'unavailable', 'lost']);
   cluster.start('n2');

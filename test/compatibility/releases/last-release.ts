@@ -21,6 +21,10 @@ export const CORRECTED: readonly Correction[] = [
     tests: /together.test.ts calls that wait in the client for longer than a try may take/,
     why: 'It expects a request to stop listening after one attempt, which threw late answers away.',
   },
+  {
+    tests: /refusals.test.ts without a majority, writes are unknown/,
+    why: "It matches the words of an error, which now has the member's late answer instead of a mere timeout.",
+  },
 ];
 
 /** Edits of that release's tests, where their setup depends on its internals or on chance. What they expect stays as it is. */
