@@ -1,5 +1,8 @@
 /* It uses only the global timers, clock and random numbers, so that it also runs on the virtual time of the simulation. */
 
+const BEHIND_MS = 500;
+const CALLS_PER_TURN = 256;
+
 /** A load of independent callers. */
 export interface Arrivals {
   /** The mean rate. */
@@ -24,7 +27,9 @@ export async function offer(arrivals: Arrivals, operation: (n: number) => Promis
   let dueMs = performance.now();
   while (dueMs < fromMs + arrivals.durationMs && failures.length === 0) {
     const restMs = dueMs - performance.now();
-    if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs));
+    // A client that has fallen behind must still send its requests, and read the answers.
+    const mustYield = restMs < -BEHIND_MS && calls.length % CALLS_PER_TURN === 0;
+    if (restMs > 0 || mustYield) await new Promise((resolve) => setTimeout(resolve, Math.max(0, restMs)));
     // A timer may fire a little early.
     const begunMs = Math.min(dueMs, performance.now());
     const note = () => begunMs >= fromMs && latenciesMs.push(performance.now() - begunMs);
