@@ -25,6 +25,11 @@ export const CORRECTED: readonly Correction[] = [
     tests: /refusals.test.ts without a majority, writes are unknown/,
     why: "It matches the words of an error, which now has the member's late answer instead of a mere timeout.",
   },
+  {
+    tests:
+      /generated.test.ts .* services on Express 4|letting-go.test.ts a handler that gives up at the end of a timeout/,
+    why: 'A handler that waits for a response which other code sent now waits for its lease: see UPGRADES.md.',
+  },
 ];
 
 /** Edits of that release's tests, where their setup depends on its internals or on chance. What they expect stays as it is. */
