@@ -131,6 +131,16 @@ test.each<[Scenario['framework'], Partial<Scenario>]>([
   ['Fastify', { ...deadline(202), leavesFirst: true, stopsOn: 'close' }],
   ['Express 5', { story: 'times out', before: ['timeout: a timer'], ending: 'a job', stopsOn: 'close' }],
   ['Fastify', { story: 'leaves', ending: 'a stream in a queue', stopsOn: 'close' }],
+  [
+    'Fastify',
+    {
+      story: 'times out',
+      mount: 'two scopes',
+      before: ['serialization'],
+      after: ['timeout: a timer with 200'],
+      ending: 'an object',
+    },
+  ],
   ['Express 5', { ending: 'an ArrayBuffer', before: ['compression'] }],
   ['node:http', { ending: 'arrays of bytes', after: ['compression'] }],
 ])('%s with %j violates a property in 0.7.0, and none in 0.6.0 or now', async (framework, features) => {

@@ -184,7 +184,7 @@ export class HandlerRun {
     } else if (isInterrupted) {
       // The hooks have run for the other response, and may fail only because they run twice. That response then stands.
       const fail = (cause: unknown) => (delivery.hasReachedHooks ? attempt.takeFallback() : attempt.fail(cause));
-      attempt.watch(delivery.outcome.then((response) => attempt.respond(response), fail));
+      this.#watch(delivery.outcome.then((response) => attempt.respond(response), fail));
     } else {
       this.own = delivery;
       attempt.respond(delivery.outcome);
