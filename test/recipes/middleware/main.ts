@@ -6,6 +6,9 @@ import type { Scenario } from './scenario.ts';
 import { drawsOf } from './selection.ts';
 import { violationIn } from './trial.ts';
 
+/** A release may pass a scenario by winning a race. It serves the scenario only if it passes this often again. */
+const REPEATS = 10;
+
 function amount(text: string): number {
   if (!/^\d+(\.\d+)?$/.test(text)) throw new InvalidArgumentError('It must be a number from 0.');
   return Number(text);
@@ -66,7 +69,14 @@ async function playLimit(scenario: Scenario): Promise<void> {
   counts.served += 1;
   playing = scenario;
   const violation = await violationIn(scenario, release, patienceMs);
-  if (violation !== undefined) report(`${violation} (no limit, because it is right in ${right})`, scenario);
+  if (violation === undefined) return;
+  for (let repeat = 0; repeat < REPEATS; repeat += 1) {
+    if ((await askLastReleases(scenario)) !== undefined) continue;
+    counts.served -= 1;
+    console.log(`seed ${current}: a limit, which ${right} passes only at times: ${violation}`);
+    return;
+  }
+  report(`${violation} (no limit, because it is right in ${right})`, scenario);
 }
 
 process.on('uncaughtException', (error) => {

@@ -78,6 +78,7 @@ const LIMITS: Rules = {
     (one.framework === 'Hono' ||
       uses(one, 'timeout: a timer with') ||
       one.ending === 'nothing' ||
+      (has(one.after, 'session: express-session') && Boolean(endingOf(one).lingers)) ||
       Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
   'an attempt lasts for its whole lease': (one) =>
     one.reuse !== 'never' && one.releases === 'on 5xx' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
