@@ -61,7 +61,7 @@ export const cutAfterEveryWord: Explore = async (lab, saves, dice, tally) => {
 export const cutNextStart: Explore = async (lab, saves, dice, tally) => {
   const operations = await lifeOf(lab, BEGINNING, saves, tally);
   if ('problem' in operations) return operations;
-  for (const at of syncsOf(operations).reverse()) {
+  for (const at of inTime(lab, syncsOf(operations).reverse(), dice)) {
     const moment = ended(movedOn(BEGINNING, operations.slice(0, at)), 'kill', dice, whereIs(operations, at));
     tally.kills += 1;
     const start = await lifeOf(lab, moment, 1, tally);
@@ -140,7 +140,7 @@ interface Cutting {
   readonly tally: Tally;
 }
 
-/** Cuts the power before these operations, in rising order, in these ways, and opens what is left: once, where cuts leave the same. */
+/** Cuts the power before these operations, in these ways, and opens what is left: once, where cuts leave the same. */
 async function cutAt(
   cutting: Cutting,
   places: readonly number[],
@@ -150,8 +150,8 @@ async function cutAt(
   const seen = new Set<string>();
   let { moment } = cutting;
   let done = 0;
-  for (const at of places) {
-    if (lab.endMs !== undefined && performance.now() >= lab.endMs) break;
+  for (const at of inTime(lab, places, dice)) {
+    if (at < done) [moment, done] = [cutting.moment, 0];
     moment = movedOn(moment, operations.slice(done, at));
     done = at;
     for (const ending of endings) {
@@ -165,6 +165,24 @@ async function cutAt(
     }
   }
   return undefined;
+}
+
+/** Yields all places. With a deadline, it yields at least one, and in a random order, so that late ones get their share. */
+function* inTime({ endMs }: Pick<Lab, 'endMs'>, places: readonly number[], dice: Dice): Generator<number> {
+  for (const at of endMs === undefined ? places : dice.shuffle([...places])) {
+    yield at;
+    if (endMs !== undefined && performance.now() >= endMs) return;
+  }
+}
+
+/** Explores again and again until the deadline. */
+export function repeating(explore: Explore): Explore {
+  return async (lab, ...others) => {
+    let violation: Violation | undefined;
+    do violation = await explore(lab, ...others);
+    while (violation === undefined && performance.now() < (lab.endMs ?? 0));
+    return violation;
+  };
 }
 
 function syncsOf(operations: readonly Operation[]): number[] {

@@ -7,10 +7,12 @@ import {
   cutEverywhere,
   cutMigration,
   cutNextStart,
+  type Explore,
   endAtSyncs,
   endInCompaction,
   liveAndDie,
   newTally,
+  repeating,
   retiring,
   type Tally,
   tearHeaders,
@@ -24,6 +26,9 @@ interface Flags {
   readonly controls: boolean;
 }
 
+/** The minutes are shared among the scenarios of this many seeds. */
+const ROUNDS = 3;
+
 const MORE = `
 A real process makes a store, opens it and saves, with the shipped code and SQLite, on real files; a small shim (shim.c,
 compiled with cc, preloaded) records every write, truncation, sync and change of a name. From the record comes what the
@@ -34,6 +39,8 @@ itself, and then the power is cut; several times over. Two rounds of three use a
 begins again after a few pages. Some stores list their names, retire some and erase them: no other register may be lost,
 and no file may keep what was reported as erased. Some are compacted. Backups and exports are cut too: each must have
 all that was reported, and be whole once it has its name.
+
+The scenarios of three rounds share the minutes. One that needs more than its share cuts at a random sample of its operations.
 
 Examples:
   npm run power-cut -- --minutes 10 --seed 1
@@ -64,46 +71,45 @@ if (missing === undefined) {
 async function runRounds(recorder: Recorder, { minutes, seed }: Flags): Promise<boolean> {
   const endMs = performance.now() + minutes * 60_000;
   const tally = newTally();
-  let round = seed;
-  do {
-    for (const { explore, edits } of waysOf(round)) {
-      const inTime: typeof explore = (lab, ...others) => explore({ ...lab, endMs }, ...others);
-      const violation = await exploreWith(
-        recorder,
-        { name: 'hurried', edits, explore: inTime, saves: 1 + (round % 6), seed: round },
-        tally,
-      );
-      if (violation !== undefined) {
-        console.log(`VIOLATION with seed ${round}: ${violation.problem}`);
-        for (const step of violation.story) console.log(`  ${step}`);
-        return false;
-      }
-      if (performance.now() >= endMs) break;
+  const scenarios = Array.from({ length: ROUNDS }, (_, round) => scenariosOf(seed + round)).flat();
+  for (const [index, scenario] of scenarios.entries()) {
+    const explore: Explore = (lab, ...others) => {
+      const shareMs = (endMs - performance.now()) / (scenarios.length - index);
+      return scenario.explore({ ...lab, endMs: performance.now() + shareMs }, ...others);
+    };
+    const violation = await exploreWith(recorder, { ...scenario, name: 'hurried', explore }, tally);
+    if (violation !== undefined) {
+      console.log(`VIOLATION with seed ${scenario.seed}, ${scenario.title}: ${violation.problem}`);
+      for (const step of violation.story) console.log(`  ${step}`);
+      return false;
     }
-    console.log(`seed ${round}: ${textOf(tally)} by now`);
-    round += 1;
-  } while (performance.now() < endMs);
+    console.log(`seed ${scenario.seed}, ${scenario.title}: ${textOf(tally)} by now`);
+  }
   console.log(`no violation: ${textOf(tally)}`);
   return true;
 }
 
-function waysOf(round: number) {
-  const ways = [
+function scenariosOf(seed: number) {
+  const lives = repeating(liveAndDie);
+  const plain = {
     cutCopies,
+    tearHeaders,
+    cutAfterEveryWord,
     cutEverywhere,
     cutNextStart,
     cutMigration,
-    cutAfterEveryWord,
-    tearHeaders,
     endInCompaction,
-    ...Array.from({ length: 30 }, () => liveAndDie),
-  ];
-  const lives = Array.from({ length: 15 }, (_, at) => (at % 3 === 0 ? compacting(liveAndDie) : liveAndDie));
-  const erasingWays = [cutEverywhere, endAtSyncs, endInCompaction, ...lives].map(retiring);
+    lives,
+  };
+  const erasing = { cutEverywhere, endAtSyncs, endInCompaction, lives, compactingLives: compacting(lives) };
   return [
-    ...ways.map((explore) => ({ explore, edits: round % 3 === 0 ? [] : HURRIED })),
-    ...erasingWays.map((explore) => ({ explore, edits: [...HURRIED, ...HURRIED_ERASING] })),
-  ];
+    ...Object.entries(plain).map(([title, explore]) => ({ title, explore, edits: seed % 3 === 0 ? [] : HURRIED })),
+    ...Object.entries(erasing).map(([title, explore]) => ({
+      title: `${title} while erasing`,
+      explore: retiring(explore),
+      edits: [...HURRIED, ...HURRIED_ERASING],
+    })),
+  ].map((scenario) => ({ ...scenario, seed, saves: 1 + (seed % 6) }));
 }
 
 async function runControls(recorder: Recorder): Promise<boolean> {
