@@ -116,10 +116,11 @@ export const elections: Reader = (output) => ({
 
 export const mutants: Reader = (output) => {
   const totals = output.match(/^│ +all +│.*/m)?.[0].match(/\d+/g) ?? [];
-  const [planted = 0, killed = 0, timedOut = 0, harmless = 0] = totals.map(Number);
+  const [planted = 0, killed = 0, timedOut = 0, harmless = 0, unexplained = 0] = totals.map(Number);
   return {
     covered: amounts({ mutants: planted, 'of them listed as harmless': harmless }),
     mistakes: { caught: killed + timedOut, planted },
+    violations: unexplained,
   };
 };
 
@@ -127,6 +128,13 @@ export const comparison: Reader = (output) => ({
   covered: amounts({ 'figures against the last release': sum(output, /^Figures compared: (\d+)/gm) }),
   violations: sum(output, /Worse or failed: (\d+)/g),
 });
+
+export function upgradeFrom(version: string): Reader {
+  return (output) => ({
+    covered: /^Problems: /m.test(output) ? `from ${version} and back, under load` : '',
+    violations: sum(output, /^Problems: (\d+)/gm),
+  });
+}
 
 /** Describes a tool that always does the same, and gives its verdict as an exit code. */
 export function always(covered: string): Reader {

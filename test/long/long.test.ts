@@ -1,3 +1,5 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { readPage } from '../docs/page.ts';
 import { controlRow, controlsHeader, row, worldRow } from '../faults/explore/print.ts';
@@ -8,8 +10,8 @@ import { hasPassed, runsOf } from './runs.ts';
 import { STEPS, type Step } from './steps.ts';
 import { cellsOf, withTable } from './table.ts';
 
-const SOURCE = { commit: 'c1', tree: '00006' };
-const CHANGED = { commit: 'c2', tree: '00007' };
+const SOURCE = '00006';
+const CHANGED = '00007';
 const STEP: Step = { name: 'a', command: '', read: read.tests, isTimed: false, minutes: 3 };
 const PASS = 'echo "  Tests  1200 passed (1200)"';
 const FAIL = 'echo "  Tests  2 failed | 10 passed (12)"; exit 1';
@@ -19,10 +21,13 @@ beforeEach(async () => {
   directory = await temporaryDirectory();
 });
 
-const run = (step: Partial<Step>, { signal = new AbortController().signal, source = () => SOURCE } = {}) =>
-  runStep({ ...STEP, ...step }, { directory, signal, source, say: () => undefined });
+const run = (step: Partial<Step>, { signal = new AbortController().signal, source = (): string => SOURCE } = {}) =>
+  runStep(
+    { ...STEP, ...step },
+    { records: directory, logs: join(directory, 'logs'), signal, source, say: () => undefined },
+  );
 const runs = () => runsOf(directory, STEP);
-const cells = (source = SOURCE) => cellsOf(STEP, runs(), source);
+const cells = (source = SOURCE) => cellsOf(runs(), source);
 
 test.each([
   [{ command: PASS }, 'passed', '1,200 tests', '0'],
@@ -32,17 +37,20 @@ test.each([
   [{ command: 'sleep 600', minutes: 0.001 }, 'did not finish', '', 'unknown'],
 ])('the step %o has the result "%s"', async (step, result, covered, violations) => {
   await run(step);
-  expect(cells()).toEqual([result, covered, '', violations, 'c1']);
+  expect(cells()).toEqual([result, covered, '', violations]);
   expect(hasPassed(STEP, runs(), SOURCE)).toBe(result === 'passed');
 });
 
 test('an interrupted step did not finish, even if its tool exits with 0', async () => {
   const aborter = new AbortController();
-  const running = run({ command: `trap 'exit 0' TERM; ${PASS}; sleep 600 & wait` }, { signal: aborter.signal });
-  await expect.poll(() => cells().slice(0, 2)).toEqual(['did not finish', '1,200 tests']);
+  const running = run(
+    { command: `trap 'exit 0' TERM; ${PASS}; touch ${directory}/began; sleep 600 & wait` },
+    { signal: aborter.signal },
+  );
+  await expect.poll(() => existsSync(join(directory, 'began'))).toBe(true);
   aborter.abort();
   await running;
-  expect(cells()[0]).toBe('did not finish');
+  expect(cells().slice(0, 2)).toEqual(['did not finish', '1,200 tests']);
 });
 
 test.each([
@@ -51,7 +59,7 @@ test.each([
 ])('a fixed description is shown only if the step has passed: %s', async (command, ...shown) => {
   const step = { ...STEP, command, read: read.always('two engines') };
   await run(step);
-  expect(cellsOf(step, runs(), SOURCE).slice(0, 2)).toEqual(shown);
+  expect(cellsOf(runs(), SOURCE).slice(0, 2)).toEqual(shown);
 });
 
 test('a run that passes does not hide one that failed', async () => {
@@ -60,19 +68,37 @@ test('a run that passes does not hide one that failed', async () => {
 });
 
 test('a result counts only for the same src/, and for as many minutes as it ran', async () => {
-  const timed = { ...STEP, command: PASS, isTimed: true };
+  const timed = { ...STEP, command: 'echo', isTimed: true, read: (output: string) => ({ covered: output.trim() }) };
   await run(timed);
-  expect(runs()[0]?.output).toContain('--minutes 3 --seed 7');
-  expect(hasPassed(timed, runs(), { ...SOURCE, commit: 'c3' })).toBe(true);
+  expect(cells()[1]).toBe('3 min from seed 7: --minutes 3 --seed 7');
+  expect(hasPassed(timed, runs(), SOURCE)).toBe(true);
   expect(hasPassed({ ...timed, minutes: 4 }, runs(), SOURCE)).toBe(false);
   expect(hasPassed(timed, runs(), CHANGED)).toBe(false);
   expect(cells(CHANGED)[0]).toBe('not run; on another `src/`: passed');
 });
 
+test('the table needs no logs, and forgets the runs on an earlier source', async () => {
+  await run({ command: FAIL });
+  await run({ command: PASS }, { source: () => CHANGED });
+  rmSync(join(directory, 'logs'), { recursive: true });
+  expect(cells(CHANGED)).toEqual(['passed', '1,200 tests', '', '0']);
+});
+
+test('an upgrade counts its problems', async () => {
+  await run({ command: 'echo "Problems: 2."; exit 1', read: read.upgradeFrom('0.1.0') });
+  expect(cells()).toEqual(['failed', 'from 0.1.0 and back, under load', '', '2']);
+});
+
+test('the published table is that of the committed records', () => {
+  const page = readPage('docs/internals/RELIABILITY.md');
+  const tree = /whose git tree is (\w+)/.exec(page)?.[1] ?? '';
+  expect(withTable(page, STEPS, join(import.meta.dirname, 'records'), tree)).toBe(page);
+});
+
 test('a run during which src/ changes does not count', async () => {
   const sources = [SOURCE];
   await run({ command: PASS }, { source: () => sources.pop() ?? CHANGED });
-  expect(cells()[0]).toBe('did not finish');
+  expect(cells()[0]).toBe('not run');
 });
 
 test('the page gets one row for each step, also if none has run', () => {

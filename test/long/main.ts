@@ -3,11 +3,12 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { wholeNumber } from '../../src/cli/options.ts';
 import { runStep } from './run-step.ts';
-import { hasPassed, runsOf, type Source, writeWhole } from './runs.ts';
+import { hasPassed, runsOf, writeWhole } from './runs.ts';
 import { limitMinutesOf, STEPS, type Step } from './steps.ts';
 import { cellsOf, withTable } from './table.ts';
 
-const DIRECTORY = '.long';
+const RECORDS = 'test/long/records';
+const LOGS = '.long';
 const PAGE = 'docs/internals/RELIABILITY.md';
 const MINUTE_MS = 60_000;
 const MINUTES_MAX = 10_000;
@@ -16,11 +17,10 @@ const budgetOf = (steps: readonly Step[]) => Math.ceil(steps.reduce((sum, step) 
 
 const MORE = `
 Steps, which take at most ${budgetOf(STEPS)} minutes together:
-${STEPS.map(({ name, isTimed, minutes }) => `  ${name.padEnd(20)} ${isTimed ? 'runs for' : 'may take'} ${minutes} minutes`).join('\n')}
+${STEPS.map(({ name, isTimed, minutes, isAlone }) => `  ${name.padEnd(26)} ${isTimed ? 'runs for' : 'may take'} ${minutes} minutes${isAlone ? ', alone' : ''}`).join('\n')}
 
-Results and logs are kept in ${DIRECTORY}/. A step that has passed on the same src/ is skipped, so the same command
-continues after an interruption. Commands with different steps may run at the same time, but not beside the step speed,
-which needs a quiet machine. That step runs last and alone, whatever --jobs says.
+Results are kept in ${RECORDS}/, and logs in ${LOGS}/. A step that has passed on the same src/ is skipped. So once the
+results are committed, the same command continues on any machine. The steps that run alone come last, whatever --jobs says.
 
 Example:
   .ci/long --jobs 2 explore simulate=5 torture=5
@@ -49,29 +49,26 @@ function stepNamed(word: string): Step {
 
 const git = (...args: string[]) => execFileSync('git', ['--no-optional-locks', ...args], { encoding: 'utf8' }).trim();
 
-/** Names the checked-out code. A `+` marks changes that are not committed. */
-function source(): Source {
-  const nameOf = (revision: string, paths: string) =>
-    git('rev-parse', revision).slice(0, 8) + (git('status', '--porcelain', '--', paths) === '' ? '' : '+');
-  return { commit: nameOf('HEAD', ':!*.md*'), tree: nameOf('HEAD:src', 'src') };
-}
+/** Names the checked-out `src/`. A `+` marks changes that are not committed. */
+const source = () =>
+  git('rev-parse', 'HEAD:src').slice(0, 8) + (git('status', '--porcelain', '--', 'src') === '' ? '' : '+');
 
 const chosen = program.args.length === 0 ? STEPS : program.args.map(stepNamed);
 const tested = source();
-if (tested.tree.endsWith('+')) program.error('Commit the changes in src/ first: each result names its source.');
+if (tested.endsWith('+')) program.error('Commit the changes in src/ first: each result names its source.');
 
-const isDone = (step: Step) => hasPassed(step, runsOf(DIRECTORY, step), tested);
-const resultOf = (step: Step) => cellsOf(step, runsOf(DIRECTORY, step), tested).filter(Boolean).join(' | ');
-const writeTable = () => writeWhole(PAGE, withTable(readFileSync(PAGE, 'utf8'), STEPS, DIRECTORY, tested));
+const isDone = (step: Step) => hasPassed(step, runsOf(RECORDS, step), tested);
+const resultOf = (step: Step) => cellsOf(runsOf(RECORDS, step), tested).filter(Boolean).join(' | ');
+const writeTable = () => writeWhole(PAGE, withTable(readFileSync(PAGE, 'utf8'), STEPS, RECORDS, tested));
 
 async function runAll(waiting: Step[]): Promise<void> {
   const budget = flags.budget ?? budgetOf(waiting);
   const say = (line: string) => console.log(`[${Math.floor(process.uptime() / 60)} of ${budget} min] ${line}`);
-  say(`Steps to run on ${tested.commit}: ${waiting.length}. Passed already: ${chosen.length - waiting.length}.`);
-  mkdirSync(DIRECTORY, { recursive: true });
+  say(`Steps to run on ${tested}: ${waiting.length}. Passed already: ${chosen.length - waiting.length}.`);
+  mkdirSync(LOGS, { recursive: true });
   // Another command may be fetching and building the same.
   const prepare = ['scripts/with-newest.sh', 'node', 'scripts/build.mjs', '--if-changed'];
-  execFileSync('flock', [DIRECTORY, ...prepare], { stdio: 'inherit' });
+  execFileSync('flock', [LOGS, ...prepare], { stdio: 'inherit' });
 
   const ending = new AbortController();
   const { signal } = ending;
@@ -82,13 +79,13 @@ async function runAll(waiting: Step[]): Promise<void> {
 
   const next = (mayRun: (step: Step) => boolean) => {
     const at = waiting.findIndex(mayRun);
-    return at === -1 || signal.aborted || source().tree !== tested.tree ? undefined : waiting.splice(at, 1)[0];
+    return at === -1 || signal.aborted || source() !== tested ? undefined : waiting.splice(at, 1)[0];
   };
   const work = async (mayRun: (step: Step) => boolean) => {
     for (let step = next(mayRun); step !== undefined; step = next(mayRun)) {
       const { name } = step;
       running.add(name);
-      await runStep(step, { directory: DIRECTORY, signal, source, say: (line) => say(`${name}: ${line}`) });
+      await runStep(step, { records: RECORDS, logs: LOGS, signal, source, say: (line) => say(`${name}: ${line}`) });
       running.delete(name);
       say(`${name}: ${resultOf(step)}`);
       writeTable();

@@ -1,37 +1,57 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { type RunRecord, type Source, writeWhole } from './runs.ts';
+import { type Run, record } from './runs.ts';
 import { limitMinutesOf, type Step } from './steps.ts';
 
 /** The time that a tool gets to end its own processes. */
 const CLEAN_UP_MS = 30_000;
 
 interface RunOptions {
-  readonly directory: string;
+  /** The directories of the records and of the logs. */
+  readonly records: string;
+  readonly logs: string;
   readonly signal: AbortSignal;
-  /** Returns the present source. */
-  source(): Source;
+  /** Returns the present tree of `src/`. */
+  source(): string;
   say(line: string): void;
 }
 
 /** Runs a step until it ends, reaches its limit or is aborted, and records the run. */
-export async function runStep(step: Step, { directory, signal, source, say }: RunOptions): Promise<void> {
-  const { commit, tree } = source();
+export async function runStep(step: Step, { records, logs, signal, source, say }: RunOptions): Promise<void> {
+  const { name, isTimed, minutes } = step;
+  const tree = source();
   // Each version of the source meets new seeds, and a second run repeats those of the first.
   const seed = Number.parseInt(tree.slice(0, 5), 16) + 1;
-  const record: RunRecord = { commit, tree, minutes: step.minutes, seed };
-  const command = step.isTimed ? `${step.command} --minutes ${step.minutes} --seed ${seed}` : step.command;
+  const command = isTimed ? `${step.command} --minutes ${minutes} --seed ${seed}` : step.command;
 
-  mkdirSync(join(directory, step.name), { recursive: true });
-  const path = join(directory, step.name, new Date().toISOString().replaceAll(':', '-'));
-  const log = openSync(`${path}.log`, 'wx');
-  writeWhole(`${path}.json`, JSON.stringify(record));
-  say(`${command} > ${path}.log`);
+  mkdirSync(join(logs, name), { recursive: true });
+  const path = join(logs, name, `${new Date().toISOString().replaceAll(':', '-')}.log`);
+  const log = openSync(path, 'wx');
+  say(`${command} > ${path}`);
   const exitCode = await execute(command, log, limitMinutesOf(step) * 60_000, signal).finally(() => closeSync(log));
-  if (source().tree === tree) writeWhole(`${path}.json`, JSON.stringify({ ...record, exitCode }));
+  const run = { tree, ...(isTimed && { minutes, seed }), ...resultOf(step, readFileSync(path, 'utf8'), exitCode) };
+  if (source() === tree) record(records, step, run);
   else say('src/ has changed meanwhile, so this run does not count.');
+}
+
+function resultOf(step: Step, output: string, exitCode: number | undefined): Omit<Run, 'tree'> {
+  const findings = step.read(output);
+  const versions = versionsIn(output);
+  if (exitCode === 0 && findings.covered !== '' && !findings.violations)
+    return { outcome: 'passed', ...findings, versions };
+  // A fixed description, which is not read from the output, holds only for a run that has passed.
+  const covered = step.read('').covered === '' ? findings.covered : '';
+  return { outcome: exitCode === undefined ? 'did not finish' : 'failed', ...findings, covered, versions };
+}
+
+/** Returns the versions that `with-newest.sh` has printed, or else the machine's own. */
+function versionsIn(output: string): string {
+  const own = () => /v(\d\S+)/.exec(`${spawnSync('nats-server', ['--version']).stdout}`)?.[1] ?? 'unknown';
+  const [, node = process.versions.node, nats = own()] =
+    /^With Node v(\S+) and nats-server: v(\S+)/m.exec(output) ?? [];
+  return `Node ${node} and nats-server ${nats}`;
 }
 
 /** Runs a command in a process group of its own. Returns its exit code, or undefined if it had to be stopped. */

@@ -1,25 +1,19 @@
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Findings } from './findings.ts';
 import type { Step } from './steps.ts';
 
-/* Each run of a step keeps a record and a log, which no later run replaces. */
+/* Each step has one committed file, with all its runs on the last source that it ran on. */
 
-/** The code under test. */
-export interface Source {
-  readonly commit: string;
+export interface Run extends Findings {
   /** Git's hash of `src/`. A result counts for every commit with the same one. */
   readonly tree: string;
-}
-
-export interface RunRecord extends Source {
-  readonly minutes: number;
-  readonly seed: number;
-  /** Absent unless the command has ended by itself. */
-  readonly exitCode?: number;
-}
-
-export interface Run extends RunRecord {
-  readonly output: string;
+  readonly outcome: 'passed' | 'failed' | 'did not finish';
+  /** Only a timed step has its minutes and its first seed. */
+  readonly minutes?: number;
+  readonly seed?: number;
+  /** The versions of Node and nats-server. */
+  readonly versions: string;
 }
 
 /** Replaces a file at once, because another process may be reading it. */
@@ -31,22 +25,19 @@ export function writeWhole(path: string, text: string): void {
 
 /** Reads the runs of a step, the oldest first. */
 export function runsOf(directory: string, { name }: Step): Run[] {
-  const folder = join(directory, name);
-  const read = (file: string) => readFileSync(join(folder, file), 'utf8');
-  return (existsSync(folder) ? readdirSync(folder) : [])
-    .filter((file) => file.endsWith('.json'))
-    .sort()
-    .map((file) => ({ ...JSON.parse(read(file)), output: read(file.replace(/json$/, 'log')) }));
+  const path = join(directory, `${name}.json`);
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : [];
 }
 
-export function outcomeOf(step: Step, { exitCode, output }: Run): 'passed' | 'failed' | 'did not finish' {
-  if (exitCode === undefined) return 'did not finish';
-  const { covered, violations = 0 } = step.read(output);
-  return exitCode === 0 && covered !== '' && violations === 0 ? 'passed' : 'failed';
+/** Adds a run, and drops those on another source. */
+export function record(directory: string, step: Step, run: Run): void {
+  const runs = [...runsOf(directory, step).filter(({ tree }) => tree === run.tree), run];
+  mkdirSync(directory, { recursive: true });
+  writeWhole(join(directory, `${step.name}.json`), `${JSON.stringify(runs, undefined, 2)}\n`);
 }
 
-/** Tells whether the last run on this source has passed, and was long enough. */
-export function hasPassed(step: Step, runs: readonly Run[], { tree }: Source): boolean {
-  const run = runs.findLast((one) => one.tree === tree);
-  return run !== undefined && outcomeOf(step, run) === 'passed' && (!step.isTimed || run.minutes >= step.minutes);
+/** Tells whether the last run was on this source, has passed, and was long enough. */
+export function hasPassed(step: Step, runs: readonly Run[], tree: string): boolean {
+  const run = runs.at(-1);
+  return run?.tree === tree && run.outcome === 'passed' && (!step.isTimed || (run.minutes ?? 0) >= step.minutes);
 }

@@ -1,5 +1,6 @@
 import manifest from '../../package.json' with { type: 'json' };
 import { LAST_RELEASE, LAST_VERSION } from '../compatibility/releases/last-release.ts';
+import { PARTS } from '../faults/mutation/parts.ts';
 import * as read from './findings.ts';
 
 export interface Step {
@@ -10,7 +11,7 @@ export interface Step {
   /** Whether the command takes `--minutes` and `--seed`. Otherwise it runs to its end, and `minutes` is its limit. */
   readonly isTimed: boolean;
   readonly minutes: number;
-  /** Whether it measures speed, and so runs after the other steps, with none beside it. */
+  /** Whether it runs after the other steps, with none beside it. */
   readonly isAlone?: true;
 }
 
@@ -40,10 +41,13 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
 
-export const STEPS: readonly Step[] = [
+/** Each of these keeps one processor busy, and has no bound in real time. */
+const SHARING: readonly Step[] = [
   whole('explore', 90, read.search, newest('explore')),
-  timed('simulate', 20, read.simulation, newest('simulate')),
-  timed('simulate-regions', 20, read.simulation, newest('simulate', '--regions')),
+  timed('simulate', 20, read.simulation, newest('simulate', '--no-service')),
+  timed('simulate-library', 20, read.simulation, newest('simulate', '--service')),
+  timed('simulate-regions', 10, read.simulation, newest('simulate', '--regions --no-service')),
+  timed('simulate-regions-library', 10, read.simulation, newest('simulate', '--regions --service')),
   timed('simulate-slow', 20, read.simulation, newest('simulate', '--slow')),
   timed('simulate-minority', 10, read.simulation, newest('simulate', '--minority')),
   timed('simulate-tools', 10, read.simulation, newest('simulate', '--tools')),
@@ -56,21 +60,28 @@ export const STEPS: readonly Step[] = [
   ),
   timed('power-cut', 10, read.powerCuts, newest('power-cut')),
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
-  timed('torture', 20, read.torture, newest('torture')),
-  whole('torture-mistakes', 15, read.testedMistakes, newest('test:long', 'faults/torture/ -t "are found out"')),
   timed('middleware', 20, read.middleware, newest('test:middleware')),
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
+  ...Object.keys(PARTS).map((part) =>
+    whole(
+      `mutate-${part}`,
+      120,
+      read.mutants,
+      `${scripts.mutate} --workers 1 --cache "$(git rev-parse HEAD:src)" src/${part}`,
+    ),
+  ),
+];
+
+/** These give clusters of real processes bounds in real time, or measure their speed. */
+const ALONE: readonly Step[] = [
+  timed('torture', 20, read.torture, newest('torture')),
+  whole('torture-mistakes', 15, read.testedMistakes, newest('test:long', 'faults/torture/ -t "are found out"')),
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
   whole('repetitions', 60, read.tests, newest('test:long')),
   whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
-  whole(
-    'upgrade',
-    15,
-    read.always(`from ${LAST_VERSION} and back, under load`),
-    newest('upgrade', `--from ${LAST_RELEASE}`),
-  ),
+  whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),
   whole('node-24', 20, read.tests, newest('verify:tests')),
   whole('node-22', 20, read.tests, `NODE_MAJOR=22 ${newest('verify:tests', '--project node-sqlite test/store/')}`),
@@ -84,6 +95,7 @@ export const STEPS: readonly Step[] = [
   whole('traced', 20, read.tests, newest('test:traced')),
   whole('installs', 30, read.always('npm, pnpm and Yarn'), scripts.installs),
   whole('deployments', 60, read.always('systemd and Compose'), scripts.deployments),
-  whole('mutate', 240, read.mutants, scripts.mutate),
-  { ...whole('speed', 40, read.comparison, newest('bench', 'compare')), isAlone: true },
+  whole('speed', 40, read.comparison, newest('bench', 'compare')),
 ];
+
+export const STEPS: readonly Step[] = [...SHARING, ...ALONE.map((step) => ({ ...step, isAlone: true as const }))];

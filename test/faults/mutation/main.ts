@@ -4,19 +4,21 @@ import { HARMLESS } from './harmless.ts';
 import { excusesIn, judge, type Mutant } from './judge.ts';
 import { PARTS } from './parts.ts';
 import { mutatedFiles } from './source-file.ts';
-import { runMutants } from './stryker.ts';
+import { type RunOptions, runMutants } from './stryker.ts';
 
 const USAGE = `Changes the code that safety depends on, one operator or statement at a time, and runs its unit tests for each change.
 It fails if a change goes unnoticed and test/faults/mutation/harmless.ts gives no reason, or if a reason is no longer needed.
 
-  npm run mutate -- [--workers N] [--fresh] [src/follow src/core/proposer/proposer.ts ...]
+  npm run mutate -- [--workers N] [--fresh] [--cache NAME] [src/follow src/core/proposer/proposer.ts ...]
 
   --workers  how many mutants run at once; one for each processor unless given
-  --fresh    also run the mutants whose own code and tests are as in the last run: other code may have changed`;
+  --fresh    also run the mutants whose own code and tests are as in the last run: other code may have changed
+  --cache    take results only from earlier runs with this name, such as that of the source`;
 
 const options = {
   workers: { type: 'string', default: `${availableParallelism()}` },
   fresh: { type: 'boolean', default: false },
+  cache: { type: 'string', default: 'latest' },
   help: { type: 'boolean', default: false },
 } as const;
 
@@ -45,11 +47,11 @@ function countsOf(mutants: readonly Mutant[]) {
 }
 
 /** @returns whether every mutant was noticed or has a reason. */
-async function mutate(paths: readonly string[], workers: number, isFresh: boolean): Promise<boolean> {
+async function mutate(paths: readonly string[], run: RunOptions): Promise<boolean> {
   const byPart = new Map<string, readonly Mutant[]>();
   for (const part of Object.keys(PARTS)) {
     const some = paths.filter((path) => path.startsWith(`${part}/`));
-    if (some.length > 0) byPart.set(part, await runMutants(part, some, { workers, isFresh }));
+    if (some.length > 0) byPart.set(part, await runMutants(part, some, run));
   }
   const mutants = [...byPart.values()].flat().sort((a, b) => a.path.localeCompare(b.path) || a.line - b.line);
   const excuses = excusesIn(HARMLESS).filter(({ path }) => paths.includes(path));
@@ -66,7 +68,10 @@ try {
   const workers = Number(values.workers);
   if (!Number.isInteger(workers) || workers < 1) throw new Error('--workers takes a whole number above 0.');
   if (values.help) console.log(USAGE);
-  else process.exitCode = (await mutate(filesAmong(positionals), workers, values.fresh)) ? 0 : 1;
+  else
+    process.exitCode = (await mutate(filesAmong(positionals), { workers, isFresh: values.fresh, cache: values.cache }))
+      ? 0
+      : 1;
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);
   process.exitCode = 2;

@@ -7,6 +7,8 @@ export interface RunOptions {
   readonly workers: number;
   /** Whether to run the mutants again whose code and tests have not changed. */
   readonly isFresh: boolean;
+  /** Only runs with the same name share their results. */
+  readonly cache: string;
 }
 
 /** The fields of Stryker's results that are read here. That package is not there when the types are checked. */
@@ -24,7 +26,7 @@ const DIRECTORY = 'node_modules/.cache/mutation';
 /** Runs the mutants of some files of one part. The paths are below `src/`. */
 export async function runMutants(part: string, paths: readonly string[], options: RunOptions): Promise<Mutant[]> {
   const selected = paths.flatMap((path) => selectedIn(path).map((declaration) => ({ path, ...declaration })));
-  const incrementalFile = `${DIRECTORY}/${part}.json`;
+  const incrementalFile = `${DIRECTORY}/${options.cache}/${part}.json`;
   forgetStaticSurvivors(incrementalFile);
   process.env.MUTATED_PART = part;
   const { Stryker } = await import(await urlOfTool('stryker', '@stryker-mutator/core'));
@@ -37,7 +39,7 @@ export async function runMutants(part: string, paths: readonly string[], options
     coverageAnalysis: 'perTest',
     ignorePatterns: ['/*', '!/src', '!/test', '!/package.json'],
     disableTypeChecks: false,
-    tempDirName: '.stryker',
+    tempDirName: `.stryker/${part}`,
     cleanTempDir: 'always',
     incremental: true,
     incrementalFile,
