@@ -1,8 +1,8 @@
-import { cp, rm } from 'node:fs/promises';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { connect, type NatsConnection } from 'nats';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Stored } from '../../src/client/decisions/jetstream.ts';
 import { SequenceReuse } from '../../src/client/decisions/sequence-reuse.ts';
 import { createRegisters, type DecisionsOptions } from '../../src/index.ts';
@@ -17,6 +17,8 @@ import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';
 
 const PATIENT = { timeout: 60_000 };
+/** The place of a small acknowledged sequence in the file of a consumer. */
+const ACK_FLOOR_OFFSET = 3;
 
 describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing', from: 'now' }, { from: 'now' }])(
   'a reader with %j',
@@ -40,6 +42,19 @@ describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing
       await expect.poll(() => nats.flush().then(() => 'up', String), PATIENT).toBe('up');
       const before = pulls;
       await expect.poll(() => pulls, PATIENT).toBeGreaterThan(before);
+    }
+
+    /**
+     * Waits until the server has saved the consumer at a sequence, and returns a function that puts this file back.
+     * nats-server 2.9.10 may leave it empty when it stops, and then delivers everything again by itself.
+     */
+    function savedPosition(sequence: number): Promise<() => Promise<void>> {
+      const file = join(messages(), '../obs/billing/o.dat');
+      return vi.waitFor(async () => {
+        const state = await readFile(file);
+        expect(state[ACK_FLOOR_OFFSET]).toBe(sequence);
+        return () => writeFile(file, state);
+      }, PATIENT);
     }
 
     beforeEach(async () => {
@@ -75,8 +90,9 @@ describe.each<DecisionsOptions>([{}, { durable: 'billing' }, { durable: 'billing
     });
 
     test('keeps its position when its last decision is retired', async () => {
+      const restorePosition = options.durable === undefined ? undefined : await savedPosition(3);
       await retire(3);
-      await restart();
+      await restart(restorePosition);
       await decide('c');
       await expect.poll(() => received, PATIENT).toContain('c');
       expect(received).toEqual(['c']);
