@@ -13,6 +13,7 @@ import { COLUMNS, COLUMNS_WITH_BEFORE, type Figures, figuresIn, hasFailed, type 
 type Layout = readonly [head: string, rows: Record<string, string>];
 
 const NETWORK = `${NETWORK_MS} ms round trip`;
+const SYNCS = `${SYNC_DELAY_MS} ms added to each sync`;
 const SMALLER_VALUES = `values.plain.${VALUE_BYTES[0]}.create.64.perSecond`;
 
 function sizeLayout(name: string): Layout {
@@ -67,13 +68,14 @@ const LAYOUTS: Record<string, Layout> = {
     },
   ],
   syncs: [
-    `${SYNC_DELAY_MS} ms added to each sync`,
+    SYNCS,
     {
       'syncs.create.1.p50Ms': 'a lone write, p50, ms',
       'syncs.create.1.p99Ms': 'a lone write, p99, ms',
       'syncs.create.16.perSecond': 'writes per second, 16 in flight',
       'syncs.create.64.perSecond': 'writes per second, 64 in flight',
       'syncs.create.1024.perSecond': 'writes per second, 1,024 in flight',
+      'syncs.service.create.1024.perSecond': 'writes per second of a Node service, 1,024 in flight',
       [`syncs.read.${MIXED.readers}.perSecond`]: 'reads per second beside writes',
       [`syncs.read.${MIXED.readers}.p50Ms`]: 'their p50, ms',
       [`syncs.read.${MIXED.readers}.retries`]: 'their repeats in a round',
@@ -94,7 +96,7 @@ const LAYOUTS: Record<string, Layout> = {
     },
   ],
   failover: [
-    'milliseconds; lower is better',
+    `milliseconds, with ${SYNCS}; lower is better`,
     {
       'failover.pauseMs': 'the leader is killed: until a new write succeeds',
       'failover.slowestMs': `the leader is killed: the slowest write, with ${FAILOVER_IN_FLIGHT} in flight`,
@@ -126,20 +128,20 @@ const LAYOUTS: Record<string, Layout> = {
 /** README's tables. They keep rows in which stele is behind. */
 const SUMMARY: readonly Layout[] = [
   [
-    'Lower is better',
+    `One cluster, with ${SYNCS}`,
     {
-      'network.create.1.p50Ms': `Write latency, ${NETWORK_MS} ms network (ms)`,
-      'regions.50.p50': 'Write latency in the slowest of three regions (round trips)',
+      'syncs.create.1.p50Ms': 'Latency of a lone write, p50 (ms)',
       'failover.pauseMs': 'Pause in writes after the leader is killed (ms)',
+      'syncs.create.64.perSecond': 'Writes per second, 64 in flight',
+      'syncs.service.create.1024.perSecond':
+        "Writes per second from Node, 1,024 in flight (stele's library batches them)",
+      [`syncs.read.${MIXED.readers}.perSecond`]:
+        "Random reads of 1 KB per second, beside writes (JetStream's may be stale)",
     },
   ],
   [
-    'Higher is better',
-    {
-      'network.create.64.perSecond': `Writes per second, ${NETWORK_MS} ms network, 64 in flight`,
-      'service.create.1024.perSecond': "Writes per second from Node, 1,024 in flight (stele's library batches them)",
-      'size.read.64.perSecond': 'Random reads per second of 200,000 keys, 64 in flight',
-    },
+    'Three regions',
+    { 'regions.50.p50': 'Write latency in the slowest region, p50 at 50 writes per second (round trips)' },
   ],
 ];
 

@@ -5,11 +5,13 @@ import type { SystemId } from '../../harness/gather.ts';
 import { freshPrefix } from '../../harness/prepare.ts';
 import { NATS_SERVER } from '../../harness/servers.ts';
 import { until } from '../../harness/site.ts';
+import { withSyncDelay } from '../../harness/sync-delay.ts';
 import { pauseOf } from '../../network/regions/pauses.ts';
 import { throughLibrary } from '../../service/contenders.ts';
 import { connectWriter, VALUE } from '../../service/load/libraries.ts';
 import { type Figures, record, SYSTEMS } from '../results.ts';
 import { leaderOf, type Run, startWarm, withBefore } from './run.ts';
+import { SYNC_DELAY_MS } from './syncs.ts';
 
 export const FAILOVER_IN_FLIGHT = 256;
 const PROBE_MS = 20;
@@ -19,7 +21,8 @@ const CALM_MS = 2_000;
 const AFTER_MS = 4_000;
 
 /** Kills the process that leads the writes, or the NATS server of stele's home, in a new cluster for each sample. */
-export async function measureFailover(run: Run): Promise<Figures> {
+export async function measureFailover(plain: Run): Promise<Figures> {
+  const run = { ...plain, site: withSyncDelay(plain.site, SYNC_DELAY_MS) };
   const figures: Figures = {};
   for (let round = 0; round < run.extent.rounds; round += 1) {
     for (const system of withBefore(run, SYSTEMS)) {

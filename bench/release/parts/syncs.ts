@@ -2,7 +2,7 @@ import { fillForReads } from '../../harness/large-loads.ts';
 import { withSyncDelay } from '../../harness/sync-delay.ts';
 import { takeTurns } from '../../harness/turns.ts';
 import { type Figures, SYSTEMS } from '../results.ts';
-import { figuresOf, IN_FLIGHT, startTurns } from './requests.ts';
+import { figuresOf, IN_FLIGHT, startTurns, throughService } from './requests.ts';
 import { type Run, withBefore } from './run.ts';
 
 export const SYNC_DELAY_MS = 2;
@@ -16,5 +16,11 @@ export async function measureSyncs(run: Run): Promise<Figures> {
   const writes = await takeTurns({ ...turns, operation: 'create', inFlight: IN_FLIGHT });
   const filled = await fillForReads(turns, Math.min(MIXED.keys, run.keys[0]), MIXED.valueBytes);
   const reads = await takeTurns({ ...filled, inFlight: [MIXED.readers], writesPerSecond: MIXED.writesPerSecond });
-  return figuresOf('syncs', [...writes, ...reads]);
+  const calls = await takeTurns({
+    ...throughService(run, turns),
+    operation: 'create',
+    inFlight: [1_024],
+    isWarm: true,
+  });
+  return { ...figuresOf('syncs', [...writes, ...reads]), ...figuresOf('syncs.service', calls) };
 }
