@@ -9,6 +9,7 @@ import { blocksOf } from './tables.ts';
 export const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PAGES = ['README.md', 'docs/PERFORMANCE.md'];
 const MARKED = /<!-- measured: (\S+) -->.*?<!-- end -->/gs;
+const ORIGIN = /<sub>(Measured with .*?)(, on .*)?\.<\/sub>/g;
 
 /**
  * Writes the pages with these figures, and the plots.
@@ -28,8 +29,19 @@ export async function writePages(root: string, results: readonly PartResult[]): 
  * text if that block is undefined.
  */
 export function filled(page: string, blocks: Readonly<Record<string, string | undefined>>): string {
-  return page.replaceAll(MARKED, (old, name: string) => {
+  const whole = withSetups(page, 'all').replaceAll(MARKED, (old, name: string) => {
     if (!(name in blocks)) throw new Error(`A page asks for the table "${name}", which is not measured.`);
     return blocks[name] === undefined ? old : `<!-- measured: ${name} -->\n\n${blocks[name]}\n\n<!-- end -->`;
+  });
+  return withSetups(whole, 'differing');
+}
+
+/** A page names the machine below its first table, and below later ones only if theirs differs. */
+function withSetups(page: string, shown: 'all' | 'differing'): string {
+  let first: string | undefined;
+  return page.replaceAll(ORIGIN, (_, extent: string, setup: string = first ?? '') => {
+    const isLeftOut = shown === 'differing' && setup === first;
+    first ??= setup;
+    return `<sub>${extent}${isLeftOut ? '' : setup}.</sub>`;
   });
 }

@@ -50,6 +50,13 @@ test('only the marked places of a page are written', () => {
   expect(() => filled(page('', ''), { a: 'A' })).toThrow('"b"');
 });
 
+test('a machine is named once, and a table keeps its own when the first is measured on another', () => {
+  const origin = (setup: string) => `<sub>Measured with stele${setup}.</sub>`;
+  const page = (a: string, b: string) => `<!-- measured: a -->\n\n${origin(a)}\n\n<!-- end -->\n${origin(b)}`;
+  expect(filled(page(', on A', ''), { a: origin(', on B') })).toBe(page(', on B', ', on A'));
+  expect(filled(page(', on B', ', on A'), { a: origin(', on A') })).toBe(page(', on A', ''));
+});
+
 test('a saved part is kept only if it is whole, and of the same version and setup', async () => {
   const out = await mkdtemp(join(tmpdir(), 'stele-release-'));
   undo.add(() => rm(out, { recursive: true }));
