@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../../src/contract/thrown.ts';
-import { LAST_RELEASE } from '../../test/compatibility/releases/last-release.ts';
+import { LAST_RELEASE, TRADE_OFFS } from '../../test/compatibility/releases/last-release.ts';
 import { buildRelease, commitIn } from '../../test/compatibility/upgrade/release.ts';
 import { aside } from '../growth/clusters.ts';
 import { machineWords } from '../harness/machine.ts';
@@ -32,12 +32,14 @@ export async function compareBuilds(site: Site, options: Options): Promise<void>
   const { rounds, seconds } = run.extent;
   const setup = `${stele} against ${options.before ?? LAST_RELEASE}, in ${rounds} × ${seconds} s, on ${machineWords()}.`;
   const figures: Comparison[] = [];
+  const tradeOffs = options.before === undefined ? TRADE_OFFS : [];
+  const named = (name: string) => ({ name, tradeOff: tradeOffs.find((one) => one.figures.test(name)) });
   const report = () => `${setup}\n\n${reportOn(figures)}`;
   for (const row of options.rows) {
     const startedMs = performance.now();
     site.tell(`\nROW ${row}`);
     try {
-      for (const figure of await aside(run, ROWS[row])) figures.push({ ...figure, name: `${row}: ${figure.name}` });
+      for (const figure of await aside(run, ROWS[row])) figures.push({ ...figure, ...named(`${row}: ${figure.name}`) });
     } catch (error) {
       site.signal.throwIfAborted();
       site.tell(`FAILED ${row}: ${asError(error).message}`);

@@ -25,6 +25,8 @@ type Cluster = typeof PLAIN;
 
 const SMALL = { ...MIXED, keys: KEYS[0], valueBytes: 64 };
 const LARGE = { ...MIXED, keys: 10_000, valueBytes: 4_096, readers: 32 };
+/** Reads that every build keeps up with, so that the writes of both have the same work beside them. */
+const STEADY_READS_PER_SECOND = 200;
 const LIBRARY_IN_FLIGHT = 256;
 /** Each sample of a failover needs a new cluster, so it gets only this share of the warm-up. */
 const FAILOVER_WARM_SHARE = 0.1;
@@ -68,12 +70,15 @@ async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIX
   const plan = await fillForReads(turns, Math.min(keys, run.keys[0]), valueBytes);
   const alone = await takeTurns(plan);
   const mixed = await takeTurns({ ...plan, writesPerSecond, warmSeconds: 0 });
+  const steady = () => takeTurns({ ...plan, writesPerSecond, warmSeconds: 0, rate: STEADY_READS_PER_SECOND });
   return [
     rateOf('alone', alone),
     rateOf('beside writes', mixed),
     p50Of('beside writes', mixed),
-    ofTurns('those writes, p50 in ms', 'lower', mixed, (turn) => turn.writes?.p50Ms ?? Number.NaN),
-    ...(cluster.members > 1 ? [peakMemoryOf(plan)] : []),
+    writesOf('those writes', mixed),
+    cluster.members > 1
+      ? peakMemoryOf(plan)
+      : writesOf(`writes beside ${STEADY_READS_PER_SECOND} reads a second`, await steady()),
   ];
 }
 
@@ -118,6 +123,10 @@ function rateOf(name: string, cells: readonly Cell[]): Comparison {
 
 function p50Of(name: string, cells: readonly Cell[]): Comparison {
   return ofTurns(`${name}, p50 in ms`, 'lower', cells, ({ figure }) => figure.p50Ms);
+}
+
+function writesOf(name: string, cells: readonly Cell[]): Comparison {
+  return ofTurns(`${name}, p50 in ms`, 'lower', cells, ({ writes }) => writes?.p50Ms ?? Number.NaN);
 }
 
 function ofTurns(

@@ -12,17 +12,20 @@ export interface Comparison {
   readonly better: 'higher' | 'lower';
   readonly stele: readonly number[];
   readonly before: readonly number[];
+  /** Lets the figure be worse by up to a share. The report still lists it. */
+  readonly tradeOff?: { readonly shareMax: number; readonly why: string } | undefined;
 }
 
-type Verdict = 'better' | 'level' | 'WORSE' | 'FAILED';
+type Verdict = 'better' | 'level' | 'trade-off' | 'WORSE' | 'FAILED';
 
 /** Two builds differ if their medians do by more than the tolerance, and their ranges do not overlap. */
-export function verdictOn({ better, stele, before }: Comparison): Verdict {
+export function verdictOn({ better, stele, before, tradeOff }: Comparison): Verdict {
   if (hasFailed(stele) || hasFailed(before)) return 'FAILED';
   const change = median(stele) - median(before);
   const areApart = Math.min(...stele) > Math.max(...before) || Math.max(...stele) < Math.min(...before);
   if (!areApart || Math.abs(change) <= TOLERANCE * median(before)) return 'level';
-  return better === (change > 0 ? 'higher' : 'lower') ? 'better' : 'WORSE';
+  if (better === (change > 0 ? 'higher' : 'lower')) return 'better';
+  return Math.abs(change) <= (tradeOff?.shareMax ?? 0) * median(before) ? 'trade-off' : 'WORSE';
 }
 
 export function isProblem(comparison: Comparison): boolean {
@@ -34,6 +37,9 @@ export function reportOn(all: readonly Comparison[]): string {
   const ratioOf = ({ stele, before }: Comparison) => times(median(stele) / median(before));
   const lines = all.map((one) => [one.name, cellOf(one.stele), cellOf(one.before), ratioOf(one), verdictOn(one)]);
   const problems = all.filter(isProblem).map((one) => `- ${verdictOn(one)} ${one.name}: ${ratioOf(one)}`);
+  const traded = all
+    .filter((one) => verdictOn(one) === 'trade-off')
+    .map((one) => `- trade-off ${one.name}: ${ratioOf(one)}. ${one.tradeOff?.why}`);
   const summary = `Figures compared: ${all.length}. Worse or failed: ${problems.length}.`;
-  return [table(['', 'stele', 'before', 'ratio', ''], lines), '', summary, ...problems, ''].join('\n');
+  return [table(['', 'stele', 'before', 'ratio', ''], lines), '', summary, ...problems, ...traded, ''].join('\n');
 }

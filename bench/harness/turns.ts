@@ -56,6 +56,8 @@ export interface Plan {
   readonly batch?: number;
   /** The rate at which a second client writes new keys during each turn. Only the client in Go keeps a rate. */
   readonly writesPerSecond?: number;
+  /** The rate of the measured operation, if it is not to run as fast as it can. */
+  readonly rate?: number;
 }
 
 /**
@@ -125,13 +127,18 @@ export async function warm(plan: Plan, contender: Contender, inFlight: number): 
   await driven(plan, contender, { ...loadOf(plan, contender, inFlight), warmup: '0s', duration: `${seconds}s` });
 }
 
-function loadOf({ operation, batch, warmupSeconds, seconds }: Plan, contender: Contender, inFlight: number): Load {
+function loadOf(
+  { operation, batch, rate, warmupSeconds, seconds }: Plan,
+  contender: Contender,
+  inFlight: number,
+): Load {
   return {
     operation,
     prefix: freshPrefix(),
     ...contender.load,
     ...(operation === 'read' ? (contender.reads ?? READS) : {}),
     ...(batch === undefined ? {} : { batch }),
+    ...(rate === undefined ? {} : { rate }),
     inFlight,
     warmup: `${warmupSeconds}s`,
     duration: `${seconds}s`,

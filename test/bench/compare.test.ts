@@ -27,3 +27,16 @@ test('the report lists the figures that are worse or missing, and the long tests
   expect(report.match(/^- .*/gm)).toEqual(['- WORSE slower: 0.16 ×', '- FAILED missing: not measured']);
   expect(comparison(report)).toEqual({ covered: '3 figures against the last release', violations: 2 });
 });
+
+test('a trade-off is still listed, and fails beyond its bound', () => {
+  const figure = { better: 'lower', before, tradeOff: { shareMax: 0.5, why: 'A reason.' } } as const;
+  const report = reportOn([
+    { ...figure, name: 'within', stele: [150] },
+    { ...figure, name: 'beyond', stele: [151] },
+  ]);
+  expect(report.match(/^- .*/gm)).toEqual(['- WORSE beyond: 1.51 ×', '- trade-off within: 1.50 ×. A reason.']);
+  expect(comparison(report)).toEqual({
+    covered: '2 figures against the last release, 1 of them worse as a listed trade-off',
+    violations: 1,
+  });
+});

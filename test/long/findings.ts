@@ -125,7 +125,10 @@ export const mutants: Reader = (output) => {
 };
 
 export const comparison: Reader = (output) => ({
-  covered: amounts({ 'figures against the last release': sum(output, /^Figures compared: (\d+)/gm) }),
+  covered: amounts({
+    'figures against the last release': sum(output, /^Figures compared: (\d+)/gm),
+    'of them worse as a listed trade-off': count(output, /^- trade-off /gm),
+  }),
   violations: sum(output, /Worse or failed: (\d+)/g),
 });
 

@@ -1,7 +1,7 @@
 import { COMMITS } from '../upgrade/commits.ts';
 import type { Correction } from './old-results.ts';
 
-/** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions and corrections. */
+/** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions, trade-offs and corrections. */
 export const LAST_VERSION = '0.7.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
@@ -14,6 +14,15 @@ export const EXCEPTIONS = {
   usage: [],
   output: [],
 } satisfies Record<string, readonly RegExp[]>;
+
+/** The figures of `bench -- compare` that are worse than that release's on purpose. CHANGELOG.md has each. */
+export const TRADE_OFFS: readonly { readonly figures: RegExp; readonly shareMax: number; readonly why: string }[] = [
+  {
+    figures: /^reads-\w+-20ms: those writes/,
+    shareMax: 0.5,
+    why: 'That release starved the reads which share the connection with these writes.',
+  },
+];
 
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
 export const CORRECTED: readonly Correction[] = [
