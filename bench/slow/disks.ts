@@ -22,8 +22,8 @@ const ADAPT_MS = 10_000;
 interface Write {
   /** Since the first write. */
   readonly begunMs: number;
-  /** Undefined unless it won in time. */
-  readonly wonAfterMs: number | undefined;
+  readonly tookMs: number;
+  readonly hasWon: boolean;
 }
 
 /** Measures rounds that follow each other under one fault. The systems mostly wait, so all of them run at once. */
@@ -35,12 +35,24 @@ export async function measureDisks(run: Run, systems: readonly SystemId[], disks
   const measured = prepared.map(async ({ system, store, strike }) => {
     await writeFor(run, store, CALM_MS);
     await strike();
-    const writes = await writeFor(run, store, startOf(rounds));
-    const between = (fromMs: number, toMs: number) =>
-      figuresOf(writes.filter(({ begunMs }) => begunMs >= fromMs && begunMs < toMs));
-    const early = disks.mayAdapt ? [{ earlyWonPercent: between(0, ADAPT_MS).wonPercent }] : [];
-    const later = Array.from({ length: rounds }, (_, round) => between(startOf(round), startOf(round + 1)));
-    return [...early, ...later].map((figures) => ({ system, figures }));
+    const { callers } = disks;
+    const [startedMs, durationMs] = [performance.now(), startOf(rounds)];
+    const writes = await (callers === undefined
+      ? writeFor(run, store, durationMs)
+      : writeInTurn(run, store, durationMs, callers));
+    const whole = {
+      wonPercent: (100 * latenciesOf(writes).length) / writes.length,
+      ...(callers && {
+        perSecond: (1_000 * writes.filter(({ hasWon }) => hasWon).length) / (performance.now() - startedMs),
+      }),
+    };
+    const byRound = Array.from({ length: rounds }, (_, round) => {
+      const latenciesMs = latenciesOf(
+        writes.filter(({ begunMs }) => begunMs >= startOf(round) && begunMs < startOf(round + 1)),
+      );
+      return { p50Ms: latenciesMs.length === 0 ? undefined : median(latenciesMs) };
+    });
+    return [whole, ...byRound].map((figures) => ({ system, figures }));
   });
   return (await Promise.all(measured)).flat();
 }
@@ -69,16 +81,34 @@ async function writeFor({ site }: Run, store: Store, durationMs: number): Promis
   const writes: Write[] = [];
   await offer({ perSecond: WRITES_PER_SECOND, warmupMs: 0, durationMs }, async (n) => {
     site.signal.throwIfAborted();
-    const sentMs = performance.now();
-    const won = store.create(`${prefix}.${n}`, VALUE).then(() => performance.now() - sentMs);
-    const wonAfterMs = await Promise.race([won, sleep(PATIENCE_MS, undefined)]).catch(() => undefined);
-    writes.push({ begunMs: sentMs - startedMs, wonAfterMs });
+    const won = store.create(`${prefix}.${n}`, VALUE).then(() => true);
+    writes.push(await timed(Promise.race([won, sleep(PATIENCE_MS, false)]), startedMs));
   });
   return writes;
 }
 
-function figuresOf(writes: readonly Write[]) {
-  const latenciesMs = writes.flatMap(({ wonAfterMs }) => wonAfterMs ?? []);
-  const wonPercent = (100 * latenciesMs.length) / writes.length;
-  return { wonPercent, p50Ms: latenciesMs.length === 0 ? undefined : median(latenciesMs) };
+/** Lets each caller write again as soon as it has its answer. */
+async function writeInTurn({ site }: Run, store: Store, durationMs: number, callers: number): Promise<Write[]> {
+  const [prefix, startedMs] = [freshPrefix(), performance.now()];
+  const writes: Write[] = [];
+  const call = async (_: unknown, caller: number) => {
+    for (let n = 0; performance.now() < startedMs + durationMs; n += 1) {
+      site.signal.throwIfAborted();
+      const won = store.create(`${prefix}.${caller}.${n}`, VALUE).then(() => true);
+      writes.push(await timed(won, startedMs));
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, call));
+  return writes;
+}
+
+async function timed(won: Promise<boolean>, startedMs: number): Promise<Write> {
+  const sentMs = performance.now();
+  const hasWon = await won.catch(() => false);
+  return { begunMs: sentMs - startedMs, tookMs: performance.now() - sentMs, hasWon };
+}
+
+/** Returns the latencies of the writes that won in time. */
+function latenciesOf(writes: readonly Write[]): number[] {
+  return writes.flatMap(({ hasWon, tookMs }) => (hasWon && tookMs <= PATIENCE_MS ? tookMs : []));
 }

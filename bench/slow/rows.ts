@@ -5,6 +5,8 @@ export interface Disks {
   readonly syncsMs: readonly (number | 'dead')[];
   /** Whether a majority is healthy, so that a system can regain its speed. */
   readonly mayAdapt?: true;
+  /** The number of callers, if each waits for its answer before it writes again. Then no backlog can grow. */
+  readonly callers?: number;
 }
 
 /** More writes than a system can serve. */
@@ -33,6 +35,16 @@ export const DISKS: Record<string, Disks> = {
   'dead-450': { title: "one follower is dead, the other's syncs take 450 ms", syncsMs: [0, 450, 'dead'] },
   'home-450': { title: "the leader's syncs take 450 ms", syncsMs: [450, 0, 0], mayAdapt: true },
   'home-1000': { title: "the leader's syncs take 1 s", syncsMs: [1_000, 0, 0], mayAdapt: true },
+  'wait-450': {
+    title: 'all syncs take 450 ms, and 16 callers wait for each answer',
+    syncsMs: [450, 450, 450],
+    callers: 16,
+  },
+  'wait-1000': {
+    title: 'all syncs take 1 s, and 16 callers wait for each answer',
+    syncsMs: [1_000, 1_000, 1_000],
+    callers: 16,
+  },
 };
 
 export const FLOODS: Record<string, Flood> = {
@@ -74,6 +86,6 @@ function wordsOf(row: Disks | Flood): Record<string, string> {
       memoryMib: 'peak memory of one server, MiB',
     };
   }
-  const early = row.mayAdapt && { earlyWonPercent: 'writes won in the ten seconds before the rounds, %' };
-  return { wonPercent: `**${row.title}**: writes won, %`, p50Ms: 'their p50, ms', ...early };
+  const rate = row.callers !== undefined && { perSecond: 'writes per second, however late' };
+  return { wonPercent: `**${row.title}**: writes won during the whole fault, %`, p50Ms: 'their p50, ms', ...rate };
 }
