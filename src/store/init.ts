@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { readdir, rm, rmdir } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { rmdir } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
 import { BadInputError, SteleError, StoreExistsError } from '../contract/errors.ts';
 import { problemWithMemberId } from '../contract/names.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
+import { draftPrefix, removeDrafts } from './drafts.ts';
 import { findCause, makeFailure } from './failures.ts';
 import { createPrivate, exists, filesOf, makeDirectory, storeFileOf, syncToDisk } from './files.ts';
 import { publish } from './publish.ts';
@@ -116,18 +117,6 @@ async function writeDraft(draft: string, identity: IdentityRow): Promise<void> {
     await database.close();
   }
   await syncToDisk(draft, 'file');
-}
-
-function draftPrefix(file: string): string {
-  return `${file}.draft-`;
-}
-
-async function removeDrafts(prefix: string): Promise<void> {
-  const directory = dirname(prefix);
-  const names = await readdir(directory).catch(() => []);
-  const drafts = names.filter((name) => name.startsWith(basename(prefix)));
-  // A remaining draft does no harm.
-  await Promise.all(drafts.map((name) => rm(join(directory, name), { force: true }).catch(() => undefined)));
 }
 
 /**

@@ -7,6 +7,7 @@ import { peersIn } from '../protocol/epochs.ts';
 import type { KnownCluster } from '../protocol/membership.ts';
 import { type Checked, checkStore } from './check.ts';
 import type { StoreParts } from './commits.ts';
+import { removeLeftDrafts } from './drafts.ts';
 import { AppliedRules } from './erase/applied-rules.ts';
 import { writeClean } from './erase/clean-files.ts';
 import { SHRINK_AT_START_BYTES, shrink } from './erase/free-pages.ts';
@@ -150,6 +151,7 @@ export async function begin(
     await makePrivate(filesOf(file));
     await prepareToWrite(database);
     await removeCopies(file);
+    await removeLeftDrafts(file);
     const { stored, index, lastCommit, progress, zones, isClean } = checked;
     if (isClean) await scrubber.keepClean();
     await scrubber.emptyLog();

@@ -2,6 +2,7 @@ import { rmdirSync, rmSync } from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
+import { RESTORE_DRAFT } from './drafts.ts';
 import { findCause, makeFailure } from './failures.ts';
 import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';
 import { checkNewStore, type InitStoreOptions, initStore } from './init.ts';
@@ -11,11 +12,6 @@ import { publish } from './publish.ts';
 import { fillStore, type SavedContents } from './restored-registers.ts';
 import { isErrno } from './sqlite/codes.ts';
 
-/**
- * The draft is inside the directory of the store, which may be a mount point, or the only place that this process can
- * write to.
- */
-const DRAFT = 'stele.restoring';
 /** The file in the draft that its process keeps locked. */
 const LOCK = 'restore.lock';
 /** A directory in the root of some file systems. */
@@ -43,7 +39,7 @@ class StoreDraft {
   static async in(dataDir: string): Promise<StoreDraft> {
     const directory = resolve(dataDir);
     const names = await ifThere(readdir(directory));
-    if (names?.some((name) => name !== DRAFT && name !== LOST_AND_FOUND)) {
+    if (names?.some((name) => name !== RESTORE_DRAFT && name !== LOST_AND_FOUND)) {
       throw notEmpty(directory);
     }
     return new StoreDraft(directory, names === undefined);
@@ -125,7 +121,7 @@ class StoreDraft {
   }
 
   get #draft(): string {
-    return join(this.#directory, DRAFT);
+    return join(this.#directory, RESTORE_DRAFT);
   }
 }
 
