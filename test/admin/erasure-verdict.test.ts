@@ -37,6 +37,19 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
     false,
     { ...ERASED, state: 'removed', remains: [{ where: 'blocks', advice: expect.stringContaining('n2 asked for') }] },
   ],
+  [
+    'an overwrite is unconfirmed, and there are other remains',
+    [found(2, { hasUnconfirmed: true, storage: { ...storage, deletesOnly: false, replicas: 3 } })],
+    false,
+    {
+      ...ERASED,
+      state: 'removed',
+      remains: [
+        { where: 'blocks', advice: expect.stringContaining('n1 asked for') },
+        expect.objectContaining({ where: 'raft logs' }),
+      ],
+    },
+  ],
   ['an earlier home may have one, and is silent', [found(2), undefined], false, { ...unknown('n2'), erasedEntries: 2 }],
   ['it cannot tell', [found(2), { error: 'away' }], false, { ...unknown('away'), erasedEntries: 2 }],
   [

@@ -1,7 +1,7 @@
-import { expect, test } from 'vitest';
-import { retirementEntryOf } from '../../src/protocol/register.ts';
+import { expect, test, vi } from 'vitest';
+import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
-import { fillStore, type SavedRegister } from '../../src/store/restored-registers.ts';
+import { fillStore, type SavedContents, type SavedRegister } from '../../src/store/restored-registers.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
 import { ballotOf } from '../support/paxos.ts';
 
@@ -21,13 +21,18 @@ function entry(number: number, name: string, vote?: Vote): SavedRegister {
   return { ...rest, accepted: { ...accepted, proposal: { opId: name, value: encodeEntry([{ kind: 'name', name }]) } } };
 }
 
-async function filled(pages: readonly (readonly SavedRegister[])[], entries?: readonly SavedRegister[]) {
+async function filled(
+  pages: readonly (readonly SavedRegister[])[],
+  entries?: readonly SavedRegister[],
+  onConflict?: SavedContents['onConflict'],
+) {
   const store = new MemoryStore('n1', ['n1']);
+  const { calls } = vi.spyOn(store, 'save').mock;
   async function* registers() {
     yield* pages;
   }
-  await fillStore(store, { ...(entries && { entries }), registers: registers() });
-  return store;
+  await fillStore(store, { ...(entries && { entries }), ...(onConflict && { onConflict }), registers: registers() });
+  return Object.assign(store, { batches: calls.map(([changes]) => changes) });
 }
 
 test.each<[string, Vote, Vote]>([
@@ -59,4 +64,22 @@ test('the best vote on each entry takes effect, beyond a missing entry too, and 
   const store = await filled([['a', 'b', 'c', 'late'].map((name) => saved(name, 'op'))], entries);
   expect(store.retired.entries).toBe(300);
   expect([...store.registersHeld.keys()].filter((name) => !name.startsWith('_'))).toEqual(['a', 'c']);
+});
+
+test('a listener gets only the decisions that contradict the first, which stays', async () => {
+  const [first, other] = [saved('a', 'one', { decided: true }), saved('a', 'other', { decided: true })];
+  const onConflict = vi.fn();
+  const store = await filled([[saved('a', 'vote'), first, first, other, saved('a', 'later vote')]], [], onConflict);
+  expect(onConflict.mock.calls).toEqual([[other, first.accepted.proposal]]);
+  expect(store.registersHeld.get('a')?.accepted).toEqual(first.accepted);
+});
+
+test('a change starts from the saved state, however often a page has its register', async () => {
+  const { batches } = await filled([[saved('a', 'one'), saved('a', 'other', { round: 2 })]]);
+  expect(batches.flat().map(({ before }) => before)).toEqual([UNTOUCHED]);
+});
+
+test('the log is saved in bounded batches, and a page of retired registers does not reach the store', async () => {
+  const { batches } = await filled([[saved('late', 'op')]], [entry(300, 'late')]);
+  expect(batches.map(({ length }) => length)).toEqual([256, 44]);
 });

@@ -103,6 +103,13 @@ test('a pass ends although no process lives long enough for one, and the next pr
   expect(world.saved).toEqual([expect.any(Number), expect.any(Number), expect.any(Number), 0]);
 });
 
+test('a long pass saves its position again and again', async () => {
+  const world = new World(10_000_000, 5);
+  world.restart();
+  await world.clock.pass(3.5 * MINUTE_MS);
+  expect(world.saved).toHaveLength(3);
+});
+
 test.each([100, 101])('position %i, at or beyond the end of the journal, begins a new pass', async (position) => {
   const world = new World(100, 1);
   world.saved.push(position);

@@ -369,4 +369,25 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
+  'store/journal/scanner.ts': {
+    'Scanner.pass': [
+      [
+        'The position would be saved one step later.',
+        'clock.now() - saved.atMs >= SAVE_AGAIN_MS ⟶ clock.now() - saved.atMs > SAVE_AGAIN_MS',
+      ],
+    ],
+  },
+  'store/restored-registers.ts': {
+    fillStore: [['Adding no entries saves nothing.', 'from < log.length ⟶ from <= log.length']],
+    add: [
+      ['A decided register always has a proposal.', 'known.accepted !== null ⟶ true'],
+      ['The epoch of a decision never counts, so forgetting it only saves memory.', 'decided ⟶ false'],
+    ],
+    replaces: [
+      ['A register without a proposal has no epoch, so every epoch is later.', 'known.accepted === null ⟶ false'],
+    ],
+  },
+  'store/sqlite-store.ts': {
+    'SqliteStore.load': [['Only the other effect is compared.', `'ends the store' ⟶ ""`]],
+  },
 };
