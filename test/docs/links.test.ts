@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import manifest from '../../package.json' with { type: 'json' };
 import { RUNBOOK } from '../../src/contract/runbook.ts';
 import { deadLinksIn, linksOf } from './links.ts';
 import { anchorsOf, ROOT, readPage } from './page.ts';
@@ -17,6 +18,12 @@ const files = [
 
 test('every link of every page leads somewhere in a checkout that was not built', () => {
   expect(deadLinksIn(ROOT, files)).toEqual([]);
+});
+
+test('the pages of the package link only to files of the package', () => {
+  const entries = ['README.md', 'LICENSE', 'package.json', ...manifest.files];
+  const packed = files.filter((path) => entries.some((entry) => `${path}/`.startsWith(`${entry}/`)));
+  expect(deadLinksIn(ROOT, packed)).toEqual([]);
 });
 
 test('a link to a file that the reader lacks is found', () => {
