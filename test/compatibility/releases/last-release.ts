@@ -36,7 +36,7 @@ export const CORRECTED: readonly Correction[] = [
   },
   {
     tests:
-      /generated.test.ts .* services on Express 4|letting-go.test.ts a handler that gives up at the end of a timeout/,
+      /generated.test.ts .* services on Express 4|letting-go.test.ts a handler that gives up at the end of a timeout|middleware.earlier-release.slow.test.ts (.*from a pool, until finished|generated services behave)/,
     why: 'A handler that waits for a response which other code sent now waits for its lease: see UPGRADES.md.',
   },
 ];
