@@ -118,6 +118,12 @@ export const CONTROLS: readonly Control[] = [
     name: 'a part of the index that is saved before the commits that it names',
     edits: [
       { file: 'store/index/snapshots.ts', from: 'await this.#commits.settled(Math.min(...this.#lasts));', to: '' },
+      // The mistake shows only if the index overtakes a commit, as it does on a slow disk.
+      {
+        file: 'store/commits.ts',
+        from: 'if (blocks.length > 0) await',
+        to: 'await new Promise((done) => setTimeout(done, 100)); if (blocks.length > 0) await',
+      },
     ],
     explore: cutEverywhere,
   },
