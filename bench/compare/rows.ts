@@ -25,7 +25,7 @@ type Cluster = typeof PLAIN;
 
 const SMALL = { ...MIXED, keys: KEYS[0], valueBytes: 64 };
 const LARGE = { ...MIXED, keys: 10_000, valueBytes: 4_096, readers: 32 };
-/** Reads that every build keeps up with, so that the writes of both have the same work beside them. */
+/** Reads that every build keeps up with, so that both have the same work. */
 const STEADY_READS_PER_SECOND = 200;
 const LIBRARY_IN_FLIGHT = 256;
 /** Each sample of a failover needs a new cluster, so it gets only this share of the warm-up. */
@@ -70,15 +70,15 @@ async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIX
   const plan = await fillForReads(turns, Math.min(keys, run.keys[0]), valueBytes);
   const alone = await takeTurns(plan);
   const mixed = await takeTurns({ ...plan, writesPerSecond, warmSeconds: 0 });
-  const steady = () => takeTurns({ ...plan, writesPerSecond, warmSeconds: 0, rate: STEADY_READS_PER_SECOND });
+  const steady = await takeTurns({ ...plan, writesPerSecond, warmSeconds: 0, rate: STEADY_READS_PER_SECOND });
   return [
     rateOf('alone', alone),
     rateOf('beside writes', mixed),
     p50Of('beside writes', mixed),
     writesOf('those writes', mixed),
-    cluster.members > 1
-      ? peakMemoryOf(plan)
-      : writesOf(`writes beside ${STEADY_READS_PER_SECOND} reads a second`, await steady()),
+    ...(cluster.members > 1
+      ? [p50Of(`${STEADY_READS_PER_SECOND} a second beside writes`, steady), peakMemoryOf(plan)]
+      : [writesOf(`writes beside ${STEADY_READS_PER_SECOND} reads a second`, steady)]),
   ];
 }
 

@@ -22,6 +22,11 @@ export const TRADE_OFFS: readonly { readonly figures: RegExp; readonly shareMax:
     shareMax: 0.5,
     why: 'That release starved the reads which share the connection with these writes.',
   },
+  {
+    figures: /^reads-1kb-2ms: beside writes, p50/,
+    shareMax: 0.75,
+    why: 'Saturating reads share the wait more evenly: their rate is level, and their p99 is lower.',
+  },
 ];
 
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
