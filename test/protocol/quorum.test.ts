@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { InvariantError } from '../../src/protocol/invariant.ts';
-import { isQuorum, majority, tally } from '../../src/protocol/quorum.ts';
+import { isQuorum, majority, shouldGiveUp, tally } from '../../src/protocol/quorum.ts';
 import { ballot } from '../support/paxos.ts';
 
 const MEMBERS_MAX = 9;
@@ -94,5 +94,19 @@ describe('a tally of distinct members', () => {
 
   it('stops on more votes than members', () => {
     expect(() => tally(2, 2, 3)).toThrow(InvariantError);
+  });
+});
+
+describe('a phase that lacks answers', () => {
+  it('waits while it hears a majority, and no later request was answered', () => {
+    expect(shouldGiveUp(false, true)).toBe(false);
+  });
+
+  it('gives them up once a later request was answered, or most members are silent', () => {
+    expect([shouldGiveUp(true, true), shouldGiveUp(false, false), shouldGiveUp(true, false)]).toEqual([
+      true,
+      true,
+      true,
+    ]);
   });
 });
