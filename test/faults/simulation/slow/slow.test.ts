@@ -19,6 +19,10 @@ describe('each operation ends within a few steps of its majority', () => {
     expect([...explain(await play(underSlowness(conditions), AS_SHIPPED))]).toEqual([]);
   });
 
+  it('when members that catch up compete with the only writer', async () => {
+    expect([...explain(await simulateSlowness(852_742))]).toEqual([]);
+  });
+
   it.each([1, 2, 3, 4])('under random slowness, seed %i', async (seed) => {
     expect([...explain(await simulateSlowness(seed, seed % 2 === 0))]).toEqual([]);
   });
