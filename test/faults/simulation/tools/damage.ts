@@ -39,7 +39,10 @@ export const DAMAGES = {
   behind: async (cluster) => {
     const { world, members } = cluster;
     const minority = world.dice.shuffle(members).slice(majority(members.length));
-    for (const { name } of minority) world.cut(name, namesOf(members));
+    for (const { name } of minority) {
+      world.cut(name, namesOf(members));
+      world.minority.add(name);
+    }
     await sleep(2 * REST_MS);
     await cluster.write();
     return { isSound: true, isReachable: true };
