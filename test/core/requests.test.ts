@@ -7,6 +7,8 @@ import type { Tasks } from '../../src/core/proposer/tasks.ts';
 import type { QuorumReader } from '../../src/core/reader/reader.ts';
 import { Requests } from '../../src/core/requests.ts';
 import { problemOf } from '../../src/nats/service/problems.ts';
+import type { Announcing } from '../../src/ports.ts';
+import { recordingAnnouncer } from '../support/member/announcer.ts';
 import { contextOf } from '../support/member/context.ts';
 import { accepted, proposal } from '../support/paxos.ts';
 
@@ -14,8 +16,8 @@ const DECISION = accepted('1/n1/1', 'v');
 const RETIRED = { outcome: 'refused', code: 410 };
 
 /** The requests of a member, whose tasks all end with one result. */
-function world(result: TaskResult, hearsMajority = true, isStalled = false) {
-  const { context, store } = contextOf();
+function world(result: TaskResult, hearsMajority = true, isStalled = false, announcer?: Announcing) {
+  const { context, store } = contextOf({ ports: { announcer } });
   const tasks: Pick<Tasks, 'has' | 'write'> = { has: () => false, write: (_, __, settle) => settle(result) };
   const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
   const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
@@ -30,6 +32,15 @@ test('a write wins only if the decision is its own proposal', async () => {
     { outcome: 'won', decision: DECISION },
     { outcome: 'lost', decision: DECISION },
   ]);
+});
+
+test('the announcer hears of a write that wins, and of none that loses', async () => {
+  const announcer = recordingAnnouncer();
+  const { write } = world({ type: 'decided', decision: DECISION }, true, false, announcer);
+  await write('w');
+  expect(announcer.onWon.mock.calls).toEqual([]);
+  await write('v');
+  expect(announcer.onWon.mock.calls).toEqual([['a', DECISION]]);
 });
 
 test('a retired name is refused even if its decision is in memory', async () => {

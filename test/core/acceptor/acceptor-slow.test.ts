@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Request } from '../../../src/protocol/messages.ts';
 import { accept, prepare, settle, world } from './acceptor-world.ts';
 
@@ -15,16 +15,24 @@ async function saving(commitMs: number) {
   }
   made.send(accept('d'));
   made.replies.length = 0;
-  return made;
+  const finishSaves = async () => {
+    for (const save of made.saves) {
+      save.finish();
+      await settle();
+    }
+  };
+  return { ...made, finishSaves };
 }
 
 test.each([
   [1_000, [[{ type: 'held', name: 'new', accepted: null }]]],
   [1, []],
 ])('a query for a new register passes a commit only on a slow disk: %i ms', async (commitMs, expected) => {
-  const { send, replies } = await saving(commitMs);
+  const { send, replies, finishSaves } = await saving(commitMs);
   send(query('new'));
   expect(replies).toEqual(expected);
+  await finishSaves();
+  expect(replies.flat().filter(({ name }) => name === 'new')).toHaveLength(1);
 });
 
 test.each([
@@ -32,9 +40,20 @@ test.each([
   ['a sentinel', query('_epoch.-1')],
   ['a prepare', prepare('other')],
 ])('a message with %s keeps its place', async (_, request) => {
-  const { send, replies } = await saving(1_000);
+  const { send, replies, finishSaves } = await saving(1_000);
   send(query('new'), request);
   expect(replies).toEqual([]);
+  await finishSaves();
+  expect(replies.flat().map(({ name }) => name)).toEqual(['d', 'new', request.name]);
+});
+
+test('a job without requests waits for the commits before it', async () => {
+  const { acceptor, finishSaves } = await saving(1_000);
+  const onSaved = vi.fn();
+  acceptor.ask({ from: 'n1', requests: [], respond: () => undefined, onSaved });
+  expect(onSaved).not.toHaveBeenCalled();
+  await finishSaves();
+  expect(onSaved).toHaveBeenCalledOnce();
 });
 
 test.each(['seal', 'stopVoting'] as const)('no register is shown as empty after %s', async (end) => {

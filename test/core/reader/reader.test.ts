@@ -5,6 +5,7 @@ import type { Messenger } from '../../../src/core/messenger.ts';
 import type { TaskResult } from '../../../src/core/proposer/task.ts';
 import type { Tasks } from '../../../src/core/proposer/tasks.ts';
 import { QuorumReader } from '../../../src/core/reader/reader.ts';
+import type { PassOn } from '../../../src/ports.ts';
 import type { Decide, Reply, Request } from '../../../src/protocol/messages.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
@@ -17,13 +18,14 @@ const { operationTimeoutMs, phaseTimeoutMs, readGraceMs } = DEFAULT_SETTINGS;
 const ACCEPTED = { ballot: ballotOf(1, 'n2'), proposal: proposal('v') };
 
 /** The reader of one member of three, whose store, network and rounds are the test. */
-function world({ loadFails = undefined as Error | undefined } = {}) {
+function world({ loadFails = undefined as Error | undefined, passOn = undefined as PassOn | undefined } = {}) {
   const stored = new Map<string, RegisterState>();
   const asked: { names: string[]; reply: (from: string, ...replies: Reply[]) => unknown; isStopped: boolean }[] = [];
   const finishing: { name: string; end: (ending: TaskResult) => void }[] = [];
   const found: string[] = [];
   const { context, store, clock, failures } = contextOf({
     payloadBytesMax: 8_192,
+    ports: { passOn },
     store: {
       find: () => undefined,
       load: async (names) => {
@@ -250,6 +252,17 @@ describe('while no majority answers a sentinel', () => {
     expect([asked.length, answer.results]).toEqual([1, [{ outcome: 'empty' }]]);
   });
 
+  test('a read of a new register does not wait behind reads of registers with votes', async () => {
+    const { read, stored, asked, answering } = world();
+    answering.clear();
+    for (const name of ['a', 'b', 'c']) {
+      stored.set(name, { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: false });
+      await read(name);
+    }
+    await read('new');
+    expect(asked.map(({ names }) => names)).toEqual([['a'], ['b'], ['new']]);
+  });
+
   test('a decision in the own store waits for no inquiry', async () => {
     const { read, stored, answering } = world();
     answering.clear();
@@ -257,6 +270,15 @@ describe('while no majority answers a sentinel', () => {
     stored.set('known', { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: true });
     expect((await read('known')).results).toEqual([{ outcome: 'decided', decision: ACCEPTED }]);
   });
+});
+
+test('an observer passes on only the reads that its store cannot answer, and asks for no votes', async () => {
+  const passed: string[] = [];
+  const { read, store, stored, asked } = world({ passOn: (name) => void passed.push(name) });
+  store.retired.apply([{ kind: 'name', name: 'retired' }]);
+  stored.set('known', { promised: ACCEPTED.ballot, accepted: ACCEPTED, decided: true });
+  for (const name of ['retired', 'known', 'new']) await read(name);
+  expect([passed, asked]).toEqual([['new'], []]);
 });
 
 test('a read of a name that this store has retired is refused, and nobody is asked', async () => {

@@ -123,6 +123,7 @@ export const HARMLESS: Reasons = {
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
   'core/acceptor/acceptor.ts': {
+    'Acceptor.#answerUntouched': [['Every query has a reply.', '[] ⟶ ["Stryker was here"]']],
     'Acceptor.applyAndSave': [
       ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
     ],
@@ -133,11 +134,17 @@ export const HARMLESS: Reasons = {
     ],
   },
   'core/learner.ts': {
+    'Learner.onChosenNotice': [[TYPE_ERROR, '[] ⟶ ["Stryker was here"]']],
     'Learner.learn': [[TYPE_ERROR, 'this.#awaiting?.reconfiguration ⟶ this.#awaiting.reconfiguration']],
   },
   'core/proposer/forwarder.ts': {
     'Forwarder.#runBatch': [
       ['A decided state has a proposal.', 'state.accepted !== null ⟶ true'],
+      [
+        'It is a shortcut: the opener has just made progress, and tasks that are done are not proposed.',
+        `end === 'decided' ⟶ false`,
+        `'decided' ⟶ ""`,
+      ],
       ['Without an opener nothing is passed.', 'opener === undefined ⟶ false'],
     ],
   },
@@ -158,9 +165,18 @@ export const HARMLESS: Reasons = {
         'A read that nobody waits for would be looked up. No answer changes.',
         'all.filter(({ isDone }) => !isDone) ⟶ all',
       ],
+      ['The two queues are alike, and would only swap their names.', 'state === undefined ⟶ state !== undefined'],
+    ],
+    'QuorumReader.#inquire': [
+      [
+        'The members would get a query that nobody waits for. No answer changes.',
+        'all.filter(({ isDone }) => !isDone) ⟶ all',
+        'reads.length === 0 ⟶ false',
+      ],
     ],
     'QuorumReader.#answerFromStore': [[DECIDED_HOLDS, 'state.accepted === null ⟶ false']],
     'QuorumReader.#onFindings': [
+      ['A batch has a finding for each of its names.', `{ type: 'pending' } ⟶ {}`, `'pending' ⟶ ""`],
       [TYPE_ERROR, `'decide' ⟶ ""`],
       [NOTHING_TO_DO, 'found.length > 0 ⟶ true', 'found.length > 0 ⟶ found.length >= 0'],
     ],

@@ -35,6 +35,8 @@ export interface Around {
   readonly credentials?: MemberContext['credentials'];
   readonly payloadBytesMax?: number;
   readonly state?: MemberState;
+  /** The optional ports. */
+  readonly ports?: Pick<MemberContext, 'announcer' | 'passOn'>;
 }
 
 /** What the parts of one member stand on, where the network is the test: what leaves is kept, what comes is called. */
@@ -75,6 +77,7 @@ export function contextOf({ self = 'n1', members = ['n1', 'n2', 'n3'], ...around
   const distance = new Distance(members.length, RULES.isFar);
   const disk = { waitingMs: 0, isSaving: false, speed: new DiskSpeed() };
   const context: MemberContext = {
+    ...around.ports,
     self,
     members: members.length,
     wallClock: Date.now,
