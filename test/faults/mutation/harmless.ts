@@ -273,7 +273,6 @@ export const HARMLESS: Reasons = {
   },
   'members/admission.ts': {
     'Admission.#admit': [
-      [TYPE_ERROR, `'no-answer' ⟶ ""`],
       ['The two epochs differ here.', 'epoch > store.identity.epoch ⟶ epoch >= store.identity.epoch'],
       [
         'It only decides whether this member says hello before its next heartbeat.',
@@ -320,7 +319,6 @@ export const HARMLESS: Reasons = {
     'Reconfiguration.onDecided': [
       [
         'It only decides when a coordinator gives way. Paxos chooses one epoch however many go on.',
-        'this.#coordinator.isOvertakenBy(name) ⟶ true',
         'this.#coordinator.isOvertakenBy(name) ⟶ false',
         `{ type: 'OVERTAKEN' } ⟶ {}`,
         `'OVERTAKEN' ⟶ ""`,
@@ -328,6 +326,10 @@ export const HARMLESS: Reasons = {
     ],
     'Reconfiguration.saveCarryover': [[BY_MACHINE, 'choice?.seals ⟶ choice.seals']],
     'Reconfiguration.#copyPage': [
+      [
+        'It is only the wording of a line in the log.',
+        `'a damaged block of its own store is in the way. It tries the other members of that epoch.' ⟶ ""`,
+      ],
       [
         'The donor is dropped either way; it would be logged more often.',
         'this.#donors.drop(donor) && !step.signal.aborted ⟶ this.#donors.drop(donor) || !step.signal.aborted',

@@ -98,6 +98,16 @@ describe('a stand-in raises the floor', () => {
     ]);
   });
 
+  test('not for a majority that answered before it was relieved', async () => {
+    const { floorRaiser, clock, ownReports, state, report } = await world();
+    report(NO_BALLOT, 'n3');
+    floorRaiser.onCharge(false);
+    floorRaiser.onCharge(true);
+    await clock.pass(1);
+    ownReports[0]?.({ floor: NO_BALLOT, commit: 7 });
+    expect(state()).toBe('watching');
+  });
+
   test('not while its store is sealed', async () => {
     const { store, clock, asked } = await world();
     await clock.pass(heartbeatMs);
