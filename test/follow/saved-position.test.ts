@@ -53,3 +53,11 @@ test('a position is saved only if it has advanced', () => {
   position.save(followerAt(10, 4, ['a']));
   expect(position.start.after?.commit).toBe(10);
 });
+
+test('a position that was closed saves nothing more', () => {
+  const { store, position } = world();
+  position.save(followerAt(4));
+  position.close();
+  position.save(followerAt(9));
+  expect(store.followed.get('n2')).toEqual({ storeId, commit: 4 });
+});

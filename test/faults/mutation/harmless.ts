@@ -216,6 +216,7 @@ export const HARMLESS: Reasons = {
     'JournalFollower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
   },
   'follow/journal-pages.ts': {
+    'JournalPages.pull': [[TYPE_ERROR, ...Array<string>(2).fill('lifetime?.hasEnded ⟶ lifetime.hasEnded')]],
     'JournalPages.#fill': [
       [
         'A pull by names always starts at the first one, so a checksum changes nothing for it.',
@@ -226,6 +227,7 @@ export const HARMLESS: Reasons = {
   },
   'follow/lists/lister.ts': {
     'Lister.#readUnknown': [
+      ['A sound store would load the registers twice.', 'store.damage !== undefined ⟶ true'],
       ['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome'],
       ['The same registers are read. Only the window for other reads changes.', 'unknown.filter(takesRoom) ⟶ unknown'],
     ],
