@@ -10,6 +10,7 @@ export const COMMITS = {
   '0.5.0': '267912a8',
   '0.6.0': 'dd85f044',
   '0.7.0': '0563f246',
+  '0.8.0': '8ec8afa2',
 } as const;
 
 export type Version = keyof typeof COMMITS;

@@ -39,3 +39,21 @@ test.each([
   },
   ALL_SEEDS_MS,
 );
+
+test.each([
+  ['nats-server', () => realNetwork(server.url)],
+  ['the simulated NATS', () => simulatedNetwork(1)],
+] as const)('%s picks among the subscriptions of a queue group, not among its clients', async (_, networkOf) => {
+  const [heavy, light] = await networkOf()(async (connect) => {
+    const [one, other] = [await connect(), await connect()];
+    const subscribe = (client: typeof one) => client.subscribe('weighed', { queue: 'q', callback: () => undefined });
+    const groups = [Array.from({ length: 9 }, () => subscribe(one)), [subscribe(other)]];
+    await other.flush();
+    for (let count = 0; count < 2_000; count += 1) one.publish('weighed');
+    for (const client of [one, other]) await client.drain();
+    return groups.map((group) => group.reduce((sum, subscription) => sum + subscription.getReceived(), 0));
+  });
+  expect(heavy).toBe(2_000 - Number(light));
+  // A tenth, give or take seven standard deviations.
+  expect(Math.abs(Number(light) - 200)).toBeLessThan(100);
+});

@@ -4,6 +4,7 @@ import { propose } from './clients/proposals.ts';
 import { sleep } from './clients/sleep.ts';
 import { HISTORY_SCENES } from './history-scenes.ts';
 import type { ClientHost, ServiceWorld } from './service-world.ts';
+import { silentMember } from './silent-member.ts';
 
 /* Each scene sets up one situation that random faults reach only now and then. It begins in a healthy cluster. */
 
@@ -112,5 +113,6 @@ export const SCENES = {
   listInterrupted,
   announcementLost,
   retiredWhileRead,
+  silentMember: silentMember(),
   ...HISTORY_SCENES,
 };

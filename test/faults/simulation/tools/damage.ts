@@ -39,10 +39,7 @@ export const DAMAGES = {
   behind: async (cluster) => {
     const { world, members } = cluster;
     const minority = world.dice.shuffle(members).slice(majority(members.length));
-    for (const { name } of minority) {
-      world.cut(name, namesOf(members));
-      world.minority.add(name);
-    }
+    for (const { name } of minority) world.cut(name, namesOf(members));
     await sleep(2 * REST_MS);
     await cluster.write();
     return { isSound: true, isReachable: true };

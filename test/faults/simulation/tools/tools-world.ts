@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
 import { Dice } from '../dice.ts';
 import type { Violation } from '../history/history.ts';
-import { SimulatedNats, type Subscriber } from '../service/nats/simulated-nats.ts';
+import { SimulatedNats } from '../service/nats/simulated-nats.ts';
 import { VirtualProcess } from '../service/virtual-process.ts';
 import { Timeline } from '../timeline.ts';
 
@@ -9,7 +9,6 @@ export const PREFIX = 'register';
 /** The process that runs the tools, and the clients. */
 export const OPERATOR = 'operator';
 export const OBSERVER = 'o1';
-const READ = new RegExp(`^${PREFIX}\\.(batch\\.)?read\\.`);
 
 /** The time, the NATS and the findings of one run. */
 export class ToolsWorld {
@@ -20,12 +19,6 @@ export class ToolsWorld {
   readonly log: string[] = [];
   /** The damage and the verdicts of the run. */
   readonly seen: string[] = [];
-  /**
-   * Members that clients reach and the majority does not. They get no repeated read: NATS can pick them for every attempt
-   * (docs/LIMITS.md), and no tool is to blame for that.
-   */
-  readonly minority = new Set<string>();
-  readonly #reads = new Set<string>();
   #connection: NatsConnection | undefined;
 
   constructor(seed: number) {
@@ -37,17 +30,7 @@ export class ToolsWorld {
       payloadBytesMax: dice.pick([16_384, 1_048_576]),
       delayMaxMs: dice.pick([0.3, 2, 10]),
       count: () => undefined,
-      route: (subject, all) => this.#route(subject, all),
     });
-  }
-
-  #route(subject: string, all: readonly Subscriber[]): readonly Subscriber[] {
-    // Lists go to the observer, as they do from clients in its region.
-    if (subject.startsWith(`${PREFIX}.list`)) return all.filter(({ socket }) => socket.process.name === OBSERVER);
-    if (this.minority.size === 0 || !READ.test(subject)) return all;
-    const isRepeated = this.#reads.has(subject);
-    this.#reads.add(subject);
-    return isRepeated ? all.filter(({ socket }) => !this.minority.has(socket.process.name)) : all;
   }
 
   get connection(): NatsConnection {

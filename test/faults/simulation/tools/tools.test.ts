@@ -14,6 +14,10 @@ test.each(sample(SEEDED_DAMAGES, 3))('the tools tell the truth: %s', async (dama
   expect((await simulateTools(seed, damage)).violations).toEqual([]);
 });
 
+test('a member that is cut off fails no read of an export', async () => {
+  expect((await simulateTools(851_994)).violations).toEqual([]);
+});
+
 const { hear } = ServingPeers.prototype;
 const { isKept } = verdicts;
 const SEEDS_MAX = 40;

@@ -17,6 +17,7 @@ export interface Subscriber {
 }
 
 interface Subscription extends Subscriber {
+  readonly subject: string;
   readonly matcher: RegExp;
   /** The time from which other clients reach it, as if they used another server of a cluster. */
   readonly knownFromMs: number;
@@ -85,6 +86,10 @@ export class SimulatedNats {
     return [...this.#clients.keys()];
   }
 
+  subscriptionsOf(process: string): Pick<Subscription, 'subject' | 'queue'>[] {
+    return [...this.#clients].flatMap(([socket, own]) => (socket.process.name === process ? [...own.values()] : []));
+  }
+
   /** Closes all connections, and accepts none for a while. */
   restart(downMs: number): void {
     this.#downUntilMs = this.#options.timeline.nowMs + downMs;
@@ -137,7 +142,7 @@ export class SimulatedNats {
       const { id, queue, subject } = operation;
       const knownFromMs = this.#options.timeline.nowMs + this.lateMs('subscription unknown to others');
       const messages = { delivered: 0, max: Number.POSITIVE_INFINITY };
-      own.set(id, { socket, id, queue, matcher: matcherOf(subject), knownFromMs, messages });
+      own.set(id, { socket, id, queue, subject, matcher: matcherOf(subject), knownFromMs, messages });
     } else {
       const messages = own.get(operation.id)?.messages;
       if (messages !== undefined && messages.delivered < operation.afterMessages)
@@ -192,11 +197,18 @@ export class SimulatedNats {
 
   #carry(from: string, message: Published, recipient: Subscriber): void {
     const { regions } = this.#options;
-    const { socket, id } = recipient;
-    const to = socket.process.name;
+    const to = recipient.socket.process.name;
     if ([...this.losses].some((loses) => loses(from, to, message.subject))) return;
     if (regions === undefined) this.#deliver(message, recipient);
-    else regions.carry(from, to, () => this.#clients.get(socket)?.has(id) && this.#deliver(message, recipient));
+    else regions.carry(from, to, () => this.#arrive(message, recipient));
+  }
+
+  /** Delivers a message from another region. Its server picks the subscription of a queue group only then. */
+  #arrive(message: Published, { socket, id, queue }: Subscriber): void {
+    const present = [...(this.#clients.get(socket)?.values() ?? [])].find(
+      (one) => one.id === id || (queue !== undefined && one.queue === queue && one.matcher.test(message.subject)),
+    );
+    if (present !== undefined) this.#deliver(message, present);
   }
 
   /** @param sender undefined for the server itself, which knows every subscription at once. */
