@@ -11,6 +11,7 @@ import { measureSlow } from '../slow/measure.ts';
 import { DISKS, FLOODS, LIBRARY_FLOODS } from '../slow/rows.ts';
 import { ROOT, writePages } from './pages.ts';
 import { measureFailover } from './parts/failover.ts';
+import { measureFreeze } from './parts/freeze.ts';
 import { measureLead, measureMiddleware } from './parts/recipes.ts';
 import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
@@ -28,6 +29,7 @@ const MEASURE = {
   network: measureNetwork,
   syncs: measureSyncs,
   failover: measureFailover,
+  freeze: measureFreeze,
   slow: (run: Run) => measureSlow(run, { ...DISKS, ...FLOODS }),
   calls: (run: Run) => measureSlow(run, LIBRARY_FLOODS),
   lead: measureLead,
@@ -38,8 +40,8 @@ const MEASURE = {
 };
 type Part = keyof typeof MEASURE;
 export const PARTS = Object.keys(MEASURE) as Part[];
-/** The parts whose rounds wait for an event, and have no set length. */
-const UNTIMED: readonly Part[] = ['failover', 'lead'];
+/** The parts whose rounds follow an event, and not `--seconds`. */
+const UNTIMED: readonly Part[] = ['failover', 'freeze', 'lead'];
 
 export type Options = RunOptions & { readonly parts?: readonly Part[] };
 

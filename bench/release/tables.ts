@@ -5,6 +5,7 @@ import { IN_FLIGHT } from '../network/regions/load.ts';
 import { ROUTE_IN_FLIGHT } from '../service/contenders.ts';
 import { DISKS, FLOODS, LIBRARY_FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
+import { FREEZE } from './parts/freeze.ts';
 import { NETWORK_MS } from './parts/requests.ts';
 import { MIXED, SYNC_DELAY_MS } from './parts/syncs.ts';
 import { COLUMNS, COLUMNS_WITH_BEFORE, type Figures, figuresIn, hasFailed, type PartResult } from './results.ts';
@@ -101,6 +102,19 @@ const LAYOUTS: Record<string, Layout> = {
       'failover.pauseMs': 'the leader is killed: until a new write succeeds',
       'failover.slowestMs': `the leader is killed: the slowest write, with ${FAILOVER_IN_FLIGHT} in flight`,
       'failover.serverPauseMs': "the leader's NATS server is killed: until a new write succeeds",
+    },
+  ],
+  freeze: [
+    `${FREEZE.perSecond} writes and ${FREEZE.perSecond} reads a second; lower is better`,
+    {
+      'freeze.write.early.failed': 'the first 10 seconds: failed writes, of 500',
+      'freeze.read.early.failed': 'the first 10 seconds: failed reads, of 500',
+      'freeze.write.early.p90Ms': 'the first 10 seconds: p90 of writes (ms)',
+      'freeze.read.early.p90Ms': 'the first 10 seconds: p90 of reads (ms)',
+      'freeze.write.late.failed': 'the next 15 seconds: failed writes, of 750',
+      'freeze.read.late.failed': 'the next 15 seconds: failed reads, of 750',
+      'freeze.write.late.p90Ms': 'the next 15 seconds: p90 of writes (ms)',
+      'freeze.read.late.p90Ms': 'the next 15 seconds: p90 of reads (ms)',
     },
   ],
   lead: [
@@ -214,6 +228,7 @@ export function cellOf(rounds: readonly number[] | undefined): string {
 }
 
 function rounded(value: number): string {
+  if (value === 0) return '0';
   if (value < 1) return value.toFixed(2);
   return value.toLocaleString('en', { minimumSignificantDigits: 3, maximumSignificantDigits: 3 });
 }
