@@ -325,6 +325,8 @@ export interface Ports {
   readonly takeRegionWrites?: ((takes: boolean) => void) | undefined;
   /** Leaves all requests of clients to other members, or takes them again: see `InCharge`. */
   readonly withdraw?: ((isWithdrawn: boolean) => void) | undefined;
+  /** Asks NATS for more of the requests that this member takes, or for its usual share again: see `QueueWeight`. */
+  readonly takeWeight?: ((takes: boolean) => void) | undefined;
   readonly announcer?: Announcing | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */

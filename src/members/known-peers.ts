@@ -135,6 +135,17 @@ export class KnownPeers {
     return this.count((peer) => isHeard(peer) && !peer.isOneWay);
   }
 
+  /** Returns how many other members are heard, and have left no hello unanswered for a given time. */
+  countAnswering(withinMs: number): number {
+    const sinceMs = this.#context.clock.now() - withinMs;
+    return this.count((peer) => isHeard(peer) && (peer.askedMs ?? Number.POSITIVE_INFINITY) > sinceMs);
+  }
+
+  /** Returns how many other members have said goodbye, and have not come back. */
+  countLeft(): number {
+    return this.count(({ left, record }) => left !== undefined && left === record?.session);
+  }
+
   /** Returns whether another member is heard at present. */
   hears(member: MemberId): boolean {
     const peer = this.#peers.get(member);

@@ -112,3 +112,8 @@ export function serverReasonIn(
   const error = status.error ?? (last?.code === status.data ? last : undefined);
   return isError(error) ? error.message.replace(/^'|'$/g, '') : undefined;
 }
+
+/** Returns whether an error in the status of a connection says that the server has refused a subscription for its limit. */
+export function isSubscriptionLimit(status: Parameters<typeof serverReasonIn>[0], connection: object): boolean {
+  return /maximum subscriptions/i.test(serverReasonIn(status, connection) ?? '');
+}

@@ -2,7 +2,7 @@ import type { NatsConnection } from 'nats';
 import { decisionsStreamOf } from '../contract/decisions-stream.ts';
 import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../contract/subjects.ts';
 import { followStatus } from '../nats-libraries/connection-status.ts';
-import { type Denied, deniedIn, serverReasonIn } from '../nats-libraries/nats-errors.ts';
+import { type Denied, deniedIn, isSubscriptionLimit } from '../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 
 /** The subjects that a user may use, in the notation of NATS. */
@@ -158,7 +158,7 @@ const REPORTED_MAX = 20;
 const STREAM_DENIED_MS = 600_000;
 
 const SUBSCRIPTIONS_EXCEEDED =
-  'NATS has refused a subscription on the connection of this member (maximum subscriptions exceeded), so the member may miss requests and votes. Raise max_subscriptions to leave it 100, and restart the member.';
+  'NATS has refused a subscription on the connection of this member (maximum subscriptions exceeded). The member gives up any extra subscriptions that draw requests away from a silent member. If that is not enough, it may miss requests and votes. Raise max_subscriptions to leave it 100, and restart the member.';
 
 export interface DenialsOptions {
   readonly connection: NatsConnection;
@@ -184,7 +184,7 @@ export class Denials {
       if (status.type !== 'error') return;
       const denied = deniedIn(status);
       if (denied !== undefined) this.#report(denied);
-      else if (/maximum subscriptions/i.test(serverReasonIn(status, options.connection) ?? '')) this.#reportLimit();
+      else if (isSubscriptionLimit(status, options.connection)) this.#reportLimit();
     });
   }
 

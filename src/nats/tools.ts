@@ -16,10 +16,16 @@ import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
 import { every } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
+import { type QueueWeight, WEIGHTS } from './queue-weight.ts';
 import { retireRequestIn } from './retire-request.ts';
 import { Replies, type RepliesOptions } from './service/reply.ts';
 
 /* Serves the tools of operators: the commands that ask one member, and the page that watches all. */
+
+interface CommandOptions extends RepliesOptions {
+  /** Applies to the commands in a queue group. */
+  readonly queueWeight?: QueueWeight;
+}
 
 /**
  * Answers the requests of a command with JSON.
@@ -28,7 +34,7 @@ import { Replies, type RepliesOptions } from './service/reply.ts';
  * @returns a function that stops it.
  */
 export function serveCommand(
-  options: RepliesOptions,
+  options: CommandOptions,
   subject: string,
   handle: (request: Msg, answer: (body: object, shorter?: object) => void) => unknown,
   queue?: string,
@@ -39,8 +45,13 @@ export function serveCommand(
     handle(request, (body, shorter) =>
       replies.send(request, { ...replyOf(body), ...(shorter && { ifTooLarge: () => replyOf(shorter) }) }),
     );
-  const subscription = receiveOn(options.connection, subject, receive, options.onFailure, queue);
-  return () => subscription.unsubscribe();
+  const subscribe = () => receiveOn(options.connection, subject, receive, options.onFailure, queue);
+  const subscription = subscribe();
+  const stopRepeating = queue === undefined ? undefined : options.queueWeight?.repeat(WEIGHTS.command, subscribe);
+  return () => {
+    stopRepeating?.();
+    subscription.unsubscribe();
+  };
 }
 
 /**
@@ -66,7 +77,7 @@ export function serveChanges(
  * @returns a function that stops it.
  */
 export function serveRetiring(
-  options: RepliesOptions,
+  options: CommandOptions,
   retire: (request: RetireRequest, done: (result: RetireResult) => void) => void,
 ): () => void {
   const { retireOf, queue, mayAnswerOn } = options.subjects;

@@ -100,7 +100,7 @@ export async function assemble(
     onBroken,
     onFailure,
   });
-  const { denials, queueCheck, newTransport } = peers;
+  const { denials, queueCheck, queueWeight, newTransport } = peers;
   const timeoutMs = settings.operationTimeoutMs;
   const passOn = createPassOn({ ...nats, member: store.identity.member, timeoutMs, onFailure: onBroken });
   const announcer: Announcer = new Announcer({
@@ -117,6 +117,7 @@ export async function assemble(
     ? { passOn }
     : {
         announcer,
+        takeWeight: (takes: boolean): void => queueWeight.set(takes),
         readRouting: { passOn, takeReads: (takes: boolean): void => subscriptions.set('takesReads', takes) },
       };
   const takeRegionWrites = (takes: boolean): void => subscriptions.set('takesRegionWrites', takes);
@@ -144,7 +145,7 @@ export async function assemble(
   reportLongCommits(wiring);
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
-  const service = await wireService(wiring, { tracer, metrics, queueCheck });
+  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight });
   const { subscriptions } = service;
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {

@@ -30,6 +30,8 @@ export function world({
   const names = Array.from({ length: members }, (_, index) => `n${index + 1}`);
   const writes: Write[] = [];
   const noted: (readonly [member: string, commits: number])[] = [];
+  /** What the member last said of its weight; empty before that. */
+  const weight: { isTaken?: boolean } = {};
   const write = (what: string) =>
     new Promise<void>((finish, fail) => {
       writes.push({ what, finish, fail });
@@ -47,6 +49,7 @@ export function world({
     steps: admitted,
   } = contextOf({
     members: names,
+    ports: { takeWeight: (isTaken) => Object.assign(weight, { isTaken }) },
     settings: { heartbeatMs: HEARTBEAT_MS, peerSilentMs: PEER_SILENT_MS },
     credentials: () => processOf('n1', { incarnation: 2, commits: store.commits }),
     store: {
@@ -106,7 +109,7 @@ export function world({
     answer({ type: 'refusal', sender: processOf(from, over), refusal });
   const statusOf = (of: string) => peers.statuses().find(({ member }) => member === of);
   return {
-    ...{ peers, clock, store, events, writes, noted, hellos: asked, admitted, refused, failures },
+    ...{ peers, clock, store, events, writes, noted, hellos: asked, admitted, refused, failures, weight },
     ...{ helloOf, hear, save, meet, answer, welcome, welcomeOf, refuse, statusOf },
   };
 }

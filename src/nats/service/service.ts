@@ -6,6 +6,7 @@ import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
 import { watchPayloadLimit } from '../connection.ts';
+import { type QueueWeight, WEIGHTS } from '../queue-weight.ts';
 import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
 import { Intake } from './intake.ts';
@@ -29,6 +30,7 @@ export interface RegisterServiceOptions {
   readonly tracer?: Tracing;
   /** Returns whether NATS gives some requests to two members: see `QueueCheck`. */
   readonly hasDuplicates?: () => boolean;
+  readonly queueWeight?: QueueWeight;
   /** Paces the requests. By default by the clock of this process. */
   readonly intake?: Intake;
   /** Whether the member is an observer: then it only takes reads. */
@@ -110,6 +112,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     description: 'Write-once registers',
     metadata: { member: id, incarnation: String(incarnation), prefix: subjects.prefix },
     data: status,
+    queueWeight: options.queueWeight,
   });
   service.turn('write', false);
   const stopWatching = watchPayloadLimit(connection, (problem) => onFailure(new NatsUnfitError(problem)));
@@ -138,7 +141,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       ...(op === 'write' && { hasDuplicates, published }),
     };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
-    service.addEndpoint({ name, kind: op, subject, queue: subjects.queue, handle });
+    const weight = WEIGHTS[form === 'observer' ? 'passedRead' : op];
+    service.addEndpoint({ name, kind: op, weight, subject, queue: subjects.queue, handle });
   };
   service.addEndpoint({
     name: 'status',

@@ -6,6 +6,7 @@ import { followClosed } from '../../nats-libraries/connection-status.ts';
 import { listen } from '../../nats-libraries/guarded-callbacks.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { OnFailure } from '../../timing/timers.ts';
+import type { QueueWeight } from '../queue-weight.ts';
 import { problemLines, type Replies, type ServiceReply } from './reply.ts';
 
 export interface ServiceOptions {
@@ -19,6 +20,7 @@ export interface ServiceOptions {
   readonly metadata: Record<string, string>;
   /** Returns the `data` of each endpoint in the statistics. */
   readonly data: () => unknown;
+  readonly queueWeight?: QueueWeight | undefined;
 }
 
 interface EndpointOptions<Kind> {
@@ -27,12 +29,15 @@ interface EndpointOptions<Kind> {
   readonly queue: string;
   /** Endpoints of one kind are switched on and off together. */
   readonly kind: Kind;
+  /** The number of its subscriptions while the member has weight: see `QueueWeight`. One by default. */
+  readonly weight?: number;
   readonly handle: (request: Msg) => void;
 }
 
 interface Endpoint<Kind> extends EndpointOptions<Kind> {
   /** Undefined while the endpoint is switched off. */
   subscription: Subscription | undefined;
+  stopRepeating?: (() => void) | undefined;
   readonly counts: { requests: number; tookMs: number; errors: number; lastError: string };
 }
 
@@ -119,11 +124,15 @@ export class ProtocolService<Kind> {
   }
 
   #turnOn(endpoint: Endpoint<Kind>): void {
-    const { subject, queue } = endpoint;
-    endpoint.subscription ??= this.#subscribe(subject, { queue }, (request) => this.#handle(endpoint, request));
+    if (endpoint.subscription !== undefined) return;
+    const { subject, queue, weight = 1 } = endpoint;
+    const subscribe = () => this.#subscribe(subject, { queue }, (request) => this.#handle(endpoint, request));
+    endpoint.subscription = subscribe();
+    endpoint.stopRepeating = this.#options.queueWeight?.repeat(weight, subscribe);
   }
 
   #turnOff(endpoint: Endpoint<Kind>): void {
+    endpoint.stopRepeating?.();
     void drain(endpoint.subscription);
     endpoint.subscription = undefined;
   }
@@ -177,6 +186,8 @@ export class ProtocolService<Kind> {
   }
 
   async #drainAll(): Promise<void> {
+    // These end first, so the drains below also wait for their requests.
+    for (const { stopRepeating } of this.#endpoints) stopRepeating?.();
     await Promise.all([...this.#endpoints.map(({ subscription }) => subscription), ...this.#discovery].map(drain));
   }
 }

@@ -3,6 +3,7 @@ import { DUPLICATES_WARNING } from '../../contract/routing.ts';
 import { runbookOf } from '../../contract/runbook.ts';
 import { Denials } from '../../nats/denials.ts';
 import { QueueCheck } from '../../nats/queue-check.ts';
+import { QueueWeight } from '../../nats/queue-weight.ts';
 import { type Garbage, NatsTransport } from '../../nats/transport.ts';
 import type { Tracer } from '../../observe/tracer.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
@@ -10,7 +11,7 @@ import type { Wiring } from './wiring.ts';
 
 type PeerListeners = Pick<Wiring, 'onBroken' | 'onFailure'> & { tracer: Tracer; onGarbage: (garbage: Garbage) => void };
 
-/** Connects a member to its peers: a transport for each epoch, and the checks of permissions and queue groups. */
+/** Connects a member to its peers: a transport for each epoch, the checks of permissions and queue groups, and its weight. */
 export function wirePeers(
   { nats, store, isObserver, endings }: Pick<Wiring, 'nats' | 'store' | 'isObserver' | 'endings'>,
   member: () => Wiring['member'],
@@ -21,6 +22,8 @@ export function wirePeers(
   endings.push(() => denials.stop());
   const onDuplicates = () => member().report(DUPLICATES_WARNING, runbookOf('nats-routing'));
   const queueCheck = new QueueCheck({ ...self, onDuplicates, onFailure });
+  const queueWeight = new QueueWeight(nats.connection, onFailure);
+  endings.push(() => queueWeight.stop());
   let transport: NatsTransport | undefined;
   const closeTransport = async () => await transport?.close();
   endings.push(() => queueCheck.stop(), closeTransport);
@@ -34,5 +37,5 @@ export function wirePeers(
     transport = new NatsTransport({ ...self, ...ofEpoch, ...listeners, session: randomUUID(), isDenied });
     return transport;
   };
-  return { denials, queueCheck, newTransport };
+  return { denials, queueCheck, queueWeight, newTransport };
 }

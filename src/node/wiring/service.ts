@@ -3,6 +3,7 @@ import type { RetireResult } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { sharedNow } from '../../formats/trace.ts';
 import type { QueueCheck } from '../../nats/queue-check.ts';
+import type { QueueWeight } from '../../nats/queue-weight.ts';
 import { KeptService } from '../../nats/service/kept-service.ts';
 import { doubtingRefusals } from '../../nats/service/refusal-in-doubt.ts';
 import { serveChanges, serveRetiring, serveTrace } from '../../nats/tools.ts';
@@ -16,6 +17,7 @@ interface ServiceParts {
   readonly tracer: Tracer;
   readonly metrics: MemberMetrics;
   readonly queueCheck: QueueCheck;
+  readonly queueWeight: QueueWeight;
 }
 
 /** The parts that answer the clients and the tools of a member. */
@@ -29,10 +31,10 @@ export interface WiredService {
 
 export async function wireService(
   { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
-  { tracer, metrics, queueCheck }: ServiceParts,
+  { tracer, metrics, queueCheck, queueWeight }: ServiceParts,
 ): Promise<WiredService> {
   const { connection, prefix } = nats;
-  const tools = { connection, subjects: subjectsOf(prefix), onFailure };
+  const tools = { connection, subjects: subjectsOf(prefix), queueWeight, onFailure };
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
@@ -41,6 +43,7 @@ export async function wireService(
     tracer,
     isObserver,
     settings,
+    queueWeight,
     hasDuplicates: () => queueCheck.hasDuplicates,
     newOpId: createOpIds(),
     version: VERSION,

@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { HEARTBEAT_MS, processOf, world } from './peers-world.ts';
+
+/** Starts the peers of n1. `beats` lets some of them answer each of several hellos, and returns the weight after each. */
+function started(members: number) {
+  const made = world({ members });
+  made.peers.start();
+  const beats = async (count: number, answering: readonly string[], meanwhile?: () => void) => {
+    const weights: (boolean | undefined)[] = [];
+    while (weights.length < count) {
+      for (const member of answering) await made.welcome(member);
+      meanwhile?.();
+      await made.clock.pass(HEARTBEAT_MS);
+      weights.push(made.weight.isTaken);
+    }
+    return weights;
+  };
+  return { ...made, beats };
+}
+
+test('a member has weight from the second unanswered hello of a peer until its next answer', async () => {
+  const { beats } = started(3);
+  expect(await beats(3, ['n2', 'n3'])).toEqual([undefined, false, false]);
+  expect(await beats(5, ['n2'])).toEqual([false, true, true, true, true]);
+  expect(await beats(1, ['n2', 'n3'])).toEqual([false]);
+});
+
+test('a peer that has never answered is missed too, and until then the weight of the last epoch stays', async () => {
+  expect(await started(3).beats(2, ['n2'])).toEqual([undefined, true]);
+});
+
+test('a peer that is heard but does not answer is missed', async () => {
+  const { beats, peers } = started(3);
+  await beats(2, ['n2', 'n3']);
+  expect(await beats(5, ['n2'], () => peers.noteSender(processOf('n3')))).toEqual([false, true, true, true, true]);
+});
+
+test('a member that is cut off never takes weight, although it hears one peer for longer', async () => {
+  const { beats, peers } = started(3);
+  await beats(2, ['n2', 'n3']);
+  expect(await beats(6, [], () => peers.noteSender(processOf('n3')))).not.toContain(true);
+});
+
+test('a member gives its weight back with its majority', async () => {
+  const { beats } = started(5);
+  expect(await beats(2, ['n2', 'n3'])).toEqual([undefined, true]);
+  expect(await beats(2, ['n2'])).toEqual([true, false]);
+});
+
+test('a peer that has said goodbye is not missed, so the weight is still there for a silent one', async () => {
+  const { beats, peers } = started(5);
+  await beats(2, ['n2', 'n3', 'n4', 'n5']);
+  peers.leaves(processOf('n5'));
+  expect(await beats(5, ['n2', 'n3', 'n4'])).not.toContain(true);
+  expect(await beats(2, ['n2', 'n3'])).toEqual([false, true]);
+});
