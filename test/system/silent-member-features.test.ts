@@ -61,7 +61,7 @@ longTest(
     await n2.node.drain();
     expect(n2.hasWeight()).toBe(false);
     await expect.poll(n1.hasWeight).toBe(false);
-    expect(troublesIn([...n1.events, ...n2.events]).filter((what) => what.includes('NATS'))).toEqual([]);
+    expect(troublesIn([...n1.events, ...n2.events]).filter((what) => /permit|refused/.test(what))).toEqual([]);
   },
 );
 
