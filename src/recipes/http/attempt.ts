@@ -24,6 +24,7 @@ export class Attempt {
   #hasOutcome = false;
   #isCutShort = false;
   #fallback: Promise<Answer> | undefined;
+  #confirmed: Promise<Answer> | undefined;
   #pending = 0;
 
   /** @param isKept returns whether a response would be stored, and not free its key. */
@@ -83,6 +84,7 @@ export class Attempt {
     const fallback = Promise.resolve(response);
     const take = () => this.#fallback === fallback && this.takeFallback();
     this.#fallback = fallback;
+    if (!this.#hasOutcome) this.#confirmed = undefined;
     // The end of the lease frees the key anyway, and until then the handler may give a response that is kept.
     Promise.all([fallback, this.#nearlyOver])
       .then(([kept]) => this.#isKept(kept) && take())
@@ -93,6 +95,17 @@ export class Attempt {
   /** Makes the response of unknown origin the outcome. */
   takeFallback(): void {
     if (this.#fallback !== undefined) this.respond(this.#fallback);
+  }
+
+  /** Notes that the response of unknown origin seems to be the handler's, and that the handler knows it was sent. */
+  confirmFallback(): void {
+    if (!this.#hasOutcome) this.#confirmed = this.#fallback;
+  }
+
+  /** Returns the response to store. Cleanup or a failure after a confirmed response does not replace it. */
+  async toStore(outcome: Promise<Answer>): Promise<Answer> {
+    const own = await outcome.catch((error: unknown) => this.#confirmed ?? Promise.reject(error));
+    return own.body.length === 0 || own.status >= 500 ? (this.#confirmed ?? own) : own;
   }
 
   /** Counts the handler as running until this promise settles. A handler with callbacks has no such promise. */

@@ -144,7 +144,7 @@ export class Guard<Args extends unknown[]> {
     visit.preset = exchange.presetHeaders();
     const outcome = exchange.run(run, attempt);
     visit.outcome = outcome;
-    const own = await outcome.catch((error: unknown) => {
+    const own = await attempt.toStore(outcome).catch((error: unknown) => {
       warnIfResponse(error);
       if (settings.releaseOnError || isReleasing(responseFor(error))) return undefined;
       throw error;

@@ -1,7 +1,9 @@
 import type { Attempt } from '../attempt.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
+import type { Answer } from '../responses.ts';
 import { hasArrived } from './body.ts';
 import { type Audience, type Emitter, EventFilter, type Listener, type Signs } from './event-filter.ts';
+import { isCalledByDriver, seemsOwn } from './origin.ts';
 import type { NodeRequest } from './request.ts';
 import type { NodeResponse } from './response.ts';
 
@@ -10,8 +12,8 @@ import type { NodeResponse } from './response.ts';
  * handler learns of that only when its attempt is over. Earlier middleware learns at once.
  *
  * The same events tell that a response has been sent. A job that sends a response of unknown origin may wait for them,
- * while the attempt waits for that job. So they reach the listeners of the sender, and no others: a handler that waits
- * for a pool's response looks like one that stops at a deadline's, and waiting for the lease is the lesser harm.
+ * while the attempt waits for that job. So they reach the listeners of the sender. They reach all other listeners only
+ * if the response seems to be the handler's (origin.ts), because a handler may also stop on them after a deadline.
  */
 
 type Request = NodeRequest & { socket?: { readonly writable: boolean }; destroy?: Listener };
@@ -45,6 +47,10 @@ export class Departure implements Audience {
   #unread = 0;
   readonly #postponed: (() => void)[] = [];
   #sent: 'nothing' | 'possible timeout' | 'response' = 'nothing';
+  #isFromDriver: boolean | undefined;
+  /** Whether the connection is reporting its end. It is a socket too, and earlier middleware may respond then. */
+  #isEnding = false;
+  #seemsOwn = false;
 
   constructor(request: Request, response: Response, attempt: Attempt, layers: Layers) {
     const [isHttp1, hasLeft] = [request.httpVersionMajor === 1, isClosed(response)];
@@ -68,15 +74,24 @@ export class Departure implements Audience {
     return !this.isOver && this.#layers.current !== OUTSIDE;
   }
 
+  /** Notes that other code than the handler's begins a response. Later middleware may end it from another callback. */
+  noteBegun(): void {
+    this.#isFromDriver ??= !this.#isEnding && isCalledByDriver();
+  }
+
   /** Notes that the running code has sent a response of unknown origin, whose body may still be being read. */
-  noteSent(response: unknown, mayBeTimeout: boolean): void {
+  noteSent(response: Answer | Promise<Answer>, mayBeTimeout: boolean): void {
+    this.noteBegun();
+    const mayBeOwn = this.#sent === 'nothing' && !mayBeTimeout;
     // A deadline answers only once.
     const isHandler = this.#layers.isInHandler || (this.#sent !== 'nothing' && !mayBeTimeout);
     this.#sent = mayBeTimeout ? 'possible timeout' : 'response';
     this.#sending = this.#layers.markJob();
     this.#senders.push(isHandler ? 'handler' : this.#sending);
     this.#unread += 1;
-    void Promise.allSettled([response]).then(() => {
+    void Promise.allSettled([response]).then(([read]) => {
+      this.#seemsOwn = mayBeOwn && 'value' in read && seemsOwn(read.value.status, this.#isFromDriver === true);
+      if (this.#seemsOwn) this.#senders.push('handler');
       this.#unread -= 1;
       this.#flush();
     });
@@ -96,18 +111,29 @@ export class Departure implements Audience {
     if (isOfOtherRequest) return;
     const isOfJob = isOutside && emitter !== this.#socket && !this.isOver;
     this.#later.set(listener, isOfJob ? (this.#sending ?? this.#layers.markJob()) : this.#later.get(listener));
+    // The flags are masked, so `finished` waits for an event that may have passed.
+    if (this.#seemsOwn && !this.isOver) queueMicrotask(() => this.#flush());
   }
 
   noteCalled(listener: Listener): void {
-    if (!this.#later.has(listener)) return;
+    if (!this.#later.has(listener)) return this.#noteEnding();
     if (this.isOver) this.#attempt.noteDeparture();
     // A premature close would fail a handler whose response is complete, and a retry would run it again.
     else if (this.#sent === 'response' && !this.#response.writableFinished) this.#attempt.takeFallback();
+    else if (this.#seemsOwn) this.#attempt.confirmFallback();
   }
 
   hidesFrom(listener: Listener, emitter: object): boolean {
     if (this.isOver || !this.#later.has(listener)) return false;
     return emitter !== this.#response || this.#unread > 0 || !this.#isOfSender(listener);
+  }
+
+  #noteEnding(): void {
+    if (this.isOver || this.#isEnding) return;
+    this.#isEnding = true;
+    queueMicrotask(() => {
+      this.#isEnding = false;
+    });
   }
 
   #isOfSender(listener: Listener): boolean {

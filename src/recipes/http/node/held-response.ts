@@ -79,8 +79,11 @@ export class HeldResponse {
     this.#capture = new Capture(response, {
       isHandler: () => layers.isInHandler,
       isConverted: this.#isConverted,
-      // connect-timeout stops its timer when the head is written, which it does not see yet.
-      onHead: () => request.clearTimeout?.(),
+      onHead: () => {
+        if (!layers.isInHandler) this.#departure.noteBegun();
+        // connect-timeout stops its timer when the head is written, which it does not see yet.
+        request.clearTimeout?.();
+      },
       onEnd: (written, isOwn) => {
         const mayBeTimeout = isTimeoutStatus(written.status) || request.timedout === true;
         if (isOwn || attempt.takesAtOnce(mayBeTimeout)) return attempt.respond(framework.outcomeOf(written));

@@ -1,0 +1,22 @@
+import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
+import { finished } from 'node:stream/promises';
+
+/** The ways in which code waits until a response has been sent. */
+export const WAITS = {
+  finish: (response) => once(response, 'finish'),
+  close: (response) => once(response, 'close'),
+  finished: (response) => finished(response),
+} satisfies Record<string, (response: ServerResponse) => Promise<unknown>>;
+
+/** Returns middleware that lets one request pass at a time, until its response has been sent. */
+export function mutexUntil(wait: keyof typeof WAITS) {
+  let last: Promise<unknown> = Promise.resolve();
+  return (_request: unknown, response: ServerResponse, next: () => void): Promise<unknown> => {
+    last = last.then(() => {
+      next();
+      return WAITS[wait](response);
+    });
+    return last;
+  };
+}
