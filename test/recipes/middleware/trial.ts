@@ -171,16 +171,9 @@ class Trial {
     this.#expectSame('first', await older.send({ visitor: 2 }), await bare.send({ visitor: 2 }));
   }
 
-  /** Every handler of the scenarios ends without stele. No lease ends while this waits, with one exception. */
+  /** Every handler of the scenarios ends without stele. No lease ends while this waits. */
   async #expectEnded(bank: Bank): Promise<void> {
-    // UPGRADES.md names this service. It looks like one that stops on `finished` when a deadline answers 200.
-    const { ending, story } = this.#scenario;
-    const waitsForLease = ending === 'from a pool, until finished' && (story !== 'times out' || bank !== this.#bank);
-    const hasEnded = await this.#eventually(() => {
-      if (waitsForLease && bank.running > 0) this.#timers.nearLeaseEnd();
-      return bank.running === 0;
-    });
-    check('ends', hasEnded, 'a handler does not end');
+    check('ends', await this.#eventually(() => bank.running === 0), 'a handler does not end');
   }
 
   async #reuseConnection(): Promise<void> {

@@ -128,6 +128,18 @@ describe.each(sample(Object.entries(SERVICES), 2))('in %s', (_, serve) => {
     expect(pay).toHaveBeenCalledOnce();
   });
 
+  test.each(WAIT_NAMES)('a handler learns that a queue on a timer has sent its 201, by %s', async (wait) => {
+    const jobs: (() => unknown)[] = [];
+    const draining = setInterval(() => jobs.shift()?.(), 1);
+    onTestFinished(() => clearInterval(draining));
+    const pay = vi.fn<Step>((response, respond) => {
+      jobs.push(() => respond(201, 'paid'));
+      return WAITS[wait](response);
+    });
+    await expectEachReplayed(await serve(pay), 201);
+    expect(pay).toHaveBeenCalledOnce();
+  });
+
   test('a handler that asks only after the end of its response learns of it', async () => {
     const closed = new WeakMap<object, Promise<unknown>>();
     const pay: Step = async (response, respond) => {

@@ -26,4 +26,4 @@ export function isCalledByDriver(): boolean {
 
 /** A deadline may call a driver first, for example to queue the work. So its usual statuses never count. */
 export const seemsOwn = (status: number, isFromDriver: boolean) =>
-  isFromDriver && status !== 202 && status !== 429 && !isTimeoutStatus(status);
+  status === 201 || (isFromDriver && status !== 202 && status !== 429 && !isTimeoutStatus(status));
