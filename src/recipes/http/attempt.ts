@@ -17,8 +17,9 @@ export class Attempt {
   readonly outcome: Promise<Answer>;
   /** Resolves with the outcome or the end of the lease, whichever comes first. */
   readonly over: Promise<unknown>;
+  /** Resolves shortly before the lease ends, unless there is an outcome by then. */
+  readonly nearlyOver: Promise<void>;
   readonly #isKept: (response: Answer) => boolean;
-  readonly #nearlyOver: Promise<void>;
   readonly #onEnd: (() => void)[] = [];
   #resolve!: (response: Answer | Promise<Answer>) => void;
   #hasOutcome = false;
@@ -39,7 +40,7 @@ export class Attempt {
     this.over = new Promise<void>((resolve) => {
       end = () => resolve(clearTimeout(timer));
     });
-    this.#nearlyOver = new Promise((resolve) => {
+    this.nearlyOver = new Promise((resolve) => {
       timer = after(leaseLeftMs - marginMs, () => {
         timer = after(marginMs, end);
         resolve();
@@ -86,7 +87,7 @@ export class Attempt {
     this.#fallback = fallback;
     if (!this.#hasOutcome) this.#confirmed = undefined;
     // The end of the lease frees the key anyway, and until then the handler may give a response that is kept.
-    Promise.all([fallback, this.#nearlyOver])
+    Promise.all([fallback, this.nearlyOver])
       .then(([kept]) => this.#isKept(kept) && take())
       .catch(() => undefined);
     if (!mayBeTimeout) void this.ended().then(take);

@@ -117,6 +117,13 @@ export function warnOfSkippedHooks(route: string): void {
   );
 }
 
+/** Warns that the end of a response of unknown origin has been hidden from a listener for a whole lease. */
+export function warnOfWaiting(): void {
+  warnOnce(
+    "The idempotency middleware could not tell a response from a timeout's, so a listener for its finish or close waited until the lease was nearly over. If requests queue behind that listener, their leases can expire, and a handler can run twice. If a pool or a queue responds, wrap its callback or job in AsyncResource.bind, or await its result and respond in the handler.",
+  );
+}
+
 /** Warns of a response that was thrown, as Next.js, React Router and SvelteKit do for a redirect or an error page. */
 export function warnIfResponse(thrown: unknown): void {
   const { digest, status, location, body } = Object(thrown);

@@ -1,5 +1,6 @@
 import type { Attempt } from '../attempt.ts';
 import { type Layers, OUTSIDE } from '../layers.ts';
+import { warnOfWaiting } from '../problems.ts';
 import type { Answer } from '../responses.ts';
 import { hasArrived } from './body.ts';
 import { type Audience, type Emitter, EventFilter, type Listener, type Signs } from './event-filter.ts';
@@ -95,6 +96,9 @@ export class Departure implements Audience {
       this.#unread -= 1;
       this.#flush();
     });
+    void this.#attempt.nearlyOver.then(() => {
+      if (!this.isOver && this.#filters.some((filter) => filter.isWithholding)) warnOfWaiting();
+    });
     queueMicrotask(() => {
       // A sender can also tell from the flags that the connection has closed.
       const listeners = isClosed(this.#response) ? [...this.#later.keys()] : [];
@@ -116,8 +120,8 @@ export class Departure implements Audience {
   }
 
   noteCalled(listener: Listener): void {
-    if (!this.#later.has(listener)) return this.#noteEnding();
-    if (this.isOver) this.#attempt.noteDeparture();
+    if (!this.#later.has(listener)) this.#noteEnding();
+    else if (this.isOver) this.#attempt.noteDeparture();
     // A premature close would fail a handler whose response is complete, and a retry would run it again.
     else if (this.#sent === 'response' && !this.#response.writableFinished) this.#attempt.takeFallback();
     else if (this.#seemsOwn) this.#attempt.confirmFallback();

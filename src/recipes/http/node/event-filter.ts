@@ -52,6 +52,13 @@ export class EventFilter {
     if (hasEnded) this.#hold({ event: final, args: [], called: emitter.rawListeners(final) });
   }
 
+  /** Whether a listener has missed an event. */
+  get isWithholding(): boolean {
+    const isMissed = ({ event, called }: HeldEvent) =>
+      this.#emitter.rawListeners(event).some((raw) => !called.includes(raw));
+    return [...(this.#held?.values() ?? [])].some(isMissed);
+  }
+
   /** Calls the listeners that have missed an event, unless it is still hidden from them. */
   flush(): void {
     for (const held of this.#held?.values() ?? []) this.#deliver(held);
