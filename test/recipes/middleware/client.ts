@@ -14,9 +14,10 @@ export interface Received {
   readonly body: string;
 }
 
-/** One request of a scenario. All have the same caller and key, but each visitor has its own session, origin and id. */
+/** One request of a scenario. All have the same caller, but each visitor has its own session, origin and id. */
 export interface Sent {
   readonly visitor: number;
+  readonly key?: string;
   readonly amount?: number;
   /** Whether only the first half of the body is sent. */
   readonly isHalf?: boolean;
@@ -56,7 +57,7 @@ function request(origin: string, scenario: Scenario, sent: Sent) {
   const [type, body] = bodyOf(scenario, sent);
   const path = type === undefined ? `/pay?amount=${sent.amount ?? 20}` : '/pay';
   const headers = {
-    'idempotency-key': 'cart-17',
+    'idempotency-key': sent.key ?? 'cart-17',
     'x-visitor': `visitor-${sent.visitor}`,
     origin: `https://visitor-${sent.visitor}.test`,
     'accept-encoding': sent.visitor % 2 === 1 || endingOf(scenario).needsGzip ? 'gzip' : 'identity',

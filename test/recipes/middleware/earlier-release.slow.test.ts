@@ -34,6 +34,7 @@ function plain(framework: Scenario['framework'], features: Partial<Scenario>): S
   return {
     isChunked: false,
     reuse: 'never',
+    mutex: 'none',
     stopsOn: 'nothing',
     leavesFirst: false,
     ...service,
@@ -148,6 +149,18 @@ test.each<[Scenario['framework'], Partial<Scenario>]>([
   expect(await violationIn(scenario, releases.present)).toBeUndefined();
   expect(await violationIn(scenario, await releaseOf('0.6.0'))).toBeUndefined();
   expect(await violationIn(scenario, await releaseOf('0.7.0'), 300)).toBeDefined();
+});
+
+test.each<[Scenario['framework'], Partial<Scenario>]>([
+  ['Express 4', { ending: 'a 200 from a driver', mutex: 'close' }],
+  ['Express 5', { ending: 'from a pool', mutex: 'finish' }],
+  ['node:http', { ending: 'a 200 from a driver', mutex: 'finished' }],
+  ['node:http', { ending: 'from a pool, until finished', story: 'leaves' }],
+  ['Fastify', { ending: 'a 402 from a driver, until finished', mutex: 'close' }],
+  ['Hono', { mutex: 'close' }],
+])('%s with %j waits for no lease, as in 0.7.0', async (framework, features) => {
+  for (const release of [releases.present, await releaseOf('0.7.0')])
+    expect(await violationIn(plain(framework, features), release)).toBeUndefined();
 });
 
 test('generated services behave as on earlier releases, apart from the listed differences', async () => {

@@ -15,7 +15,7 @@ interface Correction {
 }
 
 const isCutOff = ({ story }: Scenario) => story === 'leaves' || story === 'times out';
-const GIVING_UP = ['tRPC', 'Yoga', 'pipe', 'pipeline', 'sendFile', 'a missing file', 'from a pool, until finished'];
+const GIVING_UP = ['tRPC', 'Yoga', 'pipe', 'pipeline', 'sendFile', 'a missing file'];
 
 /**
  * The wrong results of earlier releases. In every other scenario, their clients must see what ours see. The further
@@ -27,6 +27,7 @@ const CORRECTED: Record<string, Correction> = {
     applies: (one) =>
       isCutOff(one) &&
       (GIVING_UP.includes(one.ending) ||
+        /from a (pool|driver), until finished/.test(one.ending) ||
         (endingOf(one).usesPool === true && one.ending.includes('pipeline')) ||
         one.stopsOn !== 'nothing'),
   },
@@ -100,7 +101,7 @@ export async function faultIn(
     if (Object.values(CORRECTED).some(({ of, applies }) => of.includes(version) && applies(scenario))) continue;
     const theirs: string[] = [];
     const wrong = await violationIn(
-      { ...scenario, reuse: 'never' },
+      { ...scenario, reuse: 'never', mutex: 'none' },
       earlier[version],
       version === '0.4.1' ? 300 : patienceMs,
       theirs,

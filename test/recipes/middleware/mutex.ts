@@ -9,6 +9,8 @@ export const WAITS = {
   finished: (response) => finished(response),
 } satisfies Record<string, (response: ServerResponse) => Promise<unknown>>;
 
+export type Mutex = ReturnType<typeof mutexUntil>;
+
 /** Returns middleware that lets one request pass at a time, until its response has been sent. */
 export function mutexUntil(wait: keyof typeof WAITS) {
   let last: Promise<unknown> = Promise.resolve();
@@ -19,4 +21,9 @@ export function mutexUntil(wait: keyof typeof WAITS) {
     });
     return last;
   };
+}
+
+/** Runs a handler whose result the framework sends, which therefore cannot wait for the end of its turn. */
+export function inTurn<Result>(mutex: Mutex | undefined, response: ServerResponse, handle: () => Promise<Result>) {
+  return mutex ? new Promise<void>((resolve) => void mutex(undefined, response, resolve)).then(handle) : handle();
 }

@@ -5,6 +5,7 @@ import { honoKit } from './kits/hono.ts';
 import { named } from './kits/kit.ts';
 import { nodeKit } from './kits/node.ts';
 import type { WATCHERS } from './kits/watching.ts';
+import type { WAITS } from './mutex.ts';
 
 export const KITS = {
   'Express 4': express4Kit,
@@ -36,6 +37,8 @@ export interface Scenario {
   readonly isChunked: boolean;
   /** How a client afterwards sends many requests on one connection. */
   readonly reuse: 'never' | 'in turn' | 'pipelined';
+  /** What a mutex after stele waits for, in a copy at which several clients afterwards pay at once and retry. */
+  readonly mutex: keyof typeof WAITS | 'none';
 }
 
 export function draw(dice: Dice, framework: Scenario['framework']): Scenario {
@@ -63,6 +66,7 @@ export function draw(dice: Dice, framework: Scenario['framework']): Scenario {
     reuse: dice.chance(0.2) ? dice.pick(['in turn', 'pipelined'] as const) : 'never',
     stopsOn: framework !== 'Hono' && dice.chance(0.5) ? dice.pick(['close', 'finished'] as const) : 'nothing',
     leavesFirst: story === 'times out' && dice.chance(0.2),
+    mutex: dice.chance(0.25) ? dice.pick(['finish', 'close', 'finished'] as const) : 'none',
   };
 }
 

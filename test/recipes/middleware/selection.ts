@@ -82,6 +82,8 @@ const LIMITS: Rules = {
       Boolean(endingOf(one).error ?? endingOf(one).usesPool)),
   'an attempt lasts for its whole lease': (one) =>
     one.reuse !== 'never' && one.releases === 'on 5xx' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
+  'a mutex waits for the lease after an error of unknown origin': (one) =>
+    one.mutex !== 'none' && Boolean(endingOf(one).usesPool) && one.ending.includes('502'),
   'a job waits for a pipelined response that is behind it in the queue': (one) =>
     one.reuse === 'pipelined' && one.ending.endsWith('in a queue') && one.framework !== 'Hono',
   'a flowing body is lost between two scopes': (one) => one.mount === 'two scopes' && uses(one, 'meter'),

@@ -4,6 +4,7 @@ import { type Received, type Sent, type Server, serve } from './client.ts';
 import { REQUESTS_PER_CONNECTION } from './connection.ts';
 import { differences, summaryOf } from './differences.ts';
 import { type Copy, named, type Release } from './kits/kit.ts';
+import { type Mutex, mutexUntil } from './mutex.ts';
 import { endingOf, KITS, leavesDoubt, type Scenario } from './scenario.ts';
 import { collectTimers, LEASE_MS } from './timers.ts';
 
@@ -88,6 +89,7 @@ class Trial {
     }
     await this.#expectEnded(this.#bank);
     if (this.#scenario.reuse !== 'never') await this.#reuseConnection();
+    if (this.#scenario.mutex !== 'none') await this.#payBehind(mutexUntil(this.#scenario.mutex));
   }
 
   close(): void {
@@ -193,6 +195,21 @@ class Trial {
     check('socket', isClean, `it has ${got.describe()}, not ${expected.describe()}`);
   }
 
+  /** No lease ends meanwhile. So a mutex that waits for one, and would let the others expire, answers nobody. */
+  async #payBehind(mutex: Mutex): Promise<void> {
+    const [bank, keys] = [new Bank().openAll(), ['ann', 'bob', 'cem']];
+    const server = await this.#start({ mutex }, bank);
+    const { status } = await this.#bare.send({ visitor: 8 });
+    const { error, failsLate } = endingOf(this.#scenario);
+    const isKept = error === undefined && (failsLate || !frees(this.#scenario, status, false));
+    // Each client also retries while its first request is in the queue.
+    const sent = (isKept ? [...keys, ...keys] : keys).map((key) => ({ visitor: 8, key }));
+    for (const got of await Promise.all(sent.map((one) => this.#poll(one, false, server))))
+      check('ends', got.status === status, `a client behind a mutex got ${got.status}, not ${status}`);
+    check('once', bank.runs === keys.length, `${keys.length} clients behind a mutex caused ${bank.runs} runs`);
+    await this.#expectEnded(bank);
+  }
+
   async #eventually(holds: () => boolean): Promise<boolean> {
     for (const endMs = performance.now() + this.#patienceMs; !holds() && performance.now() < endMs; ) await sleep(2);
     return holds();
@@ -232,11 +249,11 @@ class Trial {
   }
 
   /** Sends a request until its key is no longer held. */
-  async #poll(sent: Sent, waitsForLease: boolean): Promise<Received> {
-    let got = await this.#guarded.send(sent);
+  async #poll(sent: Sent, waitsForLease: boolean, server = this.#guarded): Promise<Received> {
+    let got = await server.send(sent);
     for (const endMs = performance.now() + this.#patienceMs; got.status === 409 && performance.now() < endMs; ) {
       if (waitsForLease) this.#timers.nearLeaseEnd();
-      got = await sleep(10).then(() => this.#guarded.send(sent));
+      got = await sleep(10).then(() => server.send(sent));
     }
     return got;
   }

@@ -41,20 +41,21 @@ function kitOf(express: typeof express5): Kit {
         if (scenario.usesCallbacks) return void handling.catch(next);
         return express === express5 ? handling : handling.catch(next);
       };
+      const handlers = copy.mutex ? [copy.mutex, handler] : [handler];
       const app = express()
         .set('env', 'test')
         .engine('txt', () => undefined);
-      if (scenario.mount === 'route') app.post(path, ...before.flat(), guard(), ...after.flat(), handler);
+      if (scenario.mount === 'route') app.post(path, ...before.flat(), guard(), ...after.flat(), ...handlers);
       else app.use(pass, ...before.flat());
-      if (scenario.mount === 'app') app.use(guard(), ...after.flat()).post(path, handler);
-      if (scenario.mount === 'sub-app') app.use(guard(), express().post(path, ...after.flat(), handler));
+      if (scenario.mount === 'app') app.use(guard(), ...after.flat()).post(path, ...handlers);
+      if (scenario.mount === 'sub-app') app.use(guard(), express().post(path, ...after.flat(), ...handlers));
       if (isMountedTwice(scenario)) {
         app.use(
           express.Router().use(guard()),
           express
             .Router()
             .use(...after.flat(), guard(innerOf(copy)))
-            .post(path, handler),
+            .post(path, ...handlers),
         );
       }
       const onError: express5.ErrorRequestHandler = (error, request, response, _next) =>

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import compress from '@fastify/compress';
 import cookie from '@fastify/cookie';
 import cors from '@fastify/cors';
@@ -8,6 +9,8 @@ import formbody from '@fastify/formbody';
 import multipart from '@fastify/multipart';
 import session from '@fastify/session';
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import { fromDriver } from '../driver.ts';
+import { inTurn } from '../mutex.ts';
 import { TIMEOUT_MS } from '../timers.ts';
 import { ORDER } from './connect-parts.ts';
 import {
@@ -132,6 +135,11 @@ const endings: Record<
     usesPool: true,
     end: (reply) => awaitPool(() => reply.code(502).send('no bank')).then(() => reply),
   },
+  'a 402 from a driver, until finished': {
+    usesPool: true,
+    end: (reply) =>
+      Promise.all([finished(reply.raw), fromDriver(() => reply.code(402).send('poor'))]).then(() => reply),
+  },
   'in a queue': { usesPool: true, end: (reply, receipt, copy) => copy.enqueue(() => reply.send({ receipt })) },
   'a 502 in a queue': {
     usesPool: true,
@@ -193,7 +201,8 @@ function handlerOf(copy: Copy) {
   };
   const handle = (request: FastifyRequest, reply: FastifyReply) => {
     reply.code(201).header('X-Own', '1').setCookie('cart', 'paid').removeHeader('X-Default');
-    return copy.track(isJob ? copy.enqueue(() => respond(request, reply)) : respond(request, reply));
+    const run = () => (isJob ? copy.enqueue(() => respond(request, reply)) : respond(request, reply));
+    return copy.track(inTurn(copy.mutex, reply.raw, run));
   };
   if (!copy.scenario.usesCallbacks) return handle;
   return (request: FastifyRequest, reply: FastifyReply) => {

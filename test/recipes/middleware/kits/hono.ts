@@ -9,6 +9,7 @@ import { secureHeaders } from 'hono/secure-headers';
 import { stream } from 'hono/streaming';
 import { timeout } from 'hono/timeout';
 import { validator } from 'hono/validator';
+import { inTurn } from '../mutex.ts';
 import { TIMEOUT_MS } from '../timers.ts';
 import { ORDER } from './connect-parts.ts';
 import { type Copy, type Ending, fail, innerOf, isMountedTwice, type Kit, named, type Part, stackOf } from './kit.ts';
@@ -84,7 +85,7 @@ export const honoKit: Kit = {
       const receipt = await copy.work(context.get('xml') ?? context.req.text());
       return named(endings, scenario.ending).end(context, receipt, copy) as Response;
     };
-    const handler = (context: Context) => copy.track(handle(context));
+    const handler = (context: Context) => copy.track(inTurn(copy.mutex, context.env.outgoing, () => handle(context)));
     const app = new Hono().onError((error, context) => context.text(`handled: ${error}`, Object(error).status ?? 500));
     for (const middleware of [...before, guard(), ...after]) {
       if (scenario.mount === 'route') app.post(path, middleware);

@@ -2,6 +2,7 @@ import { AsyncResource } from 'node:async_hooks';
 import type { RequestListener } from 'node:http';
 import type { RegisterClient } from '../../../../src/index.ts';
 import type * as recipes from '../../../../src/recipes/index.ts';
+import type { Mutex } from '../mutex.ts';
 import type { Scenario } from '../scenario.ts';
 
 /** The recipes of a release, with a client of that release. */
@@ -16,6 +17,8 @@ export interface Copy {
   /** Undefined for the application without stele. */
   readonly stele: (Release & { readonly options: recipes.HttpIdempotencyOptions<unknown[]> }) | undefined;
   readonly hasTimeout: boolean;
+  /** Comes just before the handler. */
+  readonly mutex?: Mutex;
   readonly path: string;
   /** Does the handler's work on the body that it sees, and returns the receipt. */
   work(body: unknown): Promise<string>;

@@ -1,6 +1,8 @@
 import { Readable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import express from 'express';
+import { fromDriver } from '../driver.ts';
+import type { Mutex } from '../mutex.ts';
 import { bodyOf, connectParts } from './connect-parts.ts';
 import {
   awaitPool,
@@ -54,6 +56,15 @@ export const NODE_ENDINGS: Record<string, Ending<End>> = {
   'from a pool, until finished': {
     usesPool: true,
     end: (response, receipt) => Promise.all([finished(response), fromPool(() => response.end(receipt))]),
+  },
+  'a 200 from a driver': {
+    returnsEarly: true,
+    usesPool: true,
+    end: (response, receipt) => fromDriver(() => response.writeHead(200).end(receipt)),
+  },
+  'a 402 from a driver, until finished': {
+    usesPool: true,
+    end: (response) => Promise.all([finished(response), fromDriver(() => response.writeHead(402).end('poor'))]),
   },
   'pipeline in a queue': {
     usesPool: true,
@@ -149,6 +160,14 @@ function chained([first, ...rest]: express.RequestHandler[], last: Listener): Li
     });
 }
 
+/** Returns a listener that ends when its turn has ended. */
+function behind(mutex: Mutex, listener: Listener): Listener {
+  return (request, response) =>
+    new Promise((resolve) => {
+      const turn = mutex(request, response, () => resolve(Promise.all([turn, listener(request, response)])));
+    });
+}
+
 export const nodeKit: Kit = {
   parts,
   endings: NODE_ENDINGS,
@@ -158,9 +177,8 @@ export const nodeKit: Kit = {
     const { scenario } = copy;
     const [before, after] = stackOf(parts, copy);
     const ending = named(NODE_ENDINGS, scenario.ending);
-    const handler = chained(after.flat(), (request, response) =>
-      copy.track(handle(copy, ending, request, response, fail)),
-    );
+    const respond: Listener = (request, response) => copy.track(handle(copy, ending, request, response, fail));
+    const handler = chained(after.flat(), copy.mutex ? behind(copy.mutex, respond) : respond);
     const guarded = (inner: Listener, stele = copy.stele): Listener =>
       stele?.recipes.idempotentListener(stele.registers, { ...stele.options, onError: answerError }, inner) ??
       ((request, response) =>
