@@ -40,9 +40,8 @@ export const CORRECTED: readonly Correction[] = [
     why: "It matches the words of an error, which now has the member's late answer instead of a mere timeout.",
   },
   {
-    tests:
-      /generated.test.ts .* services on Express 4|letting-go.test.ts a handler that gives up at the end of a timeout|middleware.earlier-release.slow.test.ts (.*from a pool, until finished|generated services behave)/,
-    why: 'A handler that waits for a response which other code sent now waits for its lease: see UPGRADES.md.',
+    tests: /letting-go.test.ts a handler that gives up at the end of a timeout/,
+    why: 'A handler that waits for a 202 which other code sent now waits for its lease: see UPGRADES.md.',
   },
 ];
 
