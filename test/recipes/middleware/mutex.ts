@@ -15,9 +15,10 @@ export type Mutex = ReturnType<typeof mutexUntil>;
 export function mutexUntil(wait: keyof typeof WAITS) {
   let last: Promise<unknown> = Promise.resolve();
   return (_request: unknown, response: ServerResponse, next: () => void): Promise<unknown> => {
-    last = last.then(() => {
+    last = last.then(async () => {
       next();
-      return WAITS[wait](response);
+      // `finished` rejects if a trial is cut off, and its connections with it.
+      await WAITS[wait](response).catch(() => undefined);
     });
     return last;
   };

@@ -13,7 +13,7 @@ import { sample } from '../../support/long.ts';
 import { clientOf } from '../http-client.ts';
 import { Bank } from './bank.ts';
 import { fromDriver } from './driver.ts';
-import { fail } from './kits/kit.ts';
+import { fail, fromPool } from './kits/kit.ts';
 import { mutexUntil, WAITS } from './mutex.ts';
 import { LEASE_MS } from './timers.ts';
 
@@ -87,7 +87,8 @@ const CALLERS = {
   'a native addon'() {
     const database = new sqlite3.Database(':memory:');
     onTestFinished(() => database.close());
-    return (callback) => database.get('SELECT 1', callback);
+    // The addon begins a statement that has had to wait in the context of the one before it.
+    return (callback) => fromPool(() => database.get('SELECT 1', callback));
   },
 } satisfies Record<string, () => Caller>;
 
