@@ -1,12 +1,25 @@
-import { type CallOptions, type Decided, type Registers, SteleError } from '../index.ts';
+import { type CallOptions, type Decided, RefusedError, type Registers, SteleError } from '../index.ts';
 import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { clientOf, snapshotOf, untyped } from './doubles.ts';
+import { afterEffect, reasonOf, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 import { retirementIn } from './retired.ts';
 
 /** The value of `<job>.ended`. `result` is missing if the job has none. */
 type Ending = { readonly result?: unknown } | { readonly error: string };
+
+/** The end of a job. Its worker already has the bytes of the result, and must not depend on another read. */
+interface End {
+  readonly decided: Decided;
+  readonly bytes?: Uint8Array | undefined;
+}
+
+/** Repeats a write through an outage. */
+type Persist = <Outcome>(write: () => Promise<Outcome>) => Promise<Outcome>;
+
+/** The time for which the worker's call waits out an outage: the default lease of `runIdempotent`. */
+const OUTAGE_WAIT_MS = 30_000;
 
 /**
  * Runs a job at most once. The first caller runs it. The others wait for its result, or get an error with the message
@@ -15,10 +28,12 @@ type Ending = { readonly result?: unknown } | { readonly error: string };
  *
  * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
  * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
+ *
+ * A worker keeps trying to write the end for as long as its connection is open. Its call waits 30 seconds for that.
  * @param worker the name of the worker, for the investigation of a job that does not end.
  * @param work Its result is JSON or bytes. Every call gets the stored form, in which a `Date` is text.
- * @param options `timeoutMs` applies to each step: the start, the wait for the end, and the write of the end. `signal`
- * ends the first two, but does not stop the job.
+ * @param options `timeoutMs` applies to each step: the start, the wait for the end, and each try to write the end.
+ * `signal` ends the first two, and the worker's wait after the present try. It stops neither the job nor the tries.
  * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
  * the error names `<job>.ended`, the job did run.
  * @throws RetiredError if the job is retired. It never runs again.
@@ -38,37 +53,70 @@ export async function runOnce<Result>(
   const ended = `${job}.ended`;
   const { timeoutMs, signal } = options;
   const { outcome } = await registers.write(`${job}.started`, worker, options);
-  const decided =
-    outcome === 'lost'
-      ? await registers.waitFor(ended, { timeoutMs, signal })
-      : await end(registers, ended, await Promise.resolve().then(work).then(endingOf).catch(failureOf), { timeoutMs });
-  return (await resultIn(registers, decided, { timeoutMs })) as Result;
+  if (outcome === 'lost') {
+    const decided = await registers.waitFor(ended, { timeoutMs, signal });
+    return (await resultIn(registers, { decided }, { timeoutMs })) as Result;
+  }
+  const ending = await Promise.resolve().then(work).then(endingOf).catch(failureOf);
+  try {
+    const end = await throughOutage(signal, (persist) => writeEnd(registers, ended, ending, { timeoutMs }, persist));
+    return (await resultIn(registers, end, { timeoutMs })) as Result;
+  } catch (error) {
+    throw afterEffect(error, `The job ran, and is not run again, but its end may not be in ${ended} yet.`);
+  }
+}
+
+/** Waits for writes that are repeated. They go on after the wait has ended, because nobody else can end the job. */
+function throughOutage(signal: AbortSignal | undefined, task: (persist: Persist) => Promise<End>): Promise<End> {
+  const untilMs = performance.now() + OUTAGE_WAIT_MS;
+  const isAwaited = () => !signal?.aborted && performance.now() < untilMs;
+  return new Promise((resolve, reject) => {
+    const goOn = (_: number, error: unknown) => {
+      if (!isAwaited()) reject(error);
+      return true;
+    };
+    task((write) => repeated(write, goOn, isAwaited)).then(resolve, reject);
+  });
 }
 
 /** Writes the end of a job, or an error that says why its result cannot be kept. */
-async function end(registers: Registers, name: string, ending: Ending, given: CallOptions): Promise<Decided> {
-  const opId = 'result' in ending ? await keepBytes(registers, name, ending.result, given) : undefined;
-  const options = opId === undefined ? given : { ...given, opId };
+async function writeEnd(
+  registers: Registers,
+  name: string,
+  ending: Ending,
+  given: CallOptions,
+  persist: Persist,
+): Promise<End> {
+  const kept = 'result' in ending ? await keepBytes(registers, name, ending.result, given, persist) : undefined;
+  const write = async (to: Registers, value: unknown) => {
+    // The class in the operation id sends readers to the bytes.
+    const options = () => (kept === undefined ? given : { ...given, opId: opIdWith(kept.bytesClass) });
+    return { decided: await persist(() => to.write(name, value, options())), bytes: kept?.bytes };
+  };
   try {
-    return await registers.write(name, await snapshotOf(registers, name, ending), options);
+    return await write(registers, await snapshotOf(registers, name, ending));
   } catch (error) {
     if (!isFinal(error)) throw error;
     // The others must not wait for a result that will never be written.
-    const why = whyNeverWritten(error);
-    return await untyped(registers).write(name, why === undefined ? failureOf(error) : lossOf(why), options);
+    const why = whyNeverWritten(error) ?? (RefusedError.is(error) ? reasonOf(error).replace(/\.$/, '') : undefined);
+    return await write(untyped(registers), why === undefined ? failureOf(error) : lossOf(why));
   }
 }
 
 /**
  * Writes a result that is bytes to a register of its own. The ending stays JSON, because releases before 0.5.0 read it.
- * @returns the operation id for the ending, which sends readers to the bytes; undefined if none were written.
+ * @returns the bytes and their class; undefined if none were written.
  */
-async function keepBytes(registers: Registers, ended: string, result: unknown, options: CallOptions) {
+async function keepBytes(registers: Registers, ended: string, result: unknown, given: CallOptions, persist: Persist) {
   const bytesClass = classOfBytes(result);
   if (bytesClass === undefined || clientOf(registers) === undefined) return undefined;
+  const name = `${ended}.bytes`;
   try {
-    const { outcome } = await registers.write(`${ended}.bytes`, result, options);
-    return outcome === 'won' ? opIdWith(bytesClass) : undefined;
+    const value = await snapshotOf(registers, name, result);
+    const write = () => registers.write(name, value, { ...given, opId: opIdWith(bytesClass) });
+    const { winner, bytes } = await persist(write);
+    // The winner may be an earlier try.
+    return classInOpId(winner) === bytesClass ? { bytesClass, bytes } : undefined;
   } catch (error) {
     if (!isFinal(error)) throw error;
     return undefined;
@@ -92,13 +140,10 @@ function failureOf(error: unknown): { readonly error: string } {
   return { error: typeof message === 'string' ? message : 'The job failed, and its error has no message.' };
 }
 
-async function resultIn(
-  registers: Registers,
-  { name, value, winner }: Decided,
-  options: CallOptions,
-): Promise<unknown> {
+async function resultIn(registers: Registers, end: End, options: CallOptions): Promise<unknown> {
+  const { name, value, winner } = end.decided;
   const bytesClass = classInOpId(winner);
-  const bytes = bytesClass && (await registers.readBytes(`${name}.bytes`, options));
+  const bytes = bytesClass && (end.bytes ?? (await registers.readBytes(`${name}.bytes`, options)));
   if (bytesClass !== undefined && bytes !== undefined) return bytesAs(bytesClass, bytes);
   const ending = value as Ending;
   if ('error' in ending) throw new Error(ending.error);

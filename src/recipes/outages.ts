@@ -1,0 +1,48 @@
+import { RefusedError, SteleError, UnknownOutcomeError } from '../index.ts';
+
+/* Work that has run cannot be taken back, so the write of its result must outlast an outage. */
+
+const RETRY_PAUSE_MS = 250;
+
+/**
+ * Repeats the write of a result while its error is retryable. Each try must have a new operation id: under an id that is
+ * in doubt, the client reports even a value that is too large as unknown.
+ * @param isWanted returns whether to try again, after a number of tries and the error of the last.
+ * @param isAwaited returns whether a caller still waits. Otherwise the pauses keep no process alive.
+ */
+export async function repeated<Outcome>(
+  write: () => Promise<Outcome>,
+  isWanted: (tries: number, error: SteleError) => boolean,
+  isAwaited = () => true,
+): Promise<Outcome> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(SteleError.is(error) && error.isRetryable && isWanted(tries, error))) throw error;
+    }
+    // The first retry needs no timer, which a test may have faked.
+    if (tries === 1) continue;
+    await new Promise((resolve) => {
+      const timer = setTimeout(resolve, RETRY_PAUSE_MS);
+      if (!isAwaited()) timer.unref?.();
+    });
+  }
+}
+
+/**
+ * Returns the error for a call that failed after it had an effect. A RefusedError would say that it started nothing, so
+ * it becomes the cause of an UnknownOutcomeError.
+ * @param sentence says what has happened.
+ */
+export function afterEffect(error: unknown, sentence: string): unknown {
+  if (!RefusedError.is(error)) return error;
+  // A closed connection leaves a plain write unknown and retryable too.
+  const isRetryable = error.isRetryable || error.status === 503;
+  return new UnknownOutcomeError('', `${sentence} ${reasonOf(error)}`, error, isRetryable);
+}
+
+/** Returns the message of a refusal without its first clause, which says that nothing was started. */
+export function reasonOf({ message }: RefusedError): string {
+  return message.replace(/^.*?: /, '');
+}
