@@ -1,8 +1,17 @@
-import { type Registers, ValueError } from '../index.ts';
+import { type Registers, ValueError, type WriteOutcome } from '../index.ts';
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { type Found, findIn, snapshotOf, untyped } from './doubles.ts';
+import { Recent } from './idempotent/recent.ts';
+import { afterEffect, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
+
+/** The tries to write a result. They are few, because calling again is safe. */
+const TRIES_MAX = 3;
+const UNWRITTEN_MAX = 1_000;
+
+/** The results that could not be written, by their keys. The next call writes its result, and runs no handler. */
+const unwrittenOf = new WeakMap<Registers, Recent<{ readonly result: unknown }>>();
 
 /**
  * Runs a handler under an idempotency key. Every call with the key returns the first result that was written, even if
@@ -14,6 +23,8 @@ import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
  * @param handler Its result is JSON or bytes, at most 65,536 bytes; null if there is none. Every call gets the
  * stored form, in which a `Date` is text.
  * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
+ * @throws UnknownOutcomeError if the handler ran, and three tries did not store its result. The next call with these
+ * registers stores it.
  * @throws the errors of the handler, `Registers.find` and `Registers.write`. Calling again is safe.
  * @example
  * const receipt = await withIdempotencyKey(registers, `payments.${key}`, () => charge(card, amount, key));
@@ -24,22 +35,36 @@ export async function withIdempotencyKey<Result extends NonNullable<unknown> | n
   handler: () => Promise<Result>,
 ): Promise<Result> {
   assertFunction('The handler', handler);
-  const kept =
-    (await findIn(registers, key).catch(noteIn)) ?? (await keep(registers, key, await handler()).catch(noteIn));
+  const kept = (await findIn(registers, key).catch(noteIn)) ?? (await runAndKeep(registers, key, handler));
+  unwrittenOf.get(registers)?.delete(key);
   return resultIn(kept) as Result;
+}
+
+async function runAndKeep(registers: Registers, key: string, handler: () => Promise<unknown>): Promise<Found> {
+  const { result } = unwrittenOf.get(registers)?.get(key) ?? { result: await handler() };
+  try {
+    return await keep(registers, key, result).catch(noteIn);
+  } catch (error) {
+    const unwritten = unwrittenOf.get(registers) ?? new Recent(UNWRITTEN_MAX);
+    unwrittenOf.set(registers, unwritten.set(key, { result }));
+    throw afterEffect(error, `The handler for ${key} ran, but its result may not be stored yet.`);
+  }
 }
 
 /** Writes a result, or a note that says why it cannot be kept. */
 async function keep(registers: Registers, key: string, result: unknown): Promise<Found> {
+  const persist = (write: () => Promise<WriteOutcome>) => repeated(write, (tries) => tries < TRIES_MAX);
   try {
     const bytesClass = classOfBytes(result);
-    if (bytesClass !== undefined) return await registers.write(key, result, { opId: opIdWith(bytesClass) });
-    return await registers.write(key, await snapshotOf(registers, key, withPlainZeros(result)));
+    const value = await snapshotOf(registers, key, withPlainZeros(result));
+    if (bytesClass === undefined) return await persist(() => registers.write(key, value));
+    return await persist(() => registers.write(key, value, { opId: opIdWith(bytesClass) }));
   } catch (error) {
     const reason = whyNeverWritten(error);
     if (reason === undefined) throw error;
     // Bytes are written as they are under every codec.
-    const note = await untyped(registers).write(key, new TextEncoder().encode(`${NOTE}${JSON.stringify(reason)}}`));
+    const bytes = new TextEncoder().encode(`${NOTE}${JSON.stringify(reason)}}`);
+    const note = await persist(() => untyped(registers).write(key, bytes));
     return note.outcome === 'won' ? note : ((await findIn(registers, key)) ?? note);
   }
 }
