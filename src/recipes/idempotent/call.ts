@@ -1,5 +1,6 @@
 import { BadInputError, type Registers, UnknownOutcomeError } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
+import { afterEffect } from '../outages.ts';
 import { sentenceOfLoss } from '../results.ts';
 import { retirementIn } from '../retired.ts';
 import { firstChainOf, type KeyedRequest } from './chains.ts';
@@ -27,7 +28,7 @@ export async function call<Result>(
   return (await new KeyedCall(steps, settings, request).outcome()) as IdempotentOutcome<Result>;
 }
 
-/** The least time in which the write of a result is retried, also after the lease. */
+/** The least time in which the write of a result is retried, however short the lease is. */
 const END_MS_MIN = 1_000;
 const RELEASED = { type: 'released' } as const;
 
@@ -78,7 +79,7 @@ class KeyedCall {
     const next = claim.number + 1;
     const end = unwritten.get(claim.winner);
     if (end !== undefined) {
-      const step = await (end.type === 'result' ? this.#steps.end(next, end.result, 0) : this.#steps.note(next, end));
+      const step = await (end.type === 'result' ? this.#endLate(next, end.result) : this.#steps.note(next, end));
       unwritten.delete(claim.winner);
       return { ...step, isOurs: false };
     }
@@ -139,14 +140,15 @@ class KeyedCall {
 
   /** Writes the result. The runner also gets one that no register can hold, or whose key has expired meanwhile. */
   async #end({ number, winner }: ClaimStep, result: unknown): Promise<Step> {
-    const untilMs = Math.max(this.#claimedMs + this.#settings.leaseMs, performance.now() + END_MS_MIN);
+    // It counts from now, because a slow handler has used up its first lease, and its result is no less needed.
+    const untilMs = performance.now() + Math.max(this.#settings.leaseMs, END_MS_MIN);
     try {
       const step = await this.#steps.end(number + 1, result, untilMs);
       if (step.type !== 'not-kept' || !step.isOurs) return step;
     } catch (error) {
       if (retirementIn(error) === undefined) {
         unwritten.set(winner, { type: 'result', result });
-        throw error;
+        throw this.#afterRun(error);
       }
     }
     return {
@@ -156,6 +158,11 @@ class KeyedCall {
       winner,
       isOurs: true,
     };
+  }
+
+  /** Writes the result of an earlier call. */
+  #endLate(number: number, result: unknown): Promise<Step> {
+    return this.#steps.end(number, result, 0).catch((error: unknown) => Promise.reject(this.#afterRun(error)));
   }
 
   /** Throws the error of the handler, unless it was taken over: then fencing may be the cause, and another has the result. */
@@ -170,6 +177,14 @@ class KeyedCall {
 
   /** Waits for a step of another call, and takes over if the lease of the claim before it ends first. */
   async #follow(number: number, claim?: ClaimStep): Promise<Step> {
+    try {
+      return await this.#waitOrTakeOver(number, claim);
+    } catch (error) {
+      throw this.#hasRun ? this.#afterRun(error) : error;
+    }
+  }
+
+  async #waitOrTakeOver(number: number, claim?: ClaimStep): Promise<Step> {
     this.#waitEndMs ??= performance.now() + this.#settings.waitMs;
     let next = await this.#steps.find(number);
     while (next === undefined) {
@@ -185,6 +200,10 @@ class KeyedCall {
       next = await this.#steps.waitFor(number, Math.min(leaseMs, waitMs));
     }
     return next;
+  }
+
+  #afterRun(error: unknown): unknown {
+    return afterEffect(error, `The handler for ${this.#steps.name} ran, but its result may not be stored yet.`);
   }
 
   #reused(): KeyReusedError {

@@ -21,6 +21,8 @@ import {
  * @throws KeyReusedError if the key was used with another payload.
  * @throws ResultNotKeptError if another call ran the handler, and no register can hold its result.
  * @throws RetiredError if the key has expired, or its scope is retired. An earlier call may have run the handler.
+ * @throws UnknownOutcomeError if the handler ran, and an outage outlasted another `leaseMs`. The next call in this
+ * process stores the result.
  * @throws the errors of the handler, and of `Registers.write`. Calling again is safe.
  * @example
  * const { result } = await runIdempotent(registers, { scope: 'payments', caller, key, payload }, ({ id }) => pay(id));

@@ -1,6 +1,7 @@
-import { type Decided, type Registers, SteleError, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
+import { type Decided, type Registers, UnknownOutcomeError, WaitTimeoutError } from '../../index.ts';
 import { type BytesClass, bytesAs, classOfBytes } from '../bytes.ts';
 import { snapshotOf } from '../doubles.ts';
+import { repeated } from '../outages.ts';
 import { whyNeverWritten, withPlainZeros } from '../results.ts';
 import { type Fingerprints, isBytes } from './fingerprint.ts';
 
@@ -55,7 +56,6 @@ export type Step = (Exclude<Note, { type: 'bytes' }> | { readonly type: 'result'
 
 /** How a note begins. Other results are wrapped in `{ result }`, so none begins like this. */
 const NOTE = '{"stele/recipes":';
-const RETRY_PAUSE_MS = 250;
 const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder();
 
@@ -86,37 +86,43 @@ export class Steps implements Chain {
     return found && stepIn(found, number, false);
   }
 
-  /** Writes a note. Returns the step, which may be that of another call. */
-  note(number: number, note: Note, opId?: string): Promise<Step> {
-    return this.#write(number, bytesOf(note), 0, opId);
+  /**
+   * Writes a note. Returns the step, which may be that of another call. It repeats an unknown outcome once: a claim
+   * whose writer gave up blocks the key for a whole lease.
+   */
+  async note(number: number, note: Note, opId: string = crypto.randomUUID()): Promise<Step> {
+    const write = async () => await this.registers.write(this.nameOf(number), bytesOf(note), { opId });
+    const decided = await write().catch(async (doubt: unknown) => {
+      if (!(UnknownOutcomeError.is(doubt) && doubt.isRetryable)) throw doubt;
+      return await write().catch((error: unknown) => Promise.reject(UnknownOutcomeError.is(error) ? error : doubt));
+    });
+    return stepIn(decided, number, decided.winner === opId);
   }
 
-  /** Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`. */
+  /**
+   * Writes a result, or a note that it cannot be kept. Retries until `untilMs`, by `performance.now()`, and an unknown
+   * outcome at least once.
+   */
   async end(number: number, result: unknown, untilMs: number): Promise<Step> {
+    const name = this.nameOf(number);
+    const opIds = new Set<string>();
+    const tryOnce = (value: unknown) => {
+      const opId = crypto.randomUUID();
+      opIds.add(opId);
+      return this.registers.write(name, value, { opId });
+    };
+    const isWanted = (tries: number, error: unknown) =>
+      performance.now() < untilMs || (tries === 1 && UnknownOutcomeError.is(error));
+    const write = async (value: unknown) => {
+      const decided = await repeated(() => tryOnce(value), isWanted);
+      return stepIn(decided, number, opIds.has(decided.winner));
+    };
     try {
-      const value =
-        noteOfBytes(result) ?? (await snapshotOf(this.registers, this.nameOf(number), withPlainZeros({ result })));
-      return await this.#write(number, value, untilMs);
+      return await write(noteOfBytes(result) ?? (await snapshotOf(this.registers, name, withPlainZeros({ result }))));
     } catch (error) {
       const reason = whyNeverWritten(error);
       if (reason === undefined) throw error;
-      return await this.#write(number, bytesOf({ type: 'not-kept', reason }), untilMs);
-    }
-  }
-
-  /** Repeats an unknown outcome at least once: a claim whose writer gave up blocks the key for a whole lease. */
-  async #write(number: number, value: unknown, untilMs: number, opId: string = crypto.randomUUID()): Promise<Step> {
-    let doubt: UnknownOutcomeError | undefined;
-    for (let tries = 1; ; tries += 1) {
-      try {
-        const decided = await this.registers.write(this.nameOf(number), value, { opId });
-        return stepIn(decided, number, decided.winner === opId);
-      } catch (error) {
-        if (UnknownOutcomeError.is(error)) doubt = error;
-        const isWanted = performance.now() < untilMs || (tries === 1 && doubt !== undefined);
-        if (!(isWanted && SteleError.is(error) && error.isRetryable)) throw doubt ?? error;
-      }
-      if (tries > 1) await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE_MS));
+      return await write(bytesOf({ type: 'not-kept', reason }));
     }
   }
 }
