@@ -1,4 +1,6 @@
+import { RefusedError } from '../index.ts';
 import { AHEAD_MAX, type Cells, type Content } from './log-cells.ts';
+import { afterEffect } from './outages.ts';
 import { whyNeverWritten } from './results.ts';
 
 /** The most bytes that a round writes, beyond its first entry. */
@@ -10,6 +12,8 @@ interface AppendCall {
   /** The number of its entries without a position. */
   left: number;
   hasFailed: boolean;
+  /** Whether one of its entries is in the log, or may get there. */
+  mayHaveAppended: boolean;
   readonly resolve: (positions: number[]) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -38,7 +42,7 @@ export class Appender {
   append(contents: readonly Content[]): Promise<number[]> {
     if (contents.length === 0) return Promise.resolve([]);
     return new Promise((resolve, reject) => {
-      const call = { positions: [], left: contents.length, hasFailed: false, resolve, reject };
+      const call = { positions: [], left: contents.length, hasFailed: false, mayHaveAppended: false, resolve, reject };
       for (const [index, content] of contents.entries()) this.#waiting.push({ call, index, content });
       if (!this.#isRunning) void this.#run();
     });
@@ -49,7 +53,8 @@ export class Appender {
     try {
       while (this.#waiting.length > 0) await this.#writeRound(await this.#cells.closeHoles());
     } catch (error) {
-      for (const { call } of this.#waiting.splice(0)) call.reject(error);
+      const partly = afterEffect(error, 'Some entries of this call may be in the log.');
+      for (const { call } of this.#waiting.splice(0)) call.reject(call.mayHaveAppended ? partly : error);
     }
     this.#isRunning = false;
   }
@@ -62,7 +67,10 @@ export class Appender {
       return ahead === 0 || room >= 0;
     });
     // No call returns before all cells of the round are decided: a later entry could otherwise take an earlier cell.
-    const wins = await Promise.all(round.map((entry, ahead) => this.#write(end + ahead, entry)));
+    const writes = round.map((entry, ahead) => this.#write(end + ahead, entry));
+    // After a refusal, the other writes still show which calls have appended something.
+    await Promise.allSettled(writes);
+    const wins = await Promise.all(writes);
     this.#cells.decidedBelow(end + round.length);
     for (const [ahead, { call, index }] of round.entries()) {
       if (!wins[ahead]) continue;
@@ -76,9 +84,14 @@ export class Appender {
   /** Writes an entry. One that no register can hold fails its own call only. */
   async #write(position: number, { call, content }: Waiting): Promise<boolean> {
     try {
-      return await this.#cells.write(position, content);
+      const hasWon = await this.#cells.write(position, content);
+      call.mayHaveAppended ||= hasWon;
+      return hasWon;
     } catch (error) {
-      if (whyNeverWritten(error) === undefined) throw error;
+      if (whyNeverWritten(error) === undefined) {
+        call.mayHaveAppended ||= !RefusedError.is(error);
+        throw error;
+      }
       call.hasFailed = true;
       call.reject(error);
       await this.#cells.fill(position);

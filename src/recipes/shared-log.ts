@@ -38,6 +38,7 @@ export class SharedLog<Entry> {
    * Appends entries after those of all earlier calls, and returns their positions. Concurrent calls share their writes.
    * Readers get the stored form, in which a `Date` is text.
    * @throws BadInputError if `write` would refuse an entry. Nothing is appended then.
+   * @throws UnknownOutcomeError if an outage ends the call, and some of its entries may be in the log.
    */
   async append(entries: readonly Entry[]): Promise<number[]> {
     if (!Array.isArray(entries)) refuse('The argument entries', entries, 'an array, also for a single entry');
