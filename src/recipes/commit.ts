@@ -12,7 +12,8 @@ export type Fate = 'committed' | 'aborted';
  * It does not prepare or undo anything. Each service must save its part before it reports that it is prepared, and keep
  * the part and its locks until it knows the outcome. The parts do not become visible at the same time.
  * @param prepared resolves once all have prepared, and rejects if one has failed to. Any value commits, even `false`.
- * @throws the errors of `Registers.write`. After an UnknownOutcomeError, call `fateOf`.
+ * @throws the errors of `Registers.write`. The parts stay prepared, also after a RefusedError: call again, or call
+ * `fateOf`.
  * @example
  * const fate = await commit(registers, 'transfers.17', Promise.all([debit.prepare(), credit.prepare()]));
  */
