@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { connect } from 'nats';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { parseStamp } from '../../src/contract/announcement-stamp.ts';
 import {
   BadInputError,
@@ -15,6 +15,7 @@ import { startNatsServer } from '../support/nats-server.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
+import { catchWarnings } from '../support/warnings.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
@@ -278,6 +279,26 @@ describe('watch', () => {
     }
     expect(seen).toEqual(['orders.1', 'orders.2']);
   });
+
+  test.each([
+    ['later gaps', ['s 1', 's 3', 's 5'], undefined, 'name', 1],
+    ['a gap before the first decision', ['s 1 0', 's 2', 's 3'], undefined, 'name', 1],
+    ['nothing', ['s 1', 's 2', 's 3'], undefined, 'name', 0],
+    ['nothing, because it tests the type', ['s 1 0', 's 3', 's 5'], undefined, 'type', 0],
+    ['nothing, because it has options', ['s 1 0', 's 3', 's 5'], {}, 'name', 0],
+  ] as const)(
+    'warns once in a process, and only of gaps that a loop misses: %s',
+    async (_, stamps, options, key, count) => {
+      // The warning is remembered by its module.
+      vi.resetModules();
+      const fresh = (await import('../../src/index.ts')).createRegisters(world.client, PATIENT);
+      const warnings = catchWarnings();
+      const watches = [fresh.watch('a.*', options), fresh.watch('a.*', options)];
+      for (const [index, stamp] of stamps.entries()) decide(`a.${index}`, '1', stamp);
+      for (const watch of watches) for await (const item of watch) if (item[key] && item.name === 'a.2') break;
+      expect(warnings('left out the gap')).toHaveLength(count);
+    },
+  );
 
   test('whose first item is a gap gives no loop an invented decision, and tells those that test the type', async () => {
     const loop = async (look: (item: WatchItem) => unknown, count: number) => {

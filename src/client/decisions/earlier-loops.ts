@@ -1,4 +1,5 @@
 import type { WatchedDecision, WatchGap, WatchItem } from '../outcomes.ts';
+import { warn } from '../warning.ts';
 
 /*
  * This file exists for programs of release 0.1.0, whose `watch` had no gaps: their loops read `name` and `value` of
@@ -28,7 +29,18 @@ export async function* withGapsIfTested(queue: Queue): AsyncGenerator<WatchItem>
       first.settle();
     } else if (item !== first.meant && (first.isTested || item.type !== 'gap')) yield item;
     if (first.isTested) yield* first.takeUnseenGap();
+    else if (item.type === 'gap' && item !== first.meant) warnOfDroppedGap();
   }
+}
+
+let hasWarned = false;
+
+function warnOfDroppedGap(): void {
+  if (hasWarned) return;
+  hasWarned = true;
+  warn(
+    "A watch may have missed decisions, and left out the gap that says so, because its loop did not read the type of its first item. Test item.type === 'gap' first, and pass an options object, even {}, to get every gap.",
+  );
 }
 
 const NOTHING = new Uint8Array();

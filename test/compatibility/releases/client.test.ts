@@ -81,6 +81,8 @@ test.each(releases)('a program written for the client of %s prints what it did',
   await untilWatched(`${scope}.0`);
   await registers.write(`${scope}.2`, { text: 'two' });
   const { code, stdout, stderr } = await running.ended;
-  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  // The loop of the first release never reads `type`, so it is warned of the gap that it does not get.
+  const warning = /^\(node:\d+\) SteleWarning: A watch may have missed .*\n\(Use `node --trace-warnings.*\n$/;
+  expect({ code, stderr }).toEqual({ code: 0, stderr: release === '38a8a40' ? expect.stringMatching(warning) : '' });
   expect(stdout).toBe(`${printed.join('\n')}\n`);
 });
