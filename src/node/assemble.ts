@@ -58,6 +58,8 @@ export interface Machine {
   readonly isOldVote?: (name: string) => boolean;
   /** Returns the bytes of the store that are free for reuse. */
   readonly reusableBytes?: () => Promise<number>;
+  /** Returns the schema version of the store. */
+  readonly schema?: () => Promise<number>;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
   readonly watchDeletion: (onDeleted: (error: SteleError) => void) => () => void;
 }
@@ -69,6 +71,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
     overwrites: overwritesFileIn(dataDir),
     isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
+    schema: () => store.schema(),
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
   };
 }
@@ -127,7 +130,8 @@ export async function assemble(
   const member: Epochs = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ports });
   const wiring = { member, nats, store, clock, settings, isObserver, endings, onFailure, onBroken };
   const erasedInStream = () => stream.erasedEntries();
-  const metrics = wireMetrics(wiring, { dataDir, erasedInStream, reusableBytes: machine.reusableBytes });
+  const { reusableBytes, schema } = machine;
+  const metrics = wireMetrics(wiring, { dataDir, erasedInStream, reusableBytes, schema });
   const stream: WiredStream = wireStream(wiring, {
     announcer,
     positions: machine.positions,

@@ -14,8 +14,10 @@ export interface Sources {
   /** See `Readiness.hasQuorum`. */
   readonly hasQuorum: () => boolean;
   readonly settings: Settings;
-  /** The versions of the program, of Node and of the store's schema. */
-  readonly build: { readonly version: string; readonly node: string; readonly schema: number };
+  /** The versions of the program and of Node. */
+  readonly build: { readonly version: string; readonly node: string };
+  /** The schema version of the store. Undefined if that is not known. */
+  readonly schema: () => Promise<number | undefined>;
   /** The disk of the store. Undefined if the system does not report it. */
   readonly disk: () => Promise<Disk | undefined>;
   /** How far the stream of decisions is erased. Undefined unless this member has to erase one. */
@@ -57,8 +59,9 @@ export class MemberMetrics {
 
   /** Returns all metrics in the text format of Prometheus. Every series has the labels `cluster` and `member`. */
   async text(): Promise<string> {
-    const { status, load, settings, build, disk, reusableBytes } = this.#sources;
-    const [usage, reusable] = await Promise.all([disk(), reusableBytes()]);
+    const { status, load, settings, disk, reusableBytes, schema } = this.#sources;
+    const [usage, reusable, version] = await Promise.all([disk(), reusableBytes(), schema()]);
+    const build = { ...this.#sources.build, schema: version ?? '' };
     const now = status();
     const metrics = [
       metric('gauge', 'stele_build_info', 'Versions of the program, of Node and of the store.', [[build, 1]]),

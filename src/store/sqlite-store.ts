@@ -156,6 +156,12 @@ export class SqliteStore implements Store {
     return freeBytes + ofIndex + ofNames;
   }
 
+  /** Returns the schema version in its file. A failure here does not end the store. */
+  async schema(): Promise<number> {
+    this.#requireUsable();
+    return Number(await this.#parts.database.pragma('user_version'));
+  }
+
   get enrolled(): boolean {
     return this.#identity.enrolled;
   }

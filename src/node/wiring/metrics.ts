@@ -4,7 +4,6 @@ import { followClosed, followStatus } from '../../nats-libraries/connection-stat
 import { Pulse } from '../../nats-libraries/pulse.ts';
 import { MemberMetrics } from '../../observe/metrics.ts';
 import { diskUsageOf } from '../../store/files.ts';
-import { SCHEMA_VERSION } from '../../store/sqlite/schema.ts';
 import { within } from '../../timing/timers.ts';
 import { VERSION } from '../../version.ts';
 import type { Wiring } from './wiring.ts';
@@ -18,19 +17,28 @@ interface MetricsParts {
   readonly dataDir: string;
   readonly erasedInStream: () => number | undefined;
   readonly reusableBytes: (() => Promise<number>) | undefined;
+  readonly schema: (() => Promise<number>) | undefined;
 }
 
 /** Counts the events of a member and of its connection, until the member ends. */
 export function wireMetrics(
   { member, nats: { connection }, settings, endings }: Wiring,
-  { dataDir, erasedInStream, reusableBytes }: MetricsParts,
+  { dataDir, erasedInStream, reusableBytes, schema }: MetricsParts,
 ): MemberMetrics {
+  // A label must not come and go. So the schema is read before the first scrape, and outlasts a failure of the store.
+  let known: number | undefined;
+  const lastSchema = promptly(async () => {
+    known = await schema?.().catch(() => known);
+    return known;
+  }, MEASURE_MS);
+  if (schema !== undefined) void lastSchema();
   const metrics = new MemberMetrics({
     status: () => member.status(),
     load: () => member.load(),
     hasQuorum: () => member.current.readiness.hasQuorum,
     settings,
-    build: { version: VERSION, node: process.version, schema: SCHEMA_VERSION },
+    build: { version: VERSION, node: process.version },
+    schema: lastSchema,
     disk: promptly(() => diskUsageOf(dataDir), DISK_USAGE_MS),
     erasedInStream,
     reusableBytes: promptly(async () => await reusableBytes?.(), MEASURE_MS),

@@ -8,6 +8,7 @@ import { namesIn, seriesIn } from '../../observe/series.ts';
 import { Embedding } from '../../support/embedding.ts';
 import { PATIENT } from '../../support/patient.ts';
 import { need } from '../../support/programs.ts';
+import { undo } from '../../support/undo.ts';
 
 let embedding: Embedding;
 let node: SteleNode;
@@ -76,6 +77,22 @@ test('docs/METRICS.md names every metric, and no other', async () => {
   );
   const exposed = namesIn((await node.metrics()) + measureProcess()());
   expect(documented.sort()).toEqual(exposed.sort());
+});
+
+test('they have the schema that the store has now, also after its member has stopped', async () => {
+  const own = await Embedding.begin();
+  undo.add(() => own.end());
+  const { node } = await own.node(await own.connect(), { settings: { joinListenMs: 1 } });
+  const info = /^stele_build_info\{.*version="[^"]+",node="[^"]+",schema="(\d*)".*\} 1$/m;
+  const schema = async () => info.exec(await node.metrics())?.[1];
+  await expect.poll(schema).toBe('4');
+  const registers = createRegisters(await own.connect(), PATIENT);
+  await registers.retire('old');
+  await expect.poll(schema).toBe('6');
+  await registers.retire('pay', { keep: '1h' });
+  await expect.poll(schema).toBe('7');
+  await node.drain();
+  expect(await schema()).toBe('7');
 });
 
 test('they count the rules of retirement, and the refusals of retired names', async () => {
