@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 import { rawRead, rawWrite, settleRead, settleWrite } from '../support/raw.ts';
 
@@ -42,15 +43,30 @@ test('a restart of the NATS server: members reconnect by themselves, and nothing
   expect(cluster.process('n1').log()).toContain('lost the connection to NATS');
 });
 
-test('SIGTERM under load: the member finishes what is under way and leaves with exit code 0', {
-  timeout: 60_000,
-}, async () => {
+test('SIGTERM under load: the member finishes what is under way and leaves with exit code 0', async () => {
+  const settings = ['operationTimeoutMs', 'drainTimeoutMs', 'peerSilentMs'].map((name) => `${name}=60000`);
+  await cluster.kill('n1');
+  const leaving = cluster.start('n1', undefined, ['--setting', settings.join()]);
+  const inCharge = async () =>
+    (await cluster.ready()).flatMap(({ member, takesWrites }) => (takesWrites ? member : []));
+  await expect.poll(inCharge).toEqual(['n1']);
+  const statusOfN1 = async () => (await gatherStatus(cluster.connection, 300)).find(({ member }) => member === 'n1');
+
+  // While the others are frozen, no write can end. Each is sent once, so only n1 can answer it.
+  const others = ['n2', 'n3'].map(cluster.process);
+  for (const other of others) other.signal('SIGSTOP');
   const writes = Array.from({ length: 200 }, (_, index) =>
-    settleWrite(cluster.connection, `drain.${index}`, 'v', `drain-${index}`),
+    cluster.connection
+      .request(`register.write.drain.${index}`, 'v', { timeout: 60_000 })
+      .then(({ headers }) => headers?.get('Register-Outcome'), String),
   );
-  const leaving = cluster.process('n1');
+  await expect.poll(async () => (await statusOfN1())?.pending).toBeGreaterThanOrEqual(writes.length);
   leaving.signal('SIGTERM');
-  for (const { outcome } of await Promise.all(writes)) expect(outcome).toBe('won');
+  // Its service takes no more requests.
+  await expect.poll(statusOfN1).toBeUndefined();
+  for (const other of others) other.signal('SIGCONT');
+
+  expect(await Promise.all(writes)).toEqual(writes.map(() => 'won'));
   expect(await exitOf(leaving)).toBe(0);
   cluster.start('n1');
   await cluster.ready();
