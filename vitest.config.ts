@@ -116,7 +116,8 @@ class LongestFirst extends BaseSequencer {
 
 // Projects do not extend the root, because `--maxWorkers` would then have no effect on them.
 const shared: ProjectConfig = {
-  // These limits only end a test that hangs. No test sets a shorter one: a busy machine is five times slower than a quiet one.
+  // These limits only end a test that hangs, and are long because a busy machine is five times slower than a quiet one.
+  // Some tests set their own, longer or shorter.
   testTimeout: 180_000,
   hookTimeout: 180_000,
   expect: { poll: { timeout: 60_000 } },
