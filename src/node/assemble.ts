@@ -72,7 +72,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
     isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
     schema: () => store.schema(),
-    watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted),
+    watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted, store),
   };
 }
 

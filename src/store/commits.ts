@@ -17,6 +17,7 @@ import type { IndexFile } from './index/saved-index.ts';
 import { type Block, blockOf, bytesOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
 import type { Journal } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
+import type { FileGuard } from './log/file-guard.ts';
 import { PeerBook } from './peer-book.ts';
 import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
@@ -31,6 +32,7 @@ export interface StoreParts {
   readonly database: Database;
   /** The scrubber of the journal. If that is clean at the start, so are both indexes. */
   readonly scrubber: Scrubber;
+  readonly guard: FileGuard;
   readonly journal: Journal;
   readonly keydir: Keydir;
   readonly indexFile: IndexFile;

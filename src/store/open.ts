@@ -29,6 +29,7 @@ import { replay } from './index/replay.ts';
 import { IndexFile } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
+import { FileGuard } from './log/file-guard.ts';
 import { verifyLog } from './log/verify-log.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
@@ -155,6 +156,7 @@ export async function begin(
     const { stored, index, lastCommit, progress, zones, isClean } = checked;
     if (isClean) await scrubber.keepClean();
     await scrubber.emptyLog();
+    const guard = new FileGuard(database, scrubber, file);
     await migrate(database, file, checked, onProgress);
     if (progress !== undefined) await prepare(database, ERASING_PRAGMAS);
     const rules = progress === undefined ? new AppliedRules() : await AppliedRules.fromSnapshot(database);
@@ -176,6 +178,7 @@ export async function begin(
         lock,
         database,
         scrubber,
+        guard,
         journal,
         keydir,
         indexFile,

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { StoreFailedError } from '../contract/errors.ts';
+import { NoStoreError, type SteleError, StoreFailedError } from '../contract/errors.ts';
 import type { Erasure } from '../contract/status.ts';
 import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
 import { type MemberId, nextIncarnation } from '../protocol/ballot.ts';
@@ -76,7 +76,7 @@ export class SqliteStore implements Store {
     this.#shown = shown(parts.identity);
     this.#followed = new Map(parts.followed);
     this.#parts = parts;
-    this.#writeQueue = new WriteQueue(file, scrubber);
+    this.#writeQueue = new WriteQueue(file, scrubber, parts.guard);
     this.streamPosition = new StreamPositionFile(dataDir, parts.identity.storeId, rules);
     this.#commits = new Commits(parts, this.#writeQueue);
     this.#commitsAtOpen = this.commits;
@@ -160,6 +160,13 @@ export class SqliteStore implements Store {
   async schema(): Promise<number> {
     this.#requireUsable();
     return Number(await this.#parts.database.pragma('user_version'));
+  }
+
+  /** Returns why the store has ended, if its file or its log was taken away. The commits of the log are saved first. */
+  async findLoss(): Promise<SteleError | undefined> {
+    const { guard } = this.#parts;
+    if (this.#isUsable && guard.hasChanged()) await this.#writeQueue.run(async () => undefined).catch(() => undefined);
+    return guard.loss;
   }
 
   get enrolled(): boolean {
@@ -381,14 +388,19 @@ export class SqliteStore implements Store {
     await this.#scanPosition.idle();
     await this.#names.close();
     await this.#snapshots.end();
-    const { database, scrubber, lock, indexFile } = this.#parts;
+    const { database, scrubber, guard, lock, indexFile } = this.#parts;
     try {
       if (this.#writeQueue.failure === undefined) await this.#commits.flushPeers();
+      // The failure may have come from a log that was cut short.
+      else if (guard.loss === undefined && guard.isLogCut()) await guard.inspect();
       if (this.#writeQueue.failure === undefined) {
         // This saves work at the next start. A failure loses nothing.
         const saving = this.#writeIdentity({}).then(() => this.#snapshots.saveRest());
         await saving.then(() => this.#eraser.leave()).catch(() => undefined);
       }
+    } catch (error) {
+      // A program may delete the directory just before it stops its member.
+      if (!(error instanceof NoStoreError)) throw error;
     } finally {
       // Each part is closed even if another fails. The lock comes last, when nothing of the store is open.
       await indexFile

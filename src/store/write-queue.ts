@@ -1,5 +1,6 @@
 import type { SteleError } from '../contract/errors.ts';
 import { saveFailure } from './failures.ts';
+import type { FileGuard } from './log/file-guard.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';
 
 /**
@@ -9,6 +10,7 @@ import type { Scrubber } from './sqlite/scrubber.ts';
 export class WriteQueue {
   readonly #file: string;
   readonly #scrubber: Pick<Scrubber, 'afterWrite'> | undefined;
+  readonly #guard: FileGuard | undefined;
   #failure: SteleError | undefined;
   #unfinished = 0;
   /** Resolves when the last write has ended, successfully or not. */
@@ -18,9 +20,10 @@ export class WriteQueue {
     this.#unfinished -= 1;
   };
 
-  constructor(file: string, scrubber?: Pick<Scrubber, 'afterWrite'>) {
+  constructor(file: string, scrubber?: Pick<Scrubber, 'afterWrite'>, guard?: FileGuard) {
     this.#file = file;
     this.#scrubber = scrubber;
+    this.#guard = guard;
   }
 
   get failure(): SteleError | undefined {
@@ -53,12 +56,21 @@ export class WriteQueue {
   async #attempt<T>(write: () => Promise<T>, bytes: number): Promise<T> {
     if (this.#failure !== undefined) throw this.#failure;
     try {
+      if (this.#guard?.isLogCut()) await this.#inspect(this.#guard);
       const result = await write();
       const checkpoint = this.#scrubber?.afterWrite(bytes);
       if (checkpoint !== undefined) await checkpoint;
+      if (this.#guard?.hasChanged()) await this.#inspect(this.#guard);
       return result;
     } catch (error) {
       throw this.fail(saveFailure(error, this.#file));
     }
+  }
+
+  /** Ends the store if it has lost a file. The running write still succeeds if its commit was saved. */
+  async #inspect(guard: FileGuard): Promise<void> {
+    const isSaved = await guard.inspect();
+    if (guard.loss !== undefined) this.fail(guard.loss);
+    if (!isSaved) throw guard.loss;
   }
 }
