@@ -91,9 +91,9 @@ async function makeStore(
     await writeDraft(draft, { ...owner, storeId, incarnation: 0, commits: 0 });
     await publish(draft, file);
     // No other draft can become the store now, so drafts that a crash left behind are deleted too.
-    await removeDrafts(draftPrefix(file));
+    removeDrafts(draftPrefix(file));
   } catch (error) {
-    await removeDrafts(draft);
+    removeDrafts(draft);
     // A faster process deletes this draft, which looks like a failing disk.
     const isThere = await exists(file).catch(() => false);
     for (const directory of made) await rmdir(directory).catch(() => undefined);

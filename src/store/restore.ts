@@ -1,8 +1,9 @@
 import { rmdirSync, rmSync } from 'node:fs';
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
-import { RESTORE_DRAFT } from './drafts.ts';
+import { emptyRestoreDraft, isDirectory, RESTORE_DRAFT, RESTORE_LOCK, removeRestoreDraft } from './drafts.ts';
+import { removeEarlierDraft } from './earlier-draft.ts';
 import { findCause, makeFailure } from './failures.ts';
 import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';
 import { checkNewStore, type InitStoreOptions, initStore } from './init.ts';
@@ -12,8 +13,6 @@ import { publish } from './publish.ts';
 import { fillStore, type SavedContents } from './restored-registers.ts';
 import { isErrno } from './sqlite/codes.ts';
 
-/** The file in the draft that its process keeps locked. */
-const LOCK = 'restore.lock';
 /** A directory in the root of some file systems. */
 const LOST_AND_FOUND = 'lost+found';
 
@@ -39,9 +38,8 @@ class StoreDraft {
   static async in(dataDir: string): Promise<StoreDraft> {
     const directory = resolve(dataDir);
     const names = await ifThere(readdir(directory));
-    if (names?.some((name) => name !== RESTORE_DRAFT && name !== LOST_AND_FOUND)) {
-      throw notEmpty(directory);
-    }
+    const isDraft = (name: string) => name === RESTORE_DRAFT && isDirectory(join(directory, name));
+    if (names?.some((name) => !isDraft(name) && name !== LOST_AND_FOUND)) throw notEmpty(directory);
     return new StoreDraft(directory, names === undefined);
   }
 
@@ -53,7 +51,7 @@ class StoreDraft {
     this.#isOwn = !(await exists(this.#draft));
     try {
       await makeDirectory(this.#draft, []);
-      this.#lock = await lockForJob(join(this.#draft, LOCK), 'w');
+      this.#lock = await lockForJob(join(this.#draft, RESTORE_LOCK), 'w');
     } catch (error) {
       if (error instanceof SteleError) throw error;
       throw makeFailure(error, this.#directory, await findCause(error, this.#directory, []));
@@ -64,9 +62,8 @@ class StoreDraft {
         `Another "stele restore" or "stele members rewrite" is creating a store in ${this.#directory}. It was left unchanged. Wait for that command, or choose a new directory.`,
       );
     }
-    const left = (await readdir(this.#draft)).filter((name) => name !== LOCK).map((name) => join(this.#draft, name));
-    // Earlier releases had the draft beside the directory.
-    for (const path of [...left, `${this.#directory}.restoring`]) await rm(path, { recursive: true, force: true });
+    emptyRestoreDraft(this.#draft);
+    await removeEarlierDraft(this.#directory);
   }
 
   async release(): Promise<void> {
@@ -102,7 +99,7 @@ class StoreDraft {
     });
     // A store without its index rebuilds it.
     await ifThere(rename(indexFileOf(from), indexFileOf(to)));
-    await rm(this.#draft, { recursive: true, force: true });
+    removeRestoreDraft(this.#draft);
   }
 
   /**
@@ -111,7 +108,7 @@ class StoreDraft {
    */
   discard(): void {
     if (!this.#isOwn) return;
-    rmSync(this.#draft, { recursive: true, force: true });
+    removeRestoreDraft(this.#draft);
     if (this.#isPublished) for (const file of filesOf(storeFileOf(this.#directory))) rmSync(file, { force: true });
     try {
       if (this.#isNew) rmdirSync(this.#directory);
