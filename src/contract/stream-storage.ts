@@ -34,6 +34,10 @@ export interface StreamStorage {
   readonly deletesOnly: boolean;
   /** With several, each also has the messages in a Raft log. */
   readonly replicas: number;
+  /** Whether its servers are known to refuse a message before they replicate it. Absent up to release 0.8.0. */
+  readonly refusesFirst?: boolean;
+  /** When it was created, by the clock of its server. Absent up to release 0.8.0. */
+  readonly created?: string;
 }
 
 /** A mirror of the stream of decisions, or a stream that has it as a source. */
@@ -45,6 +49,8 @@ export interface StreamCopy {
 
 /** The first release of nats-server whose purge was seen to move no consumer past a live message. */
 const SAFE_PURGE = [2, 15, 1];
+/** The first release that was seen to keep a refused message out of its Raft logs. 2.9.10 and 2.10.27 do not. */
+const REFUSES_FIRST = [2, 15, 1];
 
 /** Returns whether a stream keeps its messages until somebody removes them. An operator can make it drop old ones. */
 export function keepsAll({ config }: StreamInfo): boolean {
@@ -53,12 +59,16 @@ export function keepsAll({ config }: StreamInfo): boolean {
 
 export function storageOf(info: StreamInfo): StreamStorage {
   const { config, state } = info;
-  const mayPurge = !config.deny_purge && isAtLeast(config.metadata?.['_nats.ver'] ?? '', SAFE_PURGE);
+  const version = config.metadata?.['_nats.ver'] ?? '';
+  const mayPurge = !config.deny_purge && isAtLeast(version, SAFE_PURGE);
   return {
     removal: config.deny_delete ? (mayPurge ? 'purge' : 'none') : 'delete',
     hasGaps: state.messages < state.last_seq,
     deletesOnly: !config.deny_delete && config.deny_purge === true && keepsAll(info),
     replicas: config.num_replicas,
+    // Raft logs outlast an upgrade. A stream that 2.10 has created has no required level.
+    refusesFirst: isAtLeast(version, REFUSES_FIRST) && config.metadata?.['_nats.req.level'] !== undefined,
+    created: info.created,
   };
 }
 

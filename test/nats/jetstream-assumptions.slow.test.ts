@@ -123,6 +123,16 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
     expect(blocks('value of unlinked')).toBe(replicas);
   });
 
+  test('a full stream keeps a refused message out of its Raft logs exactly where stele relies on that', async () => {
+    const { ask, publish } = await newStream({ max_bytes: 1_000 });
+    await publish('fits', 'x'.repeat(800));
+    for (const register of ['a', 'b', 'c'])
+      expect(await publish(register, 'refused '.repeat(50))).toHaveProperty('error');
+    const { refusesFirst } = storageOf((await ask('STREAM.INFO')) as unknown as StreamInfo);
+    const isLogged = filesWith(jetStream.directory, 'refused refused').some((path) => path.includes('/_js_/'));
+    expect(isLogged).toBe(replicas > 1 && !refusesFirst);
+  });
+
   test('a mirror answers direct gets under its own name, and never for the leader', async () => {
     const { name, subjects, ask, publish } = await newStream();
     await jetStream.createStream({

@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
 import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
+import { isOlderServer } from '../../src/contract/server-version.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
@@ -12,6 +13,7 @@ import { LASTING } from '../support/embedding.ts';
 import { filesWith } from '../support/files-with.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { startJetStream } from '../support/jetstream-servers.ts';
+import { longTest } from '../support/long.ts';
 import { undo } from '../support/undo.ts';
 
 const PATIENT = { timeout: 120_000, interval: 300 };
@@ -54,9 +56,10 @@ test('once a name counts as erased, no file of the stores, of JetStream or of th
   expect(placesOf('bob@example.com')).toEqual(expect.arrayContaining(everywhere));
 });
 
-test('with three replicas the Raft logs are named, until the stream is created again', async () => {
+/** Starts one member beside a stream with three replicas. */
+async function startReplicated(changed: object = {}) {
   const { servers, directory, nats, createStream } = await startJetStream(3, undo);
-  const settings = decisionsStreamSettings(subjectsOf(), 3);
+  const settings = { ...decisionsStreamSettings(subjectsOf(), 3), ...changed };
   await createStream(settings);
   const dataDir = join(await temporaryDirectory(), 'n1');
   await initStore({ dataDir, member: 'n1', members: ['n1'] });
@@ -64,6 +67,11 @@ test('with three replicas the Raft logs are named, until the stream is created a
   undo.add(() => ofMember.close());
   const node = await createNode({ nats: ofMember, dataDir });
   undo.add(() => node.drain());
+  return { servers, directory, nats, createStream, settings, node };
+}
+
+test('with three replicas the Raft logs are named, until the stream is created again', async () => {
+  const { servers, directory, nats, createStream, settings } = await startReplicated();
   const registers = await writeUsers(nats);
   const blocks = () => filesWith(directory, ADDRESS).filter((path) => !path.includes('/_js_/'));
   await expect.poll(blocks, PATIENT).toHaveLength(3);
@@ -77,4 +85,20 @@ test('with three replicas the Raft logs are named, until the stream is created a
   await createStream(settings);
   await expect.poll(retired, PATIENT).toContain('erased: yes');
   await expect.poll(() => filesWith(directory, ADDRESS), PATIENT).toEqual([]);
+});
+
+longTest('a value that a full stream has refused counts as erased only where no Raft log gets it', async () => {
+  const { servers, directory, nats, node } = await startReplicated({ max_msgs: 1 });
+  const registers = createRegisters(nats, { timeoutMs: 60_000 });
+  await registers.write('users.16.email', 'bob@example.com');
+  await expect.poll(() => filesWith(directory, 'bob@example.com'), PATIENT).not.toEqual([]);
+  await registers.write('users.17.email', ADDRESS);
+  await expect.poll(() => node.metrics(), PATIENT).toMatch(/^stele_stream_refused_total\S* [1-9]/m);
+
+  await registers.retire('users.17');
+  const retired = retiredAt(servers.urls.join());
+  await expect.poll(retired, PATIENT).toMatch(/erased: yes|raft logs: /);
+  const isOld = isOlderServer(`${nats.info?.version}`, '2.15.1');
+  expect(await retired()).toMatch(isOld ? /raft logs: .*\n\nerased: no/ : /erased: yes/);
+  if (!isOld) expect(filesWith(directory, ADDRESS)).toEqual([]);
 });

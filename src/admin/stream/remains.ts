@@ -1,5 +1,5 @@
 import type { StreamErasure } from '../../contract/decisions-stream.ts';
-import type { StreamCopy } from '../../contract/stream-storage.ts';
+import type { StreamCopy, StreamStorage } from '../../contract/stream-storage.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import { CREATE_AGAIN } from './advice.ts';
@@ -12,6 +12,7 @@ export interface Remain {
 }
 
 const TO_BE_SURE = `To be sure, replace the stream. ${CREATE_AGAIN}`;
+const LOGGED_REFUSAL = `If the stream has refused a value, as when it was full, its Raft logs may have it: nats-server before 2.15.1 can replicate a message before it refuses it. To be sure, replace the stream; for a time mark, upgrade NATS first. ${CREATE_AGAIN}`;
 
 /** Describes what a member's unconfirmed overwrite may have left. */
 export function remainOfUnconfirmed(member: string): Remain {
@@ -27,14 +28,14 @@ export function remainsOf(
 ): Remain[] {
   const remains: Remain[] = [];
   const add = (where: Remain['where'], advice: string) => remains.push({ where, advice });
-  // A stream without gaps has all that it ever had, and none of that is retired.
+  // A stream without gaps has all that it ever stored, and none of that is retired.
   if (storage?.hasGaps !== false) {
     const why = whyNotOverwritten(storage, rules);
     if (why !== undefined)
       add('blocks', `${why}, so they stay in JetStream's files until it rewrites their blocks. ${TO_BE_SURE}`);
     if ((storage?.replicas ?? 1) > 1)
       add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${TO_BE_SURE}`);
-  }
+  } else if (mayHaveLoggedRefusal(storage, rules)) add('raft logs', LOGGED_REFUSAL);
   if (copies === undefined) {
     const permission = 'They need release 0.3.0, and the permission to publish to $JS.API.STREAM.LIST.';
     add('copies', `No member could look for mirrors and sources of the stream. ${permission}`);
@@ -44,6 +45,21 @@ export function remainsOf(
     add('copies', `The stream ${copy.name} copies the decisions, and keeps them. Delete it, and create it again.`);
   }
   return remains;
+}
+
+/**
+ * Returns whether the Raft logs may have a covered value that the stream has refused. A refusal leaves no gap, and the
+ * limit that caused it may have been lifted since. So only a stream that is younger than the rules is certain.
+ */
+function mayHaveLoggedRefusal(
+  { replicas, refusesFirst, created }: StreamStorage,
+  rules: readonly Retirement[],
+): boolean {
+  if (replicas === 1 || refusesFirst) return false;
+  // A time mark does not record when the members last moved it.
+  const isOlder = ({ kind, made }: Retirement) =>
+    kind !== 'time' && made !== undefined && created !== undefined && made.atMs < Date.parse(created);
+  return !rules.every(isOlder);
 }
 
 function whyNotOverwritten(storage: StreamErasure['storage'], rules: readonly Retirement[]): string | undefined {
