@@ -8,26 +8,33 @@ import type { BatchAttempt } from './requester.ts';
  *
  * - A write that has waited in the queue, and that nothing has started, is refused if it has less time left than the
  *   last win took.
- * - Once a write has run out of time, not all can win, so the next ones need a wide margin. A burst that fits never gets here.
+ * - Once a write has run out of time, not all can win, so those that were begun by then need a wide margin. A burst that
+ *   fits never gets here, whatever happened before it began.
  * - While writes are refused, a slow reply is awaited for longer. A retry would only add to the load, and keep its write
  *   in the member's queue until it is too late.
  *
- * An estimate that is too high refuses writes that could have won. One that is too low leaves writes in doubt.
+ * An estimate that is too high refuses writes that could have won. One that is too low leaves writes in doubt. A stall
+ * makes it far too high, so a quick win replaces it.
  */
 
 /** The longest usual margin. A reply that took longer met a stall or a queue, which may be gone. */
 const USUAL_MAX_MS = 1_000;
 /** The wide margin, in timeouts of a reply. A write may wait at the member during one reply, and then need a retry. */
 const WIDE_FACTOR = 1.5;
-/** The most that the wide margin takes of a call's time, so that a new call is always sent. */
-const WIDE_SHARE_MAX = 0.75;
+/**
+ * The most that the wide margin takes of a call's time. Each refusal passes the margin on to the writes behind it. With
+ * more, callers that keep a queue of harmless length would be refused for ever.
+ */
+const WIDE_SHARE_MAX = 0.5;
 const HALF_LIFE_MS = 5_000;
+/** A win is quick if it takes less than this share of the timeout of a reply. */
+const QUICK_SHARE = 1 / 16;
 /** The time for which a refusal is a sign of overload. */
 const MEMORY_MS = 2_000;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 export class Overload {
-  readonly #replies = new RecentPeak({ now: () => performance.now() }, HALF_LIFE_MS);
+  #replies = noReplies();
   #lastWinMs = 0;
   #refusedMs = NEVER;
   /** The last write that ran out of time. It says nothing about writes with a longer timeout. */
@@ -38,9 +45,11 @@ export class Overload {
     if ('late' in result) void result.late?.then((late) => this.note(late, sentMs));
     const nowMs = performance.now();
     const { isWon, isRefused } = signsOf(result);
+    const tookMs = nowMs - sentMs;
     if (isRefused) this.#refusedMs = nowMs;
-    if (isWon) this.#lastWinMs = nowMs - sentMs;
-    if (isWon || isRefused) this.#replies.note(nowMs - sentMs);
+    if (isWon) this.#lastWinMs = tookMs;
+    if (isWon && tookMs < QUICK_SHARE * this.#replies.timeoutMs) this.#replies = noReplies();
+    if (isWon || isRefused) this.#replies.note(tookMs);
   }
 
   /** Returns the time after which a message is overdue. */
@@ -58,10 +67,10 @@ export class Overload {
   /** Returns whether a call is refused instead of being sent. */
   sheds({ queuedMs, deadlineMs, unstartedTimeoutMs: timeoutMs }: Call, nowMs: number): boolean {
     if (timeoutMs === undefined) return false;
-    const marginMs =
-      timeoutMs <= this.#expiredTimeoutMs(nowMs)
-        ? Math.min(WIDE_FACTOR * this.#replies.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
-        : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - queuedMs);
+    const isWide = deadlineMs - timeoutMs < this.#expired.atMs && timeoutMs <= this.#expiredTimeoutMs(nowMs);
+    const marginMs = isWide
+      ? Math.min(WIDE_FACTOR * this.#replies.timeoutMs, WIDE_SHARE_MAX * timeoutMs)
+      : Math.min(this.#lastWinMs, USUAL_MAX_MS, nowMs - queuedMs);
     if (marginMs === 0 || deadlineMs - nowMs >= marginMs) return false;
     this.#refusedMs = nowMs;
     return true;
@@ -70,6 +79,10 @@ export class Overload {
   #expiredTimeoutMs(nowMs: number): number {
     return nowMs - this.#expired.atMs > MEMORY_MS ? 0 : this.#expired.timeoutMs;
   }
+}
+
+function noReplies(): RecentPeak {
+  return new RecentPeak({ now: () => performance.now() }, HALF_LIFE_MS);
 }
 
 function signsOf(result: Attempt | BatchAttempt): { isWon: boolean; isRefused: boolean } {

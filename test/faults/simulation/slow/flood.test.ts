@@ -4,6 +4,7 @@ import { sleep } from '../service/clients/sleep.ts';
 import { simulateService } from '../service/run.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
 import { flood, Writers } from './flood.ts';
+import { bursts, callers, computing, failuresAround, flooding, type Recovery, stall } from './recovery.ts';
 
 /** This seed has three near members and small messages, so a flood needs few writes. All times are simulated. */
 const SEED = 7;
@@ -52,6 +53,18 @@ test.each([
     expect(burst?.tookMs).toBeGreaterThan(3_000);
   },
 );
+
+const RECOVERIES: (Recovery & { readonly name: string })[] = [
+  { name: 'a loop that computes, after a stall', commitDelayMs: 2, trouble: stall(5_300), load: computing },
+  { name: 'bursts, after a stall', commitDelayMs: 100, trouble: stall(5_300), load: bursts(650) },
+  { name: 'callers, after a long stall', commitDelayMs: 100, trouble: stall(8_000), load: callers(350) },
+  { name: 'bursts, after a flood', commitDelayMs: 300, trouble: flooding(200), load: bursts(200) },
+  { name: 'callers, after a flood', commitDelayMs: 300, trouble: flooding(200), load: callers(128) },
+];
+
+test.each(sample(RECOVERIES, 2))('a load that won whole wins whole again: $name', async (recovery) => {
+  expect(await play((world) => failuresAround(world, recovery))).toEqual({ before: 0, after: 0 });
+});
 
 test('single commits of over a second are logged, at most every ten seconds', async () => {
   const log = await play(async (world) => {

@@ -3,6 +3,7 @@ import { createRegisters, RefusedError, UnknownOutcomeError } from '../../../../
 import type { Settings } from '../../../../src/settings.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
+import type { VirtualProcess } from '../service/virtual-process.ts';
 
 /* Floods the simulated service through the shipped library, with its defaults, and compares what callers learn with the disks. */
 
@@ -38,6 +39,7 @@ export class Writers {
   readonly #world: ServiceWorld;
   readonly #prefix: string;
   readonly #clients: ((name: string) => Promise<Write['outcome']>)[] = [];
+  readonly #processes: VirtualProcess[] = [];
   readonly #ended: Write[] = [];
   #begun = 0;
 
@@ -59,6 +61,7 @@ export class Writers {
       const value = new Uint8Array((nats.info?.max_payload ?? 0) / 2 / VALUES_PER_MESSAGE);
       const write = (name: string) => registers.write(name, value).then(({ outcome }) => outcome, outcomeOfError);
       writers.#clients.push((name) => process.call(() => write(name)));
+      writers.#processes.push(process);
     }
     return writers;
   }
@@ -70,6 +73,24 @@ export class Writers {
     const outcome = (await this.#clients[client]?.(name)) ?? 'refused';
     this.#ended.push({ name, outcome, endedMs: performance.now() });
     return outcome;
+  }
+
+  /**
+   * Lets the first service begin writes in a loop that computes, so that none leaves before the last is begun. Virtual
+   * time cannot pass within a turn, so the process is frozen, and then begins each write at the time that it would have.
+   */
+  async writeWhileComputing(length: number, durationMs: number): Promise<Write['outcome'][]> {
+    const startedMs = performance.now();
+    this.#processes[0]?.freeze();
+    await sleep(durationMs);
+    this.#processes[0]?.thaw();
+    const { now } = performance;
+    const writes = Array.from({ length }, (_, at) => {
+      performance.now = () => startedMs + (at * durationMs) / length;
+      return this.write(0);
+    });
+    performance.now = now;
+    return await Promise.all(writes);
   }
 
   /** Returns the writes that have ended since the last call, once the members are idle. */
