@@ -6,6 +6,7 @@ import { BadInputError } from '../contract/errors.ts';
 import { matcherOf, problemWithPattern } from '../contract/patterns.ts';
 import { subjectsOf } from '../contract/subjects.ts';
 import { PatientRequester } from './patient-requester.ts';
+import { Deadlines } from './time/deadlines.ts';
 
 /** How a write fails. `pattern` limits the fault to matching registers, as in `watch`. */
 export type WriteFault =
@@ -22,6 +23,7 @@ const SUBJECTS = subjectsOf();
 export class FaultyRequester extends PatientRequester {
   /** Test registers have a cluster of their own, so the writes of an earlier test say nothing about theirs. */
   override readonly realm = randomUUID();
+  readonly deadlines = new Deadlines();
   readonly #untilReady: () => Promise<unknown>;
   readonly #planned: { readonly fault: WriteFault; readonly matches: (name: string) => boolean }[] = [];
 
@@ -46,8 +48,16 @@ export class FaultyRequester extends PatientRequester {
     this.#planned.push({ fault: { ...fault }, matches: matcherOf(pattern) });
   }
 
-  override async attempt(...request: Parameters<Requester['attempt']>): Promise<Attempt> {
-    const fault = this.#takeFault(request[0]);
+  override attempt(...request: Parameters<Requester['attempt']>): Promise<Attempt> {
+    const [subject, , { interest }] = request;
+    const fault = this.#takeFault(subject);
+    const attempt = this.#attempt(request, fault);
+    // A planned refusal comes at once, and must not turn into an unknown outcome.
+    if (interest === undefined || fault?.outcome === 'refused') return attempt;
+    return this.deadlines.limit(attempt, interest.deadlineMs);
+  }
+
+  async #attempt(request: Parameters<Requester['attempt']>, fault: WriteFault | undefined): Promise<Attempt> {
     await this.#untilReady();
     if (fault === undefined) return await super.attempt(...request);
     if (fault.outcome === 'refused') return REFUSED;

@@ -73,10 +73,12 @@ export function createTestRegisters(
     failNextWrite: (fault: WriteFault) => requester.plan(fault),
     loseMajority() {
       requester.hasMajority = false;
+      requester.deadlines.start();
       return backend.loseMajority();
     },
     restoreMajority() {
       requester.hasMajority = true;
+      requester.deadlines.stop();
       return backend.restoreMajority();
     },
     async passTime(durationMs: number) {

@@ -260,7 +260,7 @@ async function replyAmong(replies: Promise<AsyncIterable<Message>>, isOfService:
 const ignore = () => undefined;
 const CANCELLED = { type: 'aborted', isSent: true } as const;
 /** Stands in for the timeout of a request that is still open. It has the code of `nats` 2, and the name of `nats-core` 3. */
-const OVERDUE = Object.assign(new Error('TIMEOUT'), { name: 'TimeoutError', code: 'TIMEOUT' });
+export const OVERDUE = Object.assign(new Error('TIMEOUT'), { name: 'TimeoutError', code: 'TIMEOUT' });
 
 const SILENT =
   'There was no answer in time: the NATS server of this connection does not respond, and no other one was reached yet.';
