@@ -272,6 +272,7 @@ class Gathering {
     const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), {
       timeoutMs,
       interest,
+      calls: calls.length,
     });
     overload.note(results, sentMs);
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));

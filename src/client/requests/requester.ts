@@ -27,6 +27,7 @@ import {
   refusedWith,
   type Unanswered,
 } from './attempt.ts';
+import { type OverdueRequest, OverdueRequests } from './overdue-requests.ts';
 import { Spell, spellsOf } from './spell.ts';
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
@@ -107,6 +108,8 @@ interface RequestOptions {
   /** Keeps the request open beyond that time, and cancels it. */
   readonly interest?: Interest | undefined;
   readonly headers?: MessageHeaders;
+  /** The number of calls in the message. 1 by default. */
+  readonly calls?: number;
 }
 
 interface SentRequest extends Omit<RequestOptions, 'headers'> {
@@ -117,6 +120,7 @@ interface SentRequest extends Omit<RequestOptions, 'headers'> {
   readonly sentBefore: number | undefined;
   /** The time for which the connection waits for the reply. */
   readonly listenMs: number;
+  readonly calls: number;
 }
 
 /** Sends requests, and classifies their results. */
@@ -125,6 +129,7 @@ export class Requester {
   readonly realm: string = '';
   readonly #connection: Connection;
   readonly #spells: Map<string, Spell>;
+  readonly #overdue = new OverdueRequests();
   /**
    * Whether something else also answers on the subjects of the service, such as a JetStream stream that captures
    * them.
@@ -160,7 +165,7 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, interest, headers }: RequestOptions,
+    { timeoutMs, interest, headers, calls = 1 }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
@@ -169,7 +174,7 @@ export class Requester {
     const sentBefore = this.#sent;
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
-    return this.#follow({ subject, reply, pending, sentBefore, timeoutMs, listenMs, interest }, form);
+    return this.#follow({ subject, reply, pending, sentBefore, timeoutMs, listenMs, interest, calls }, form);
   }
 
   /** Waits for the result of a request, or until it is overdue. It does not keep the payload in memory. */
@@ -190,14 +195,17 @@ export class Requester {
     };
     return new Promise((resolve) => {
       let report = resolve;
+      let overdue: OverdueRequest | undefined;
       const onOverdue = () => {
         spell?.end(false);
         spell = undefined;
+        const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
+        overdue = { listenMs, calls: sent.calls, giveUp: () => cancel({ type: 'in-doubt', failure }) };
+        if (!this.#overdue.admit(overdue)) return overdue.giveUp();
         if (pending !== undefined) pending.requestSubject = '';
         const late = new Promise<Read | Unanswered<Read>>((onLate) => {
           report = onLate;
         });
-        const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
         resolve({ type: 'in-doubt', failure, late });
       };
       const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
@@ -207,15 +215,16 @@ export class Requester {
         isOver = true;
         clearTimeout(timer);
         unwatch();
+        if (overdue !== undefined) this.#overdue.remove(overdue, isAnswer(result));
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);
         report(result);
       };
       reply.then((message) => end(this.#read(message, form))).catch((error: unknown) => isOver || end(onError(error)));
-      const cancel = () => {
+      const cancel = (result: Unanswered<never> = CANCELLED) => {
         if (isOver) return;
-        end(CANCELLED);
+        end(result);
         pending?.cancel?.();
       };
       if (interest?.hasEnded) cancel();
@@ -246,6 +255,11 @@ export class Requester {
     // An `await` would keep the payload in memory.
     return this.#hasCompany ? replyAmong(ask(connection, all), isOfService) : ask(connection, one);
   }
+}
+
+/** Returns whether a result is an answer, or the results of a frame. */
+function isAnswer(result: unknown): boolean {
+  return Array.isArray(result) || Object(result).type === 'answered';
 }
 
 async function replyAmong(replies: Promise<AsyncIterable<Message>>, isOfService: ReplyForm['isOfService']) {
