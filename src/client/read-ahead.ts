@@ -1,13 +1,16 @@
-import { RefusedError } from '../contract/errors.ts';
+import { RefusedError, UnavailableError, UnknownOutcomeError } from '../contract/errors.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { FailedOutcome } from './outcomes.ts';
 import type { Many } from './registers.ts';
-import { ByteWindow, WINDOW_BYTES_MAX } from './requests/window.ts';
+import { ByteWindow, OUTAGE_FACTOR, WINDOW_BYTES_MAX } from './requests/window.ts';
 
 /*
  * Two limits decide how far operations run ahead of the loop. The number of operations grows by one with each quick
  * one and shrinks with each slow one, which follows the speed of the members. A `ByteWindow` follows the speed of the
  * link. The size of a reply is not known in advance, so an operation counts with the size of recent values.
+ *
+ * In an outage each operation takes its whole timeout, however few there are. Then the limits grow, so that the loop does
+ * not wait for one timeout after the other.
  */
 
 /** The most operations in flight, or finished and not yet taken by the loop. */
@@ -36,6 +39,9 @@ export class ReadAhead<Item, Outcome> {
   #hasSeenValue = false;
   /** The bytes of the values in outcomes that the loop has not taken. */
   #finishedBytes = 0;
+  #answeredMs = Number.NEGATIVE_INFINITY;
+  /** Whether operations fail, and none is answered. */
+  #isOutage = false;
   #end: { readonly error?: unknown } | undefined;
   #wakeLoop: () => void = () => undefined;
   #wakeSource: () => void = () => undefined;
@@ -113,16 +119,29 @@ export class ReadAhead<Item, Outcome> {
       this.#window.add(bytes);
       const outcome = await carried;
       this.#learnSize(valueBytesOf(outcome));
+      this.#answeredMs = performance.now();
+      this.#isOutage = false;
       return outcome;
     } catch (error) {
+      // Slow members still answer other operations while this one runs out of time.
+      this.#isOutage ||= isUnavailable(error) && this.#answeredMs < (startedMs + performance.now()) / 2;
       const { cause } = Object(error);
       if (natsFaultOf(cause) === 'closed') this.end({ error: new RefusedError(503, CLOSED, cause) });
       return { outcome: 'failed', name, value: undefined, error };
     } finally {
-      const tookMs = performance.now() - startedMs;
+      this.#adjustLimits(bytes, performance.now() - startedMs);
+      this.#wakeSource();
+    }
+  }
+
+  #adjustLimits(bytes: number, tookMs: number): void {
+    if (this.#isOutage) {
+      this.#begunMax = Math.min(BEGUN_MAX, this.#begunMax + OUTAGE_FACTOR - 1);
+      this.#expectedBytes = 0;
+      this.#window.removeUnanswered(bytes);
+    } else {
       this.#begunMax = tookMs > LONG_MS ? Math.max(1, this.#begunMax - 1) : Math.min(BEGUN_MAX, this.#begunMax + 1);
       this.#window.remove(bytes, tookMs);
-      this.#wakeSource();
     }
   }
 
@@ -134,6 +153,12 @@ export class ReadAhead<Item, Outcome> {
 }
 
 const CLOSED = 'The connection to NATS is closed, so no further operation of this loop was begun. Connect again.';
+
+/** Returns whether an operation failed for lack of members or of NATS. A refusal for overload shows that both are there. */
+function isUnavailable(error: unknown): boolean {
+  if (RefusedError.is(error)) return error.isRetryable && error.status !== 429;
+  return UnknownOutcomeError.is(error) || UnavailableError.is(error);
+}
 
 function valueBytesOf(outcome: unknown): number {
   return (outcome as { readonly bytes?: Uint8Array } | undefined)?.bytes?.length ?? 0;

@@ -12,11 +12,14 @@ const WINDOW_BYTES_INITIAL = 4 * UNKNOWN_VALUE_BYTES;
 const WINDOW_BYTES_MIN = 2 * UNKNOWN_VALUE_BYTES;
 /** A quarter of the default time for an attempt, because the limit may double before a delay shows. */
 const DELAY_MAX_MS = 250;
+/** The growth of a limit with each timeout of an outage. More would flood slow members after a short one. */
+export const OUTAGE_FACTOR = 8;
 
 export class ByteWindow {
   #bytes = 0;
   #bytesMax = WINDOW_BYTES_INITIAL;
   #fastestMs = Number.POSITIVE_INFINITY;
+  #hasShrunk = false;
 
   get hasRoom(): boolean {
     return this.#bytes < this.#bytesMax;
@@ -32,8 +35,23 @@ export class ByteWindow {
     // An operation without bytes may have failed before it was sent.
     if (bytes === 0) return;
     this.#fastestMs = Math.min(this.#fastestMs, tookMs);
-    if (tookMs - this.#fastestMs > DELAY_MAX_MS) this.#bytesMax = Math.max(WINDOW_BYTES_MIN, this.#bytesMax - bytes);
-    else if (this.#bytes * 2 >= this.#bytesMax) this.#bytesMax = Math.min(WINDOW_BYTES_MAX, this.#bytesMax + bytes);
+    if (tookMs - this.#fastestMs > DELAY_MAX_MS) {
+      this.#bytesMax = Math.max(WINDOW_BYTES_MIN, this.#bytesMax - bytes);
+      this.#hasShrunk = true;
+    } else if (this.#bytes * 2 >= this.#bytesMax) this.#grow(bytes);
     this.#bytes -= bytes;
+  }
+
+  /**
+   * Records that an operation has failed in an outage. Its time says nothing about the link. The limit grows unless the
+   * link has shown one, because too many bytes on a thin link would prolong the outage.
+   */
+  removeUnanswered(bytes: number): void {
+    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * bytes);
+    this.#bytes -= bytes;
+  }
+
+  #grow(bytes: number): void {
+    this.#bytesMax = Math.min(WINDOW_BYTES_MAX, this.#bytesMax + bytes);
   }
 }
