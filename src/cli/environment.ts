@@ -12,6 +12,7 @@ const SWITCHES = [
   'YES',
   'DRY_RUN',
   'NO_RETIRE',
+  'SALVAGE',
 ].map((name) => `STELE_${name}`);
 /** Without these, `stele retire` retires a whole name. So an empty one stays, and is an error. */
 const MARKS = ['STELE_BEFORE', 'STELE_KEEP'];

@@ -172,7 +172,7 @@ export class JournalPages {
 }
 
 /** Lists the members that a store knows. A store that is not enrolled may be a stranger's, and is not named. */
-function replicasOf({ identity, peers, enrolled }: Store): Replica[] {
+export function replicasOf({ identity, peers, enrolled }: Pick<Store, 'identity' | 'peers' | 'enrolled'>): Replica[] {
   const own = { storeId: identity.storeId, enrolled: enrolled && identity.epoch !== NO_EPOCH };
   return identity.members.map((member) => {
     const known = member === identity.member ? own : peers.get(member);

@@ -114,7 +114,12 @@ async function nearest(path: string): Promise<{ where: string; owner: string; is
 }
 
 const DAMAGE_ADVICE =
-  'The member does not answer from this store. The registers are safe while a majority of the members keep their disks. Check the disk. Do not replace the store with an older copy, or with a new one under the same id.';
+  'The member does not answer from this store. The registers are safe while a majority of the members keep their disks. Check the disk. Do not replace the store with an older copy, or with a new one under the same id. If no member has an undamaged store, replace nothing and keep every directory: "stele members rewrite --salvage" saves their intact registers.';
+
+/** Returns the message of an error about damage, without the advice for the operator of a member. */
+export function findingOf({ message }: StoreCorruptError): string {
+  return message.replace(` ${DAMAGE_ADVICE}`, '');
+}
 
 /**
  * Returns the error for a damaged store.

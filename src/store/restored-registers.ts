@@ -58,7 +58,7 @@ export async function fillStore(store: Store, contents: SavedContents): Promise<
  * so it would be chosen anyway. Backups of a minority may lack an entry, which becomes an empty one. Otherwise the
  * later rules would lie dormant, and their names could be written until the next request to retire.
  */
-function logOf(entries: readonly SavedRegister[]): readonly SavedRegister[] {
+export function logOf(entries: readonly SavedRegister[]): readonly SavedRegister[] {
   const best = new Map<string, SavedRegister>();
   for (const entry of entries) {
     const known = best.get(entry.name);

@@ -1,19 +1,24 @@
 import { basename, resolve } from 'node:path';
+import { StoreCorruptError } from '../../contract/errors.ts';
 import { JournalPages } from '../../follow/journal-pages.ts';
 import type { Source } from '../../follow/source.ts';
 import type { Pulled } from '../../formats/journal.ts';
 import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { entriesAfter } from '../../protocol/retirement-log.ts';
+import { findingOf } from '../../store/failures.ts';
 import { openStore } from '../../store/open.ts';
 import { type Guard, restoreStores } from '../../store/restore.ts';
 import type { SavedRegister } from '../../store/restored-registers.ts';
 import { statesIn } from '../backup/backup-file.ts';
 import { backupPages } from '../backup/backup-pages.ts';
 import { type Loss, lossOf } from './loss.ts';
-import { mergedContents, remainsIn } from './merge.ts';
+import { mergedContents, type Remains, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
 import { type Copy, requireOneCluster } from './one-cluster.ts';
+
+const TRY_SALVAGE =
+  'Nothing was created. Keep every directory, and repeat this command with --salvage, which saves the intact registers of damaged stores.';
 
 export interface RewriteOptions {
   /** The directories of the remaining stores. Their members must be stopped. */
@@ -46,9 +51,7 @@ export interface Rewritten {
  * @throws as `openStore` and `restoreStores`.
  */
 export async function rewriteMembers(options: RewriteOptions): Promise<Rewritten> {
-  const { from, backups = [], to, cluster: first, onProgress, warn = () => undefined, guard } = options;
-  const members = to.map((dataDir) => ({ member: basename(resolve(dataDir)), data: resolve(dataDir) }));
-  const ids = members.map(({ member }) => member);
+  const { from, backups = [], warn = () => undefined } = options;
   const stores: Store[] = [];
   try {
     for (const dataDir of from) stores.push(await openStore({ dataDir }));
@@ -56,26 +59,43 @@ export async function rewriteMembers(options: RewriteOptions): Promise<Rewritten
     const journals = [...stores.map((store, at) => copyOfStore(from[at] ?? '', store)), ...saved.journals];
     await requireOneCluster(journals, warn);
     const sources = stores.map(({ identity: { storeId, incarnation } }) => `${storeId} ${incarnation}`);
-    const cluster = nameOfNewCluster(first, [...sources, ...summaries.map(({ sha256 }) => sha256)]);
+    const cluster = nameOfNewCluster(options.cluster, [...sources, ...summaries.map(({ sha256 }) => sha256)]);
     const remains = { ...saved, journals, entries: [...(await entriesOf(stores)), ...saved.entries] };
-    let states = 0;
-    const onPageOf = (at: number) => (page: Pulled, share: number) => {
-      states += statesIn(page);
-      onProgress(states, (at + share) / members.length);
-    };
-    // Only some of the members would look like a cluster that has lost the others.
-    const { registers } = await restoreStores(
-      members.map(({ member, data }, at) => ({
-        options: { dataDir: data, member, members: ids, cluster },
-        // Each store has the same conflicts.
-        ...mergedContents(remains, { onPage: onPageOf(at), warn: at === 0 ? warn : () => undefined }),
-      })),
-      guard,
-    );
-    return { cluster, members, registers, loss: lossOf(stores) };
+    return { ...(await createCluster(cluster, remains, options)), loss: lossOf(stores) };
+  } catch (error) {
+    if (!(error instanceof StoreCorruptError)) throw error;
+    throw new StoreCorruptError(`${findingOf(error)} ${TRY_SALVAGE}`, error);
   } finally {
     await Promise.all(stores.map((store) => store.close()));
   }
+}
+
+/**
+ * Fills the stores of all new members with the same registers.
+ * @throws as `restoreStores`.
+ */
+export async function createCluster(
+  cluster: string,
+  remains: Remains,
+  { to, onProgress, warn = () => undefined, guard }: RewriteOptions,
+): Promise<Omit<Rewritten, 'loss'>> {
+  const members = to.map((dataDir) => ({ member: basename(resolve(dataDir)), data: resolve(dataDir) }));
+  const ids = members.map(({ member }) => member);
+  let states = 0;
+  const onPageOf = (at: number) => (page: Pulled, share: number) => {
+    states += statesIn(page);
+    onProgress(states, (at + share) / members.length);
+  };
+  // Only some of the members would look like a cluster that has lost the others.
+  const { registers } = await restoreStores(
+    members.map(({ member, data }, at) => ({
+      options: { dataDir: data, member, members: ids, cluster },
+      // Each store has the same conflicts.
+      ...mergedContents(remains, { onPage: onPageOf(at), warn: at === 0 ? warn : () => undefined }),
+    })),
+    guard,
+  );
+  return { cluster, members, registers };
 }
 
 /** Loads the entries of the log of retirement from all stores, until none of them has any of the next ones. */

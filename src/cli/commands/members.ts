@@ -194,6 +194,10 @@ but brings stores of an earlier release up to date. It prints which registers th
 Add every backup that is left with --backups, including one of the stream of decisions: they are
 merged as by stele restore.
 
+With --salvage, it saves every register that is intact in some store, however damaged the stores
+are, and changes nothing in their directories. Give it all of them. It says that nothing is lost only
+if it can prove that, and otherwise what is in doubt. See docs/RUNBOOK.md#every-store-is-damaged.
+
 The last part of each new directory is the id of its member. Move each directory to the machine of
 that member, and start the member. The new cluster has another name, so that its members and the old
 ones ignore each other.
@@ -204,13 +208,15 @@ value.
 Examples:
   stele members rewrite --from /mnt/n3 --to new/n1 new/n2 new/n3
   stele members rewrite --from /mnt/n3 /mnt/n4 --backups n1.backup stream.backup --to new/a1
+  stele members rewrite --salvage --from /mnt/n1 /mnt/n2 /mnt/n3 --to new/n1 new/n2 new/n3
 
 Exit codes:
-  0  the new stores were created
+  0  the new stores were created, even if registers may be missing
   1  the disk could not be read or written: nothing was created
   2  bad usage or input; or a backup is damaged, or the sources are of different clusters or
      contradict each other: nothing was created
-  4  an old store is in use or damaged, or a new directory is not empty: nothing was created
+  4  an old store is in use, or damaged (see --salvage), or a new directory is not empty: nothing
+     was created
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
 interface RewriteFlags {
@@ -218,6 +224,7 @@ interface RewriteFlags {
   readonly backups?: readonly string[];
   readonly to: readonly string[];
   readonly cluster: string;
+  readonly salvage?: true;
   readonly json?: true;
 }
 
@@ -233,27 +240,34 @@ function addRewriteCommand(members: Command): void {
       (directory, others: readonly string[] = []) => [...others, isMember(directory)],
     )
     .option('--backups <files...>', 'backups of members, of observers and of the stream of decisions')
+    .option('--salvage', 'skip the damaged parts of the stores, and report what is in doubt')
     .option('--cluster <name>', 'the first part of the name of the new cluster', 'rewritten')
     .option('--json', 'print the new members and the possible loss as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.otherwise, rewrite));
 }
 
-async function rewrite({ json, ...flags }: RewriteFlags): Promise<number> {
+async function rewrite({ json, salvage, ...flags }: RewriteFlags): Promise<number> {
   const { describeLoss } = await import('../members/loss-report.ts');
+  const { describeSalvage } = await import('../members/salvage-report.ts');
   const { rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
+  const { salvageMembers } = await import('../../admin/recovery/salvage.ts');
   const progress = new Progress();
   const onProgress = (registers: number, share: number) => progress.show(registers, share);
   const warn = (line: string) => say(`stele: ${line}`);
-  const made = await rewriteMembers({ ...flags, onProgress, warn, guard: orNothing }).finally(() => progress.end());
+  const options = { ...flags, onProgress, warn, guard: orNothing };
+  const making = salvage
+    ? salvageMembers(options).then((made) => ({ made, report: describeSalvage(made) }))
+    : rewriteMembers(options).then((made) => ({ made, report: describeLoss(made.loss) }));
+  const { made, report } = await making.finally(() => progress.end());
   warnOfTwo(made.members);
   if (json) {
     await printLine(JSON.stringify(made));
     return EXIT.ok;
   }
-  const { cluster, members, registers, loss } = made;
+  const { cluster, members, registers } = made;
   await printLine(`Made the cluster ${cluster} with ${registers} registers. Run its members with:`);
   for (const { data } of members) await printLine(`  stele node --data ${data}`);
-  await printLine(describeLoss(loss));
+  await printLine(report);
   return EXIT.ok;
 }

@@ -1,4 +1,4 @@
-import type { Database } from '../sqlite/database.ts';
+import type { Database, Row } from '../sqlite/database.ts';
 import { checksumOf } from '../sqlite/schema.ts';
 
 /**
@@ -22,6 +22,11 @@ export function sqlToWrite(id: RecordId, record: unknown): string {
 /** Reads a record. Undefined if it is missing or damaged. */
 export async function readRecord<Content>(database: Database, id: RecordId): Promise<Content | undefined> {
   const [row] = await database.all(`SELECT record, checksum FROM retirement WHERE id = ${id}`);
+  return recordIn(row, id);
+}
+
+/** Parses the row of a record. Undefined if it is missing or damaged, or that of another record. */
+export function recordIn<Content>(row: Row | undefined, id: RecordId): Content | undefined {
   if (row === undefined || row.checksum !== checksumOf(['retirement', id, row.record])) return undefined;
   return JSON.parse(String(row.record));
 }

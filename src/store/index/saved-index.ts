@@ -170,13 +170,8 @@ export class IndexFile {
     await this.#scrubber.keepClean();
   }
 
-  async #readPositions(): Promise<Map<MemberId, SavedPosition>> {
-    const positions = new Map<MemberId, SavedPosition>();
-    for (const { member, mark, checksum } of await this.#database.all('SELECT * FROM followed').catch(() => [])) {
-      if (checksumOf(['followed', this.state.storeId, member, mark]) !== checksum) continue;
-      positions.set(String(member), JSON.parse(String(mark)));
-    }
-    return positions;
+  #readPositions(): Promise<Map<MemberId, SavedPosition>> {
+    return readPositions(this.#database, this.state.storeId);
   }
 
   /** A retired register counts as settled, as it does when a follower reads it. */
@@ -192,6 +187,16 @@ export class IndexFile {
 /** A position in the journal of a peer, with the last commit of this store at that time. */
 interface SavedPosition extends Followed {
   readonly last: number;
+}
+
+/** Reads the positions in an index file, without the damaged ones. */
+export async function readPositions(database: Database, storeId: string): Promise<Map<MemberId, SavedPosition>> {
+  const positions = new Map<MemberId, SavedPosition>();
+  for (const { member, mark, checksum } of await database.all('SELECT * FROM followed').catch(() => [])) {
+    if (checksumOf(['followed', storeId, member, mark]) !== checksum) continue;
+    positions.set(String(member), JSON.parse(String(mark)));
+  }
+  return positions;
 }
 
 async function connect(path: string): Promise<Database> {

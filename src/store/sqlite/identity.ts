@@ -1,7 +1,7 @@
 import type { Identity } from '../../ports.ts';
 import type { Replica } from '../../protocol/epochs.ts';
 import { damaged } from '../failures.ts';
-import type { Database } from './database.ts';
+import type { Database, Row } from './database.ts';
 import { checksumOf } from './schema.ts';
 
 /** The row that identifies a store. */
@@ -37,12 +37,16 @@ export async function writeIdentity(database: Database, row: IdentityRow): Promi
  */
 export async function readIdentity(database: Database, file: string): Promise<IdentityRow> {
   const rows = await database.all('SELECT * FROM identity');
-  const { id: _, checksum, ...columns } = rows[0] ?? {};
-  if (rows.length !== 1 || checksumOf(['identity', ...Object.values(columns)]) !== checksum) {
-    throw damaged(
-      `The identity in ${file} is damaged, so neither the member of this store nor its last start is certain.`,
-    );
-  }
+  const identity = identityIn(rows[0] ?? {});
+  if (rows.length === 1 && identity !== undefined) return identity;
+  throw damaged(
+    `The identity in ${file} is damaged, so neither the member of this store nor its last start is certain.`,
+  );
+}
+
+/** Parses a row of the table `identity`. Undefined if its checksum is wrong. */
+export function identityIn({ id: _, checksum, ...columns }: Row): IdentityRow | undefined {
+  if (checksumOf(['identity', ...Object.values(columns)]) !== checksum) return undefined;
   // The checksum covers the types too.
   const row = { ...BEFORE_EPOCHS, ...(columns as unknown as IdentityColumns) };
   const { members, store_id: storeId, enrolled, epoch, sealed, seats, ...others } = row;

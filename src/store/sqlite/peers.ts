@@ -2,7 +2,7 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import type { PeerRecord } from '../../protocol/membership.ts';
 import { damaged } from '../failures.ts';
 import type { Block } from '../journal/block.ts';
-import type { Database } from './database.ts';
+import type { Database, Row } from './database.ts';
 import { checksumOf } from './schema.ts';
 
 const WRITE = `
@@ -41,17 +41,24 @@ export async function writePeers(
  */
 export async function readPeers(database: Database, file: string): Promise<Map<MemberId, PeerRow>> {
   const peers = new Map<MemberId, PeerRow>();
-  for (const { checksum, ...columns } of await database.all('SELECT * FROM peers')) {
-    if (checksumOf(['peer', ...Object.values(columns)]) !== checksum) {
+  for (const row of await database.all('SELECT * FROM peers')) {
+    const peer = peerIn(row);
+    if (peer === undefined) {
       throw damaged(
-        `The record of member ${String(columns.member)} in ${file} is damaged, so this member would not notice if that one lost its disk.`,
+        `The record of member ${String(row.member)} in ${file} is damaged, so this member would not notice if that one lost its disk.`,
       );
     }
-    // The checksum covers the types too.
-    const { member, store_id: storeId, enrolled, noted, ...others } = columns as unknown as PeerColumns;
-    peers.set(member, { record: { ...others, storeId, enrolled: enrolled === 1 }, noted });
+    peers.set(...peer);
   }
   return peers;
+}
+
+/** Parses a row of the table `peers`. Undefined if its checksum is wrong. */
+export function peerIn({ checksum, ...columns }: Row): [MemberId, PeerRow] | undefined {
+  if (checksumOf(['peer', ...Object.values(columns)]) !== checksum) return undefined;
+  // The checksum covers the types too.
+  const { member, store_id: storeId, enrolled, noted, ...others } = columns as unknown as PeerColumns;
+  return [member, { record: { ...others, storeId, enrolled: enrolled === 1 }, noted }];
 }
 
 interface PeerColumns extends Pick<PeerRecord, 'incarnation' | 'session' | 'commits'> {

@@ -11,7 +11,7 @@ export function checksumOf(fields: readonly unknown[]): number {
 }
 
 /** `STEL` marks a SQLite file as a stele store. */
-const APPLICATION_ID = 0x5354454c;
+export const APPLICATION_ID = 0x5354454c;
 /** The version of the tables. */
 export const SCHEMA_VERSION = 4;
 /**
@@ -129,6 +129,17 @@ export async function schemaOf(database: Database): Promise<number> {
 }
 
 /**
+ * Checks that this release knows a schema version.
+ * @throws StoreVersionError
+ */
+export function refuseLaterSchema(version: number, file: string): void {
+  if (version <= STRICT_VERSION) return;
+  throw new StoreVersionError(
+    `${file} was written by a later version of stele (schema ${version}; this one knows up to ${STRICT_VERSION}). Nothing was changed in it. Start the member with that later version.`,
+  );
+}
+
+/**
  * Returns the schema version of a store.
  * @throws StoreCorruptError for a file that is not a stele store, or whose tables were changed.
  * @throws StoreVersionError for a store of a later release, or from before the first one.
@@ -140,11 +151,7 @@ export async function checkSchema(database: Database, file: string): Promise<num
     );
   }
   const version = await schemaOf(database);
-  if (version > SCHEMA_VERSION) {
-    throw new StoreVersionError(
-      `${file} was written by a later version of stele (schema ${version}; this one knows up to ${STRICT_VERSION}). Nothing was changed in it. Start the member with that later version.`,
-    );
-  }
+  refuseLaterSchema(version, file);
   if (version > 0 && version < FIRST_VERSION) {
     throw new StoreVersionError(
       `${file} was written by an earlier version of stele, before its first release (schema ${version}; this one knows ${SCHEMA_VERSION}). Nothing was changed in it. Run it with the version that wrote it. New stores, created with "stele init", need another --prefix beside it.`,

@@ -1,0 +1,53 @@
+import { APPLICATION_ID, refuseLaterSchema } from '../sqlite/schema.ts';
+import { PAGE_BYTES } from './log-overlay.ts';
+import type { RawPages } from './raw-pages.ts';
+import { type Cell, cellsOn, columnsOf, FILE_HEADER_BYTES, TABLE_INTERIOR, TABLE_LEAF, Varints } from './raw-rows.ts';
+
+const VERSION_AT = 60;
+const APPLICATION_ID_AT = 68;
+/** A higher schema version is damage, not a later release. */
+const VERSION_MAX = 255;
+/** SQLite's own limit for the depth of a tree. */
+const DEPTH_MAX = 20;
+
+/**
+ * Reads the root page of each table from the first page, as far as that can be read.
+ * @throws StoreVersionError for a store of a later release, which may have rules that this one would overlook.
+ */
+export function rootsOf(pages: RawPages, file: string): ReadonlyMap<unknown, number> {
+  const first = pages.read(pages.slotOf(1));
+  if (first?.readUInt32BE(APPLICATION_ID_AT) === APPLICATION_ID && first.readUInt32BE(VERSION_AT) <= VERSION_MAX) {
+    refuseLaterSchema(first.readUInt32BE(VERSION_AT), file);
+  }
+  const rows = cellsOn(first, FILE_HEADER_BYTES).map((cell) => columnsOf(pages, cell) ?? []);
+  return new Map(rows.map(([, name, , root]) => [name, Number(root)]));
+}
+
+/**
+ * Finds the last id of a table, by the right edge of its tree; 0 if the table is empty. Undefined if a page on that
+ * edge is damaged, because any number of rows may then be missing at the end.
+ */
+export function lastIdOf(pages: RawPages, root = 0): number | undefined {
+  let page = pages.read(pages.slotOf(root));
+  let idBefore = 0;
+  for (let depth = 0; page?.[0] === TABLE_INTERIOR && depth < DEPTH_MAX; depth += 1) {
+    const lastPointer = 12 + 2 * (page.readUInt16BE(3) - 1);
+    if (lastPointer >= PAGE_BYTES) return undefined;
+    idBefore = Math.max(idBefore, new Varints(page, page.readUInt16BE(lastPointer) + 4).next());
+    page = pages.read(pages.slotOf(page.readUInt32BE(8)));
+  }
+  if (page?.[0] !== TABLE_LEAF) return undefined;
+  const cells = cellsOn(page);
+  const isInOrder = cells.every(({ id }, at) => id > (cells[at - 1]?.id ?? idBefore));
+  return isInOrder && isFilledBy(page, cells) ? (cells.at(-1)?.id ?? 0) : undefined;
+}
+
+/** Returns whether cells and free space add up to a leaf. They do not if its count of cells has changed. */
+function isFilledBy(page: Buffer, cells: readonly Cell[]): boolean {
+  let bytes = page.readUInt16BE(5) + page.readUInt8(7) + cells.reduce((sum, { size }) => sum + size, 0);
+  for (let free = page.readUInt16BE(1), before = 0; free !== 0; [before, free] = [free, page.readUInt16BE(free)]) {
+    if (free <= before || free + 4 > PAGE_BYTES) return false;
+    bytes += page.readUInt16BE(free + 2);
+  }
+  return bytes === PAGE_BYTES;
+}

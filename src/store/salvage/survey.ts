@@ -1,0 +1,79 @@
+import type { MemberId } from '../../protocol/ballot.ts';
+import type { Progress } from '../erase/progress.ts';
+import { RECORD, recordIn } from '../erase/records.ts';
+import type { Row } from '../sqlite/database.ts';
+import { type IdentityRow, identityIn } from '../sqlite/identity.ts';
+import { type PeerRow, peerIn } from '../sqlite/peers.ts';
+import { blockIn, IntactBlocks } from './intact-blocks.ts';
+import type { RawPages } from './raw-pages.ts';
+import { cellsOn, columnsOf } from './raw-rows.ts';
+import { lastIdOf, rootsOf } from './raw-tables.ts';
+
+/** The columns of the tables, without the last one, which is the checksum. Schemas 2 and 3 have fewer in `identity`. */
+const IDENTITY = 'id cluster member members store_id incarnation commits enrolled epoch sealed seats'.split(' ');
+const PEERS = 'member store_id incarnation session enrolled commits noted'.split(' ');
+const RETIREMENT = ['id', 'record'];
+const TABLES_WITHOUT_RETIREMENT = 3;
+
+/** The intact rows of a store. It looks at every page, because those that lead to a row may be damaged. */
+export class Survey {
+  readonly blocks: IntactBlocks;
+  readonly peers = new Map<MemberId, PeerRow>();
+  /** The latest identity that was found. */
+  identity: IdentityRow | undefined;
+  /** The number of entries of the log of retirement that the store is known to have applied. */
+  appliedEntries = 0;
+  /** False if the store has certainly never saved anything about retirement. */
+  readonly mayRetire: boolean;
+  /** The last commit. Undefined unless both it and the identity are certainly the latest that the store has saved. */
+  readonly certainEnd: number | undefined;
+
+  /** @param onBlock receives the number of new registers in each intact block. */
+  constructor(pages: RawPages, file: string, onBlock: (newRegisters: number) => void) {
+    const roots = rootsOf(pages, file);
+    const identitySlot = pages.slotOf(roots.get('identity') ?? 0);
+    let inPlace: IdentityRow | undefined;
+    this.blocks = new IntactBlocks(pages, file);
+    for (const slot of pages.slots()) {
+      const identity = this.#addPage(pages, slot, onBlock);
+      if (slot === identitySlot) inPlace = identity;
+    }
+    this.blocks.sort();
+    // A free page may have an earlier identity, from before a migration.
+    const isLatest = pages.isLogSound && inPlace !== undefined;
+    if (isLatest) this.identity = inPlace;
+    this.certainEnd = isLatest ? lastIdOf(pages, roots.get('journal')) : undefined;
+    this.mayRetire = !isLatest || roots.size !== TABLES_WITHOUT_RETIREMENT;
+  }
+
+  /** Adds the rows of a page. Returns the identity among them. */
+  #addPage(pages: RawPages, slot: number, onBlock: (newRegisters: number) => void): IdentityRow | undefined {
+    let identity: IdentityRow | undefined;
+    for (const cell of cellsOn(pages.read(slot))) {
+      const columns = columnsOf(pages, cell) ?? [];
+      const block = blockIn(cell.id, columns);
+      if (block === undefined) identity = this.#addRow(columns);
+      else {
+        this.blocks.add(block, slot, cell.at);
+        onBlock(block.newRegisters);
+      }
+    }
+    return identity;
+  }
+
+  /** Adds a row of one of the small tables. Its checksum tells which. Returns it if it is an identity. */
+  #addRow(columns: readonly unknown[]): IdentityRow | undefined {
+    const progress = recordIn<Progress>(rowOf(RETIREMENT, columns), RECORD.progress);
+    this.appliedEntries = Math.max(this.appliedEntries, progress?.usedEntries ?? 0, progress?.erasedEntries ?? 0);
+    const peer = peerIn(rowOf(PEERS, columns));
+    if (peer !== undefined && peer[1].noted >= (this.peers.get(peer[0])?.noted ?? 0)) this.peers.set(...peer);
+    const identity = identityIn(rowOf(IDENTITY, columns));
+    if (identity !== undefined && identity.incarnation >= (this.identity?.incarnation ?? 0)) this.identity = identity;
+    return identity;
+  }
+}
+
+function rowOf(names: readonly string[], columns: readonly unknown[]): Row {
+  const named = names.slice(0, Math.max(0, columns.length - 1)).map((name, at) => [name, columns[at]]);
+  return { ...Object.fromEntries(named), checksum: columns.at(-1) };
+}
