@@ -14,6 +14,7 @@ const BENCHMARKS: Record<string, readonly [file: string, description: string]> =
   groups: ['groups.ts', 'writes to one group and to three'],
   stream: ['stream.ts', 'writes with and without a stream of decisions'],
   moves: ['moves.ts', 'the disk space that the moves of retirement marks take'],
+  salvage: ['salvage.ts', 'a new cluster from damaged stores, beside one from intact stores'],
   store: ['store.ts', 'one store alone: saves, loads, memory and disk'],
 };
 

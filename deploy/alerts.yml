@@ -114,7 +114,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The store of {{ $labels.member }} of {{ $labels.cluster }} is damaged
-          description: The member serves, but is no longer a full copy. Replace its store while the others are intact.
+          description: >-
+            The member serves, but is no longer a full copy. Replace its store if another member has an undamaged one.
+            If none has, replace nothing and keep every directory.
           runbook_url: docs/RUNBOOK.md#a-store-is-damaged
 
       - alert: SteleClash

@@ -45,6 +45,16 @@ test('three that serve: a quorum, each with its lag behind the fullest', () => {
   expect(tableOf(report).split('\n').at(-1)).toBe('quorum: yes, 3 of 3 members up');
 });
 
+test('a damaged store is to be replaced only beside a member with an undamaged one', () => {
+  const damaged = (member: string) => answer(member, { storeDamaged: true });
+  const adviceOf = (...answers: ServiceStatus[]) => reportOf(answers).warnings?.[0];
+  expect(adviceOf(damaged('n1'), damaged('n2'), answer('n3'))).toContain('Replace it');
+  const learner = answer('n4', { epoch: -1 });
+  for (const others of [[], [damaged('n2'), damaged('n3')], [learner]]) {
+    expect(adviceOf(damaged('n1'), ...others)).toContain('replace nothing, and keep every directory');
+  }
+});
+
 test('members whose disks hang are not ready, and make no quorum', () => {
   const hung = { savingMs: 42_000, notReady: ['disk'] };
   const report = reportOf([answer('n1'), answer('n2', hung), answer('n3', hung)]);

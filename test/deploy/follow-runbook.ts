@@ -1,9 +1,10 @@
-import { mkdir, readdir, stat, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
+import { damageText } from '../admin/salvage/damage.ts';
 import { start } from '../cli/support.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
@@ -78,6 +79,12 @@ export function followRunbook(deployment: Deployment): void {
     expect((await stat(directory)).ino).toBe(ino);
     expect(await readdir(directory)).toContain('lost+found');
     return said;
+  };
+
+  /** Runs commands for all members: with systemd, on each machine with its own id. */
+  const onEach = async (commands = '') => {
+    if (deployment !== 'systemd') await deployed.operate(commands);
+    else for (const id of MEMBERS) await deployed.runOn(id, commands.replace('n1', id));
   };
 
   test('the home is down for long: another member becomes it', async () => {
@@ -158,6 +165,29 @@ export function followRunbook(deployment: Deployment): void {
       expect([await read('orders.1'), await read('orders.3')]).toEqual(['alice', 'carol']);
     });
   }
+
+  test('every store is damaged: a new cluster has all registers', async () => {
+    await untilAllServe();
+    for (const id of MEMBERS) await write(`damaged.${id}`, `lost by ${id}`);
+    const countOf = async (id: string) => ((await statusOf(id)) as { registers: number }).registers;
+    await expect.poll(async () => new Set(await Promise.all(MEMBERS.map(countOf))).size).toBe(1);
+    for (const id of MEMBERS) await supervise('stop', id);
+    for (const id of MEMBERS) damageText(deployed.dataOf(id), `lost by ${id}`);
+    const [stop, salvage, install] = commandsBelow(RUNBOOK, 'Every store is damaged').flatMap(({ of = deployment, text }) =>
+      of === deployment ? text : [],
+    );
+    await onEach(stop);
+    // With systemd, the operator copies the directories by any means.
+    for (const id of deployment === 'systemd' ? MEMBERS : []) {
+      await cp(deployed.dataOf(id), deployed.host.path('shell', `old-${id}`), { recursive: true });
+    }
+    const said = await deployed.operate(salvage ?? '');
+    await onEach(install);
+    expect(said).toMatch(/(is damaged.*){3}Nothing is lost/s);
+    await untilAllServe();
+    for (const id of MEMBERS) expect(await read(`damaged.${id}`)).toBe(`lost by ${id}`);
+    expect(await read('orders.1')).toBe('alice');
+  });
 
   test('it offers what the pages offer, to its own users', async () => {
     await untilAllServe();

@@ -88,7 +88,7 @@ function failureOf(subject: string, cause: unknown): Error {
     const what = `NATS does not permit this user to publish on ${subject}, so the journal cannot be read. Permit it on the NATS server, or use another user.`;
     return new RefusedError(403, what);
   }
-  const what = `The member on ${subject} did not send its journal: it is down, disconnected or still a learner, its store is damaged, or it runs another release of stele.`;
+  const what = `The member on ${subject} did not send its journal: it is down, disconnected or still a learner, its store is damaged, or it runs another release of stele. If every store is damaged, replace nothing and keep every directory: see docs/RUNBOOK.md#every-store-is-damaged`;
   return new UnavailableError(what, cause);
 }
 

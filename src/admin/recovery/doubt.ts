@@ -4,6 +4,7 @@ import { Retirements } from '../../protocol/retirement.ts';
 import { applyAmong } from '../../protocol/retirement-log.ts';
 import { logOf, type SavedRegister } from '../../store/restored-registers.ts';
 import type { DamagedStore } from '../../store/salvage/damaged-store.ts';
+import { rebuiltEntries } from './lost-entries.ts';
 import type { Remains } from './merge.ts';
 import { savedIn } from './saved-registers.ts';
 import type { Witnesses } from './witnesses.ts';
@@ -46,20 +47,20 @@ export async function examine(
   }
   // Others than the members may have published to the stream, so it gives names, but proves no decision.
   for await (const { registers } of pagesOf(streams, onPage)) hidden.add(registers.map(({ name }) => ({ name })));
-  const log = logOf(entries);
-  const known = Math.max(log.length, ...stores.map(({ appliedEntries }) => appliedEntries));
+  const known = Math.max(logOf(entries).length, ...stores.map(({ appliedEntries }) => appliedEntries));
   const numbers = Array.from({ length: lastPossibleEntry(stores, known) }, (_, at) => at + 1);
   hidden.add(numbers.map((number) => ({ name: retirementEntryOf(number) })));
   hidden.settle(entries);
   // A decision may have come before the vote that put its register in doubt.
   for await (const { registers } of pagesOf(hidden.names.size === 0 ? [] : journals, onPage)) hidden.settle(registers);
 
-  const retired = new Retirements();
-  applyAmong(retired, new Map(log.map((entry) => [entry.name, entry])));
-  const names = [...hidden.names].filter((name) => !isOfSystem(name) && !retired.covers(name)).sort();
   const held = new Set(entries.map(({ name }) => name));
   const isGap = (number: number) => number <= known && !held.has(retirementEntryOf(number));
   const rules = numbers.filter((number) => isGap(number) || hidden.names.has(retirementEntryOf(number)));
+  entries.push(...rebuiltEntries(numbers.filter(isGap), stores));
+  const retired = new Retirements();
+  applyAmong(retired, new Map(logOf(entries).map((entry) => [entry.name, entry])));
+  const names = [...hidden.names].filter((name) => !isOfSystem(name) && !retired.covers(name)).sort();
   const areAllNamed = witnesses.areMajority(isAccountedFor);
   const doubt = { names, ...unnamedIn(areAllNamed ? [] : stores), rules };
   return { entries, doubt, isProven: areAllNamed && names.length === 0 && rules.length === 0 };

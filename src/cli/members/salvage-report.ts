@@ -15,8 +15,9 @@ export function describeSalvage({ damage, loss }: Salvaged): string {
     ].join('\n');
   }
   const doubts = describeDoubt(loss.doubt);
-  if (loss.lacksMajority && loss.lost.length + Number(loss.mayHaveEnded) > 0) lines.push(describeLoss(loss));
-  else if (doubts.length === 0) lines.push('These stores are too damaged to prove that they had no other registers.');
+  if (loss.lacksMajority && (loss.lost.length > 0 || loss.mayHaveEnded)) {
+    lines.push(`${damage.length === 0 ? '' : 'Apart from the damage: '}${describeLoss(loss)}`);
+  } else if (doubts.length === 0) lines.push('These stores cannot prove that the cluster had no other registers.');
   return [...lines, ...doubts, 'Acknowledged writes may be missing. Keep the old directories.'].join('\n');
 }
 
@@ -38,7 +39,7 @@ function describeDoubt({ names, unnamed, mayBeMore, rules }: Doubt): string[] {
   if (mayBeMore) lines.push('In doubt: an unknown number of registers at the end of a journal.');
   if (rules.length > 0) {
     lines.push(
-      `In doubt: the rules of retirement in the log entries ${shown(rules).join(', ')}, and perhaps later ones. Their names may be open again, with their old values. Compare "stele retired" with your records, and repeat each "stele retire" that is missing.`,
+      `In doubt: the rules of retirement in the log entries ${shown(rules).join(', ')}, and perhaps later ones. Their names may be open again, with their old values, or a --keep that was ended may apply again. Compare "stele retired" with your records, and repeat each "stele retire" that is missing.`,
     );
   }
   return lines;

@@ -37,21 +37,29 @@ interface Faults {
 
 /** Describes the faults that leave the cluster its quorum, but need an operator. */
 export function faultWarnings({ answers, cutOff, strays }: Faults): string[] {
-  const damaged = answers.filter(({ storeDamaged }) => storeDamaged);
   const missing = answers.filter(({ streamMissing }) => streamMissing).map(({ member }) => member);
   const lostStream = `The stream of decisions is gone, or out of reach of ${missing.join(', ')}. See ${runbookOf('stream-refuses')}`;
   return [
     ...cutOff.map(
       ({ member }) => `${member} is up, but cut off from the majority, so it cannot vote. See ${runbookOf('cut-off')}`,
     ),
-    ...damaged.map(
-      ({ member }) =>
-        `The store of ${member} is damaged. Replace it while the others have good copies. See ${runbookOf('STELE_STORE_CORRUPT')}`,
-    ),
+    ...damageWarnings(answers),
     ...(missing.length === 0 ? [] : [lostStream]),
     ...strays.map(
       ({ member, cluster }) =>
         `${member} runs on this prefix without a vote, but belongs to the cluster ${cluster}. After a restore, back it up and give it a new store. See ${runbookOf('old-observer')}`,
     ),
   ];
+}
+
+/** A new store needs one member whose whole journal can be read. A member may not have found its own damage yet. */
+function damageWarnings(answers: readonly ServiceStatus[]): string[] {
+  const epoch = Math.max(0, ...answers.map((answer) => answer.epoch));
+  const hasDonor = answers.some((answer) => answer.epoch === epoch && !answer.storeDamaged);
+  const advice = hasDonor
+    ? 'Replace it while the others have good copies, but keep its directory until that is done.'
+    : 'No member that answered has an undamaged one, so replace nothing, and keep every directory.';
+  return answers
+    .filter(({ storeDamaged }) => storeDamaged)
+    .map(({ member }) => `The store of ${member} is damaged. ${advice} See ${runbookOf('STELE_STORE_CORRUPT')}`);
 }

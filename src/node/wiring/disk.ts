@@ -12,7 +12,7 @@ export function reportDamage({ member, store, endings, onFailure }: Wiring): voi
   const look = () => {
     if (store.damage === undefined) return;
     stop();
-    const what = `${store.damage} The member keeps serving, and stops if a vote needs the damaged part. Replace its store now, while the other members have good copies.`;
+    const what = `${store.damage} The member keeps serving, and stops if a vote needs the damaged part. Replace its store now, if another member has an undamaged one. If none has, replace nothing and keep every directory.`;
     member.reportLasting(what, 'STELE_STORE_CORRUPT');
   };
   const stop = every(LOOK_MS, look, onFailure);

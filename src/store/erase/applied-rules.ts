@@ -9,7 +9,7 @@ const BEHIND_SHARE = 8;
 /** The same after the store was closed. */
 const BEHIND_AT_CLOSE_ENTRIES = 64;
 
-interface Snapshot {
+export interface Snapshot {
   readonly entries: number;
   readonly rules: readonly Retirement[];
   /** Absent in releases before 0.3.0. */

@@ -18,7 +18,7 @@ import { lockToRead, type ReadLock } from './read-lock.ts';
 import { Survey } from './survey.ts';
 
 /** What can be read of a store that may be damaged anywhere. */
-export interface DamagedStore extends Pick<Survey, 'appliedEntries' | 'mayRetire'> {
+export interface DamagedStore extends Pick<Survey, 'appliedEntries' | 'snapshot' | 'mayRetire'> {
   readonly dataDir: string;
   /** Undefined if its identity cannot be read. */
   readonly facts: Pick<Store, 'identity' | 'commits' | 'peers' | 'followed' | 'enrolled' | 'isSealed'> | undefined;
@@ -57,7 +57,7 @@ export async function openDamagedStore(dataDir: string, onProgress: (found: numb
 }
 
 async function examine(survey: Survey, file: string): Promise<Omit<DamagedStore, 'dataDir' | 'close'>> {
-  const { identity, blocks, certainEnd, appliedEntries, mayRetire } = survey;
+  const { identity, blocks, certainEnd, appliedEntries, snapshot, mayRetire } = survey;
   const { index, followed = new Map() } = identity === undefined ? {} : await readIndexIfIntact(file, identity.storeId);
   const lastKnown = lastKnownTo(index);
   // An index that knows another block for a commit is newer than the journal, or older, and has another history.
@@ -68,7 +68,7 @@ async function examine(survey: Survey, file: string): Promise<Omit<DamagedStore,
   const states = new LatestStates(blocks, gaps, evidence, (block) => applyNotes(survey.peers, block));
   const facts = identity && { ...membershipOf(identity, survey), commits, followed };
   const isEndCertain = isOwnIndex && certainEnd === commits;
-  return { facts, commits, isEndCertain, gaps, evidence, states, appliedEntries, mayRetire };
+  return { facts, commits, isEndCertain, gaps, evidence, states, appliedEntries, snapshot, mayRetire };
 }
 
 /** Returns the members and peers as an open store shows them. */

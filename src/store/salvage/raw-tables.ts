@@ -6,7 +6,7 @@ import { type Cell, cellsOn, columnsOf, FILE_HEADER_BYTES, TABLE_INTERIOR, TABLE
 const VERSION_AT = 60;
 const APPLICATION_ID_AT = 68;
 /** A higher schema version is damage, not a later release. */
-const VERSION_MAX = 255;
+const VERSION_MAX = 127;
 /** SQLite's own limit for the depth of a tree. */
 const DEPTH_MAX = 20;
 

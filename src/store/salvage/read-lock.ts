@@ -24,8 +24,7 @@ async function lockShared(path: string, file: string): Promise<ReadLock> {
   const handle = await ifThere(open(path, 'r'));
   if (handle === undefined) return { close: async () => undefined };
   return await closingOnFailure(handle, async () => {
-    // A length of 0 stands for all bytes.
-    if (fileLocks().tryLock(handle.fd, 0, 0, { shared: true })) return handle;
+    if (fileLocks().tryLock(handle.fd, { shared: true })) return handle;
     throw locked(file, await holderOf(file));
   });
 }

@@ -1,4 +1,5 @@
 import type { MemberId } from '../../protocol/ballot.ts';
+import type { Snapshot } from '../erase/applied-rules.ts';
 import type { Progress } from '../erase/progress.ts';
 import { RECORD, recordIn } from '../erase/records.ts';
 import type { Row } from '../sqlite/database.ts';
@@ -23,6 +24,8 @@ export class Survey {
   identity: IdentityRow | undefined;
   /** The number of entries of the log of retirement that the store is known to have applied. */
   appliedEntries = 0;
+  /** The latest snapshot of its rules. Only a store with a long log has one. */
+  snapshot: Snapshot = { entries: 0, rules: [] };
   /** False if the store has certainly never saved anything about retirement. */
   readonly mayRetire: boolean;
   /** The last commit. Undefined unless both it and the identity are certainly the latest that the store has saved. */
@@ -63,13 +66,19 @@ export class Survey {
 
   /** Adds a row of one of the small tables. Its checksum tells which. Returns it if it is an identity. */
   #addRow(columns: readonly unknown[]): IdentityRow | undefined {
-    const progress = recordIn<Progress>(rowOf(RETIREMENT, columns), RECORD.progress);
-    this.appliedEntries = Math.max(this.appliedEntries, progress?.usedEntries ?? 0, progress?.erasedEntries ?? 0);
+    this.#addRecord(rowOf(RETIREMENT, columns));
     const peer = peerIn(rowOf(PEERS, columns));
     if (peer !== undefined && peer[1].noted >= (this.peers.get(peer[0])?.noted ?? 0)) this.peers.set(...peer);
     const identity = identityIn(rowOf(IDENTITY, columns));
     if (identity !== undefined && identity.incarnation >= (this.identity?.incarnation ?? 0)) this.identity = identity;
     return identity;
+  }
+
+  #addRecord(row: Row): void {
+    const { usedEntries = 0, erasedEntries = 0 } = recordIn<Progress>(row, RECORD.progress) ?? {};
+    const snapshot = recordIn<Snapshot>(row, RECORD.table) ?? recordIn<Snapshot>(row, RECORD.rules);
+    if (snapshot !== undefined && snapshot.entries > this.snapshot.entries) this.snapshot = snapshot;
+    this.appliedEntries = Math.max(this.appliedEntries, usedEntries, erasedEntries, this.snapshot.entries);
   }
 }
 

@@ -17,7 +17,9 @@ interface SqliteDriver {
 /** Locks that belong to an open file, until it is closed or its process ends (`F_OFD_SETLK`, `flock`, `LockFileEx`). */
 interface FileLocks {
   /** @returns whether the lock was free. */
-  tryLock(descriptor: number, offset: number, length: number, options?: { shared: boolean }): boolean;
+  tryLock(descriptor: number, offset: number, length: number): boolean;
+  /** Takes a lock on all bytes that other readers can share. */
+  tryLock(descriptor: number, options: { readonly shared: true }): boolean;
   unlock(descriptor: number, offset: number, length: number): void;
 }
 

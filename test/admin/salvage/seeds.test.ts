@@ -1,0 +1,46 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { salvageMembers } from '../../../src/admin/recovery/salvage.ts';
+import { compiled } from '../../support/compiled.ts';
+import { editedSource } from '../../support/edited-source.ts';
+import { temporaryDirectory } from '../../support/host.ts';
+import { IS_LONG, sample } from '../../support/long.ts';
+import { makeHistory } from './history.ts';
+import { MISTAKES } from './mistakes.ts';
+import { type Stopped, trial } from './trial.ts';
+
+const HISTORIES = Array.from({ length: 20 }, (_, at) => at + 1);
+const TRIALS = IS_LONG ? 100 : 15;
+/** A trial has the seed of its history times this, plus its number. */
+const SEEDS_PER_HISTORY = 1_000;
+
+const histories = new Map<number, Stopped>();
+
+async function historyOf(seed: number): Promise<Stopped> {
+  const directory = await temporaryDirectory();
+  const stopped = histories.get(seed) ?? { directory, truth: await makeHistory(directory, seed) };
+  histories.set(seed, stopped);
+  return stopped;
+}
+
+test.each(sample(HISTORIES, 2))('a salvage of damaged stores tells the truth: history %i', async (history) => {
+  const stopped = await historyOf(history);
+  for (let number = 1; number <= TRIALS; number += 1) {
+    const { violations } = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
+    expect(violations, `trial ${number}`).toEqual([]);
+  }
+});
+
+test.each(sample(MISTAKES, 4))('the judge finds the mistake: $name', async (mistake) => {
+  const folder = editedSource(mistake.name, [mistake]);
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  // Vitest loads what is below `node_modules` as it is.
+  const built = compiled(join(folder, 'src/admin/recovery/salvage.ts'), join(folder, 'built/node_modules'));
+  const mistaken: { salvageMembers: typeof salvageMembers } = await import(built);
+  const [history, number] = mistake.found;
+  const run = async (salvage: typeof salvageMembers) =>
+    (await trial(await historyOf(history), SEEDS_PER_HISTORY * history + number, salvage)).violations;
+  expect(await run(mistaken.salvageMembers)).not.toEqual([]);
+  expect(await run(salvageMembers)).toEqual([]);
+});
