@@ -4,6 +4,7 @@ import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { initStore } from '../../src/node/index.ts';
+import { openForUpkeep } from '../../src/store/open.ts';
 import { damageText } from '../admin/salvage/damage.ts';
 import { start } from '../cli/support.ts';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
@@ -168,10 +169,12 @@ export function followRunbook(deployment: Deployment): void {
 
   test('every store is damaged: a new cluster has all registers', async () => {
     await untilAllServe();
-    for (const id of MEMBERS) await write(`damaged.${id}`, `lost by ${id}`);
+    for (const id of MEMBERS) await write(`orders.damaged.${id}`, `lost by ${id}`);
     const countOf = async (id: string) => ((await statusOf(id)) as { registers: number }).registers;
     await expect.poll(async () => new Set(await Promise.all(MEMBERS.map(countOf))).size).toBe(1);
     for (const id of MEMBERS) await supervise('stop', id);
+    // A slow member is killed by the second signal. Its index would then be too old for a proof.
+    for (const id of MEMBERS) await (await openForUpkeep(deployed.dataOf(id))).close();
     for (const id of MEMBERS) damageText(deployed.dataOf(id), `lost by ${id}`);
     const [stop, salvage, install] = commandsBelow(RUNBOOK, 'Every store is damaged').flatMap(({ of = deployment, text }) =>
       of === deployment ? text : [],
@@ -185,7 +188,7 @@ export function followRunbook(deployment: Deployment): void {
     await onEach(install);
     expect(said).toMatch(/(is damaged.*){3}Nothing is lost/s);
     await untilAllServe();
-    for (const id of MEMBERS) expect(await read(`damaged.${id}`)).toBe(`lost by ${id}`);
+    for (const id of MEMBERS) expect(await read(`orders.damaged.${id}`)).toBe(`lost by ${id}`);
     expect(await read('orders.1')).toBe('alice');
   });
 

@@ -160,7 +160,7 @@ longTest(
     for (const id of ['n1', 'n2']) await exitOf(cluster.process(id));
     const stopped = { directory: dirname(cluster.dataDir('n1')), truth };
     for (let seed = 1; seed <= 100; seed += 1) {
-      expect((await trial(stopped, seed, salvageMembers)).violations, `seed ${seed}`).toEqual([]);
+      expect(await trial(stopped, seed, salvageMembers), `seed ${seed}`).toEqual([]);
     }
   },
   600_000,

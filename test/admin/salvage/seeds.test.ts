@@ -18,8 +18,10 @@ const SEEDS_PER_HISTORY = 1_000;
 const histories = new Map<number, Stopped>();
 
 async function historyOf(seed: number): Promise<Stopped> {
+  const known = histories.get(seed);
+  if (known !== undefined) return known;
   const directory = await temporaryDirectory();
-  const stopped = histories.get(seed) ?? { directory, truth: await makeHistory(directory, seed) };
+  const stopped = { directory, truth: await makeHistory(directory, seed) };
   histories.set(seed, stopped);
   return stopped;
 }
@@ -27,7 +29,7 @@ async function historyOf(seed: number): Promise<Stopped> {
 test.each(sample(HISTORIES, 2))('a salvage of damaged stores tells the truth: history %i', async (history) => {
   const stopped = await historyOf(history);
   for (let number = 1; number <= TRIALS; number += 1) {
-    const { violations } = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
+    const violations = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
     expect(violations, `trial ${number}`).toEqual([]);
   }
 });
@@ -38,9 +40,13 @@ test.each(sample(MISTAKES, 4))('the judge finds the mistake: $name', async (mist
   // Vitest loads what is below `node_modules` as it is.
   const built = compiled(join(folder, 'src/admin/recovery/salvage.ts'), join(folder, 'built/node_modules'));
   const mistaken: { salvageMembers: typeof salvageMembers } = await import(built);
-  const [history, number] = mistake.found;
-  const run = async (salvage: typeof salvageMembers) =>
-    (await trial(await historyOf(history), SEEDS_PER_HISTORY * history + number, salvage)).violations;
-  expect(await run(mistaken.salvageMembers)).not.toEqual([]);
-  expect(await run(salvageMembers)).toEqual([]);
+  const [history, first] = mistake.found;
+  const stopped = await historyOf(history);
+  const isFound = async (number: number, salvage: typeof salvageMembers) =>
+    (await trial(stopped, SEEDS_PER_HISTORY * history + number, salvage)).length > 0;
+  // Background work can move the pages of a store, so that only a later trial hits the same place.
+  let number = first;
+  while (number < SEEDS_PER_HISTORY && !(await isFound(number, mistaken.salvageMembers))) number += 1;
+  expect(number).toBeLessThan(SEEDS_PER_HISTORY);
+  expect(await isFound(number, salvageMembers)).toBe(false);
 });

@@ -13,7 +13,7 @@ export interface Stopped {
   readonly truth: Truth;
 }
 
-/** Damages copies of some of the stores as a seed says, salvages them, and judges the result. */
+/** Damages copies of some of the stores as a seed says, salvages them, and returns the violations. */
 export async function trial({ directory, truth }: Stopped, seed: number, salvage: typeof salvageMembers) {
   const dice = new Dice(seed);
   const copies = await mkdtemp(join(directory, 'trial-'));
@@ -38,5 +38,5 @@ export async function trial({ directory, truth }: Stopped, seed: number, salvage
   if (!isDeepStrictEqual(await Promise.all(from.map(snapshotOf)), before)) violations.push('it changed the old files');
   if (made?.loss.isNone === false && from.length - damaged.size > 1) violations.push('it doubts an intact majority');
   await rm(copies, { recursive: true });
-  return { violations, isProvenDespiteDamage: made?.loss.isNone === true && from.length - made.damage.length < 2 };
+  return violations;
 }
