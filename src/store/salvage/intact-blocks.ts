@@ -26,13 +26,20 @@ export function blockIn(id: number, [, bytes, ...others]: readonly unknown[]): B
   if (!Buffer.isBuffer(bytes) || others.length > 0 || bytes.length <= CRC_BYTES) return undefined;
   if (bytes.readUInt32LE(0) !== crc32(bytes.subarray(CRC_BYTES))) return undefined;
   // The version in the file may be damaged. A block of schema 2 begins with its commit in eight bytes.
-  const isOfSchema2 = bytes.length >= CRC_BYTES + 8 && Number(bytes.readBigUInt64LE(CRC_BYTES)) === id;
+  const isOfSchema2 = bytes.length >= CRC_BYTES + 8 && bytes.readUIntLE(CRC_BYTES, 6) === id;
   try {
-    const block = isOfSchema2 ? parseBlock(bytes, NO_MARKS) : new Block(bytes);
-    // This parses all of it, so that no later use fails.
-    return block.names.length > 0 || block.isHole ? block : undefined;
+    return isOfSchema2 ? parseBlock(bytes, NO_MARKS) : new Block(bytes);
   } catch {
     return undefined;
+  }
+}
+
+/** Parses all of a block. One of schema 2 whose id is damaged has a right checksum, but cannot be parsed. */
+export function isWellFormed(block: Block): boolean {
+  try {
+    return block.names.length > 0 || block.isHole;
+  } catch {
+    return false;
   }
 }
 
@@ -87,14 +94,20 @@ export class IntactBlocks {
   /** Lists the commits up to `end` that no block stands for, in order. */
   gapsUpTo(end: number): Gap[] {
     const gaps: Gap[] = [];
-    let next: Pick<Gap, 'upTo'> & { readonly registers?: number } = { upTo: end };
-    const addAfter = ({ commit: after, registers }: Pick<Block, 'commit' | 'registers'>) => {
-      const newRegisters = next.registers === undefined ? undefined : next.registers - registers;
-      if (after < next.upTo) gaps.push({ after, upTo: next.upTo, newRegisters });
+    let upTo = end;
+    /** The number of registers before the block that was read last. */
+    let registers: number | undefined;
+    const addAfter = (before: Pick<Block, 'commit' | 'registers'>) => {
+      const newRegisters = registers === undefined ? undefined : registers - before.registers;
+      if (before.commit < upTo) gaps.push({ after: before.commit, upTo, newRegisters });
     };
-    for (const block of this.backwards()) {
-      addAfter(block);
-      if (block.first <= next.upTo) next = { upTo: block.first - 1, registers: block.registers - block.newRegisters };
+    for (let at = this.#commits.length - 1; at >= 0; at -= 1) {
+      const commit = this.#commits[at] as number;
+      // Only a block beside missing rows is read. It may be a hole that stands for them.
+      const block = commit === upTo && this.#commits[at - 1] === commit - 1 ? undefined : this.#read(at);
+      if (block !== undefined) addAfter(block);
+      const first = block?.first ?? commit;
+      if (first <= upTo) [upTo, registers] = [first - 1, block && block.registers - block.newRegisters];
     }
     addAfter({ commit: 0, registers: 0 });
     return gaps.reverse();

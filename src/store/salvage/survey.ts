@@ -5,7 +5,7 @@ import { RECORD, recordIn } from '../erase/records.ts';
 import type { Row } from '../sqlite/database.ts';
 import { type IdentityRow, identityIn } from '../sqlite/identity.ts';
 import { type PeerRow, peerIn } from '../sqlite/peers.ts';
-import { blockIn, IntactBlocks } from './intact-blocks.ts';
+import { blockIn, IntactBlocks, isWellFormed } from './intact-blocks.ts';
 import type { RawPages } from './raw-pages.ts';
 import { cellsOn, columnsOf } from './raw-rows.ts';
 import { lastIdOf, rootsOf } from './raw-tables.ts';
@@ -55,7 +55,7 @@ export class Survey {
     for (const cell of cellsOn(pages.read(slot))) {
       const columns = columnsOf(pages, cell) ?? [];
       const block = blockIn(cell.id, columns);
-      if (block === undefined) identity = this.#addRow(columns);
+      if (block === undefined || !isWellFormed(block)) identity = this.#addRow(columns);
       else {
         this.blocks.add(block, slot, cell.at);
         onBlock(block.newRegisters);
