@@ -176,8 +176,8 @@ export function followRunbook(deployment: Deployment): void {
     // A slow member is killed by the second signal. Its index would then be too old for a proof.
     for (const id of MEMBERS) await (await openForUpkeep(deployed.dataOf(id))).close();
     for (const id of MEMBERS) damageText(deployed.dataOf(id), `lost by ${id}`);
-    const [stop, salvage, install] = commandsBelow(RUNBOOK, 'Every store is damaged').flatMap(({ of = deployment, text }) =>
-      of === deployment ? text : [],
+    const [stop, salvage, install] = commandsBelow(RUNBOOK, 'Every store is damaged').flatMap(
+      ({ of = deployment, text }) => (of === deployment ? text : []),
     );
     await onEach(stop);
     // With systemd, the operator copies the directories by any means.

@@ -1,4 +1,4 @@
-import { APPLICATION_ID, refuseLaterSchema } from '../sqlite/schema.ts';
+import { APPLICATION_ID, laterSchema, STRICT_VERSION } from '../sqlite/schema.ts';
 import { PAGE_BYTES } from './log-overlay.ts';
 import type { RawPages } from './raw-pages.ts';
 import { type Cell, cellsOn, columnsOf, FILE_HEADER_BYTES, TABLE_INTERIOR, TABLE_LEAF, Varints } from './raw-rows.ts';
@@ -16,9 +16,8 @@ const DEPTH_MAX = 20;
  */
 export function rootsOf(pages: RawPages, file: string): ReadonlyMap<unknown, number> {
   const first = pages.read(pages.slotOf(1));
-  if (first?.readUInt32BE(APPLICATION_ID_AT) === APPLICATION_ID && first.readUInt32BE(VERSION_AT) <= VERSION_MAX) {
-    refuseLaterSchema(first.readUInt32BE(VERSION_AT), file);
-  }
+  const version = first?.readUInt32BE(APPLICATION_ID_AT) === APPLICATION_ID ? first.readUInt32BE(VERSION_AT) : 0;
+  if (version > STRICT_VERSION && version <= VERSION_MAX) throw laterSchema(version, file);
   const rows = cellsOn(first, FILE_HEADER_BYTES).map((cell) => columnsOf(pages, cell) ?? []);
   return new Map(rows.map(([, name, , root]) => [name, Number(root)]));
 }

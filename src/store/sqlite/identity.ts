@@ -38,10 +38,12 @@ export async function writeIdentity(database: Database, row: IdentityRow): Promi
 export async function readIdentity(database: Database, file: string): Promise<IdentityRow> {
   const rows = await database.all('SELECT * FROM identity');
   const identity = identityIn(rows[0] ?? {});
-  if (rows.length === 1 && identity !== undefined) return identity;
-  throw damaged(
-    `The identity in ${file} is damaged, so neither the member of this store nor its last start is certain.`,
-  );
+  if (rows.length !== 1 || identity === undefined) {
+    throw damaged(
+      `The identity in ${file} is damaged, so neither the member of this store nor its last start is certain.`,
+    );
+  }
+  return identity;
 }
 
 /** Parses a row of the table `identity`. Undefined if its checksum is wrong. */

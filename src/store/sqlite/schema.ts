@@ -28,7 +28,7 @@ const RETIRING_VERSION = 6;
  * The version of such a store once it has applied a strict mark. Releases before 0.3.0 would stop at that entry of the log
  * anyway; this makes them say why, and leave the store as it is.
  */
-const STRICT_VERSION = 7;
+export const STRICT_VERSION = 7;
 /** The first released schema. Its stores are migrated when a member starts. */
 const FIRST_VERSION = 2;
 /** The first schema with epochs. */
@@ -128,13 +128,9 @@ export async function schemaOf(database: Database): Promise<number> {
   return [FLOOR_VERSION, RETIRING_VERSION, STRICT_VERSION].includes(version) ? SCHEMA_VERSION : version;
 }
 
-/**
- * Checks that this release knows a schema version.
- * @throws StoreVersionError
- */
-export function refuseLaterSchema(version: number, file: string): void {
-  if (version <= STRICT_VERSION) return;
-  throw new StoreVersionError(
+/** Returns the error for a store of a later release. */
+export function laterSchema(version: number, file: string): StoreVersionError {
+  return new StoreVersionError(
     `${file} was written by a later version of stele (schema ${version}; this one knows up to ${STRICT_VERSION}). Nothing was changed in it. Start the member with that later version.`,
   );
 }
@@ -151,7 +147,7 @@ export async function checkSchema(database: Database, file: string): Promise<num
     );
   }
   const version = await schemaOf(database);
-  refuseLaterSchema(version, file);
+  if (version > SCHEMA_VERSION) throw laterSchema(version, file);
   if (version > 0 && version < FIRST_VERSION) {
     throw new StoreVersionError(
       `${file} was written by an earlier version of stele, before its first release (schema ${version}; this one knows ${SCHEMA_VERSION}). Nothing was changed in it. Run it with the version that wrote it. New stores, created with "stele init", need another --prefix beside it.`,

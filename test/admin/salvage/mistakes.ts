@@ -49,7 +49,13 @@ export const MISTAKES: readonly Mistake[] = [
     to: 'this',
     found: [1, 45],
   },
-  { name: 'names in doubt do not spoil the proof', file: DOUBT, from: ' && names.length === 0', to: '', found: [1, 45] },
+  {
+    name: 'names in doubt do not spoil the proof',
+    file: DOUBT,
+    from: ' && names.length === 0',
+    to: '',
+    found: [1, 45],
+  },
   { name: 'rules in doubt do not spoil the proof', file: DOUBT, from: ' && rules.length === 0', to: '', found: [1, 3] },
   {
     name: 'a gap in the log of retirement is filled in silence',

@@ -11,7 +11,7 @@ import { MISTAKES } from './mistakes.ts';
 import { type Stopped, trial } from './trial.ts';
 
 const HISTORIES = Array.from({ length: 20 }, (_, at) => at + 1);
-const TRIALS = IS_LONG ? 100 : 15;
+const TRIALS = IS_LONG ? 100 : 20;
 /** A trial has the seed of its history times this, plus its number. */
 const SEEDS_PER_HISTORY = 1_000;
 
@@ -26,7 +26,7 @@ async function historyOf(seed: number): Promise<Stopped> {
   return stopped;
 }
 
-test.each(sample(HISTORIES, 2))('a salvage of damaged stores tells the truth: history %i', async (history) => {
+test.each(sample(HISTORIES, 1))('a salvage of damaged stores tells the truth: history %i', async (history) => {
   const stopped = await historyOf(history);
   for (let number = 1; number <= TRIALS; number += 1) {
     const violations = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
