@@ -173,9 +173,11 @@ export function followRunbook(deployment: Deployment): void {
     const countOf = async (id: string) => ((await statusOf(id)) as { registers: number }).registers;
     await expect.poll(async () => new Set(await Promise.all(MEMBERS.map(countOf))).size).toBe(1);
     for (const id of MEMBERS) await supervise('stop', id);
-    // A slow member is killed by the second signal. Its index would then be too old for a proof.
-    for (const id of MEMBERS) await (await openForUpkeep(deployed.dataOf(id))).close();
-    for (const id of MEMBERS) damageText(deployed.dataOf(id), `lost by ${id}`);
+    for (const id of MEMBERS) {
+      // A slow member is killed by the second signal. Its index would then be too old for a proof.
+      await (await openForUpkeep(deployed.dataOf(id))).close();
+      damageText(deployed.dataOf(id), `lost by ${id}`);
+    }
     const [stop, salvage, install] = commandsBelow(RUNBOOK, 'Every store is damaged').flatMap(
       ({ of = deployment, text }) => (of === deployment ? text : []),
     );
