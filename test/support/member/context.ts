@@ -36,7 +36,7 @@ export interface Around {
   readonly payloadBytesMax?: number;
   readonly state?: MemberState;
   /** The optional ports. */
-  readonly ports?: Pick<MemberContext, 'announcer' | 'passOn'>;
+  readonly ports?: Pick<MemberContext, 'announcer' | 'passOn' | 'takeWeight'>;
 }
 
 /** What the parts of one member stand on, where the network is the test: what leaves is kept, what comes is called. */

@@ -124,7 +124,10 @@ test.each(seedsOf(3))("the simulation's stream answers a member's calls of seed 
     const [deleted, from, pattern] = [1 + dice.below(2 * step), 1 + dice.below(step + 1), dice.pick(['>', 'a.>'])];
     await pair.call('publishing', name, async (stream) => stream.publish(name, DECISION));
     await expect.poll(async () => (await double.inspect())?.lastSequence).toBe(step);
-    await pair.read('the extent', async (stream) => ({ ...(await stream.inspect()), created: undefined }));
+    await pair.read('the extent', async (stream) => {
+      const extent = await stream.inspect();
+      return { ...extent, created: undefined, storage: { ...extent?.storage, created: undefined } };
+    });
     await pair.call('deleting', `${deleted}`, (stream) => stream.delete(deleted, 'overwrite'));
     await pair.call('the place', other, async (stream) => (await stream.placeOf(other))?.sequence);
     await pair.call('the next message', `${pattern} from ${from}`, (stream) => stream.nextFrom(from, pattern));
