@@ -128,15 +128,17 @@ export function commitsBehind(seal: Seal, seals: readonly Seal[]): number {
  * the slowest store is, and a store that is left out has to copy before it votes. So this is the largest set that is
  * not much further apart than the closest one.
  * @param isEnough see `hasEnded` and `hasContinuing`. It holds for all of the seals together.
+ * @param slackCommits how much further apart it may be than twice the closest one.
  */
 export function bestSeals<One extends Seal>(
   seals: readonly One[],
   isEnough: (some: readonly One[]) => boolean,
+  slackCommits = USUAL_LAG_COMMITS,
 ): readonly One[] {
   const sets = Array.from({ length: 2 ** seals.length }, (_, mask) => seals.filter((_, at) => (mask >> at) & 1))
     .filter(isEnough)
     .map((some) => ({ some, lag: Math.max(0, ...some.map((seal) => commitsBehind(seal, some))) }));
-  const lagMax = 2 * Math.min(...sets.map(({ lag }) => lag)) + USUAL_LAG_COMMITS;
+  const lagMax = 2 * Math.min(...sets.map(({ lag }) => lag)) + slackCommits;
   const [best] = sets.filter(({ lag }) => lag <= lagMax).sort((a, b) => b.some.length - a.some.length || a.lag - b.lag);
   return best?.some ?? seals;
 }

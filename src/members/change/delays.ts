@@ -3,8 +3,14 @@
  *
  * Each sealed member is charged the time that the coordinator waits for it: for its pages, or while it catches up. A
  * member is left out while some sufficient set has cost less than half as much. So if all sets are slow, each attempt
- * gets twice the time of the one before, and one of them finishes. Any sufficient set is safe: a wrong guess repeats a
- * comparison, and makes the member that was left out copy before it votes.
+ * gets twice the time of the one before, and one of them finishes.
+ *
+ * A member that is behind in a journal makes the comparison long for all, and is charged no more than the others. Its
+ * lag in commits does not tell the size of their values, or how busy the members are. So once the comparison has proved
+ * slow, only members that are close together count.
+ *
+ * Any sufficient set is safe: a wrong guess repeats a comparison, and makes the member that was left out copy before it
+ * votes.
  */
 
 import type { MemberContext } from '../../core/context.ts';
@@ -14,6 +20,9 @@ import { commitsBehind, type Seal } from '../../protocol/epochs.ts';
 
 /** The assumed time to compare one commit of two journals. */
 const COMMIT_MS = 1;
+/** A comparison is slow after this share of a phase timeout. From then on, it allows for a lag of only a few commits. */
+const SLOW_SHARE = 1 / 4;
+const FEW_COMMITS = 32;
 
 interface Account {
   totalMs: number;
@@ -63,7 +72,8 @@ export class Delays {
     const costs = seals.map((one) => ({ one, costMs: this.#accountOf(one.member).totalMs + expectedMs(one) }));
     const upTo = (limitMs: number) => costs.filter(({ costMs }) => costMs <= limitMs).map(({ one }) => one);
     const leastMs = Math.min(...costs.map(({ costMs }) => costMs).filter((costMs) => isEnough(upTo(costMs))));
-    return upTo(2 * leastMs + timeouts.phaseMs);
+    const prompt = upTo(2 * leastMs + timeouts.phaseMs);
+    return leastMs > SLOW_SHARE * timeouts.phaseMs ? rules.bestSeals(prompt, isEnough, FEW_COMMITS) : prompt;
   }
 
   /** Returns the account of a member, brought up to date. */
