@@ -29,8 +29,8 @@ export function repeating(load: Contender['load']): Contender['load'] {
 type Turns = Omit<Plan, 'operation'>;
 
 /** Fills each system with keys, and measures reads of random ones. */
-export async function readAtRandom(turns: Turns, keys: number): Promise<Cell[]> {
-  return takeTurns(await fillForReads(turns, keys));
+export async function readAtRandom(turns: Turns, keys: number, valueBytes?: number): Promise<Cell[]> {
+  return takeTurns(await fillForReads(turns, keys, valueBytes));
 }
 
 /** Fills each system with keys, and returns the plan that reads random ones. */
@@ -57,6 +57,8 @@ export interface LargeOptions extends CommonOptions {
   readonly warm?: number;
   readonly keys?: readonly number[];
   readonly valueBytes: readonly number[];
+  /** The size of the values that are read. */
+  readonly readBytes?: number;
 }
 
 /** Makes the flag for the sizes of the part `values`. */
@@ -89,7 +91,9 @@ export async function compareLargeLoads(site: Site, setting: Setting, options: L
       await save(out, { 'large.md': largeMarkdown(report), 'large.json': json(report) });
     });
   for (const count of parts.includes('random-reads') ? keys : [])
-    await add(`Reads at random of ${count.toLocaleString('en')} keys`, (turns) => readAtRandom(turns, count));
+    await add(`Reads at random of ${count.toLocaleString('en')} keys`, (turns) =>
+      readAtRandom(turns, count, options.readBytes),
+    );
   for (const bytes of parts.includes('values') ? valueBytes : [])
     await add(`Writes of ${bytes.toLocaleString('en')} bytes`, (turns) => writeValues(turns, bytes));
   if (loads.length === 0) return;

@@ -141,7 +141,8 @@ export function words(known: readonly string[]): (text: string) => string[] {
   };
 }
 
-function one(text: string): number {
+/** Parses one whole number above 0. */
+export function one(text: string): number {
   const [value = 0, ...more] = wholeNumbers(1)(text);
   if (more.length > 0) throw new InvalidArgumentError('It must be one whole number from 1.');
   return value;

@@ -9,7 +9,7 @@ import {
   VALUE_BYTES,
   valueBytesOption,
 } from '../harness/large-loads.ts';
-import { commonOptions, extentOf, systemOptions, wholeNumbers } from '../harness/options.ts';
+import { commonOptions, extentOf, one, systemOptions, wholeNumbers } from '../harness/options.ts';
 import { inNewSite, onSite, type Site } from '../harness/site.ts';
 import { comparePeers, type Options, PARTS } from './compare.ts';
 
@@ -48,6 +48,7 @@ program
     `random-reads: the keys in a store (default: ${KEYS}; quick: ${QUICK_KEYS})`,
     wholeNumbers(1),
   )
+  .option('--read-bytes <n>', 'random-reads: the size of their values (default: 64)', one)
   .addOption(valueBytesOption(VALUE_BYTES));
 
 const options = program.parse().opts<Options & LargeOptions>();
