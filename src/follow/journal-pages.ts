@@ -196,7 +196,8 @@ class Page {
     const room = Math.min(PAGE_BYTES_MAX, payloadBytesMax) - PULLED_AROUND_BYTES;
     // Only members state a size. Tools get the same registers with proposals and without.
     const factor = withProposals || bytes === undefined ? 1 : NAMES_PAGE_FACTOR;
-    this.partsMax = names === undefined ? factor : 1;
+    // A page of the store is a little larger than this one, and its rest alone would waste a round trip.
+    this.partsMax = names === undefined ? Math.max(2, factor) : 1;
     this.#withProposals = withProposals;
     this.#room = factor * room;
     this.#roomOnLink = Math.min(room, bytes ?? room);

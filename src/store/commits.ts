@@ -16,6 +16,7 @@ import type { Keydir, Location } from './index/keydir.ts';
 import type { IndexFile } from './index/saved-index.ts';
 import { type Block, blockOf, bytesOf, type Extent, isNew, type Saved, type Written } from './journal/block.ts';
 import type { Journal } from './journal/journal.ts';
+import { splitIntoCommits } from './journal/split.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import type { FileGuard } from './log/file-guard.ts';
 import { PeerBook } from './peer-book.ts';
@@ -61,9 +62,6 @@ interface Found extends Saved {
 }
 
 const NO_BLOCKS: ReadonlyMap<number, Block> = new Map();
-
-/** The most registers in one commit, because reading one of them later reads them all. */
-const COMMIT_REGISTERS_MAX = 64;
 
 /**
  * Writes the commits of a store, with the notes about peers, and finds the states of registers in them: first their
@@ -112,10 +110,9 @@ export class Commits {
    * returns, so the caller may then change the values, and a look-up knows that it has to wait.
    */
   save(changes: readonly Change[]): Promise<void> {
-    const blocks: Block[] = [];
-    for (let from = 0; from < changes.length; from += COMMIT_REGISTERS_MAX) {
-      blocks.push(this.#begin(changes.slice(from, from + COMMIT_REGISTERS_MAX)));
-    }
+    const blocks = splitIntoCommits(changes, (change) => this.#writtenBefore(change) !== undefined).map((some) =>
+      this.#begin(some),
+    );
     const extent = this.#begun;
     return this.#writeQueue.run(async () => {
       if (blocks.length > 0) await this.#journal.append(blocks);

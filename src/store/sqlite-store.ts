@@ -298,9 +298,10 @@ export class SqliteStore implements Store {
     if (changes.some(({ name }) => isFloorRegister(name))) {
       this.#writeQueue.run(() => setFloorVersion(this.#parts.database, true)).catch(() => undefined);
     }
+    const before = this.#commits.begun.commit;
     const saving = this.#commits.save(changes);
     const valueBytes = changes.reduce((sum, { after }) => sum + (after.accepted?.proposal.value.length ?? 0), 0);
-    this.#snapshots.count(changes.length, 1, valueBytes);
+    this.#snapshots.count(changes.length, this.#commits.begun.commit - before, valueBytes);
     await saving;
     if (decidesEntry(changes)) await this.applyRules();
     this.#indexer.wake();

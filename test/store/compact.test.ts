@@ -48,7 +48,8 @@ test('gives back what the store calls reusable, and changes no state and no iden
     await retire(store, whole('gone'));
     return { states: plain(await store.load(NAMES)), identity: store.identity, reusable: await store.reusableBytes() };
   });
-  expect(before.reusable).toBeGreaterThan(2_900_000);
+  // Each erased block had two pages of its own, and shared a third.
+  expect(before.reusable).toBeGreaterThanOrEqual(300 * 2 * 4_096);
   const { member, bytesBefore, bytesAfter } = await compactStore(dataDir);
   expect([member, bytesBefore - bytesAfter >= before.reusable]).toEqual(['n1', true]);
   expect(readdirSync(dataDir).sort()).toEqual(FILES);
@@ -103,7 +104,7 @@ test('says how much room it needs, and changes nothing without that', async () =
   const before = contentsOf(dataDir);
   const usage = await files.diskUsageOf(dataDir);
   vi.spyOn(files, 'diskUsageOf').mockResolvedValue({ ...usage, freeBytes: 2_000_000 });
-  await expect(compactStore(dataDir)).rejects.toThrow(/needs 9\.\d MB for a copy .* has 2\.0 MB free/);
+  await expect(compactStore(dataDir)).rejects.toThrow(/needs 10\.\d MB for a copy .* has 2\.0 MB free/);
   expect(contentsOf(dataDir).join() === before.join()).toBe(true);
 });
 

@@ -204,8 +204,13 @@ export class Block implements BlockHead {
     return this.#origin !== undefined;
   }
 
+  /** The number of its registers, including erased ones. */
+  get slots(): number {
+    return this.#columns.count;
+  }
+
   get isHole(): boolean {
-    return this.isReplacement && this.#columns.count === 0;
+    return this.isReplacement && this.slots === 0;
   }
 
   /** Returns whether one of its commits was written with a checksum. A hole can tell only for its last commit. */

@@ -3,10 +3,10 @@ import { causeOf, damaged, damagedBlock, isDamage } from '../failures.ts';
 import { EARLIER_BLOCKS } from '../migrations/earlier-blocks.ts';
 import type { Database, Parameter, Row } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';
+import { appendRows } from './append.ts';
 import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
 import { type Outline, outlineOf } from './outline.ts';
 
-const APPEND = 'INSERT INTO journal (id, block) VALUES (?, ?)';
 /** Reads the first of some blocks that fit into a number of bytes, or one. The limit keeps blocks out of the window. */
 const READ = `SELECT id, block FROM (
   SELECT id, bytes, sum(bytes) OVER (ROWS UNBOUNDED PRECEDING) AS total
@@ -19,8 +19,9 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
   FROM (SELECT id, length(block) AS bytes FROM journal WHERE id > ? ORDER BY id LIMIT ?)
 ) WHERE total <= ?`;
 
-/** The most blocks that a look-up reads in one statement. */
-const READ_BLOCKS = 16;
+/** The most blocks that a look-up reads in one statement. On a slow disk, even finding their lengths takes time. */
+const READ_BLOCKS = 64;
+const SLOW_READ_BLOCKS = 16;
 /** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
 const STEP_BYTES = 1_048_576;
 /** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
@@ -30,8 +31,10 @@ const STEP_BLOCKS_MAX = 1_024;
 const BLOCK_BYTES = 1_024;
 /** Larger blocks count twice. They leave the cache so fast that as many again wait for the garbage collector. */
 const LARGE_BYTES = 16_384;
-/** The most large blocks whose outlines are kept. */
-const OUTLINES_MAX = 256;
+/** The outline of a block is kept if the block has this many bytes, and a sixteenth of them for each register. */
+const OUTLINED_BYTES = 4_096;
+/** The most names in the outlines that are kept. */
+const OUTLINED_NAMES_MAX = 16_384;
 
 /**
  * The journal: one row for each commit, which only erasing changes. A hole has the row of its last commit. Recent
@@ -41,8 +44,11 @@ export class Journal {
   readonly #database: Database;
   readonly #file: string;
   readonly #recent: LRUCache<number, Block>;
-  /** The outlines of the latest large blocks, because such blocks leave `#recent` before their names are indexed. */
-  readonly #outlines = new LRUCache<number, Outline>({ max: OUTLINES_MAX });
+  /** The outlines of the latest blocks of large registers, because such blocks leave `#recent` before their names are indexed. */
+  readonly #outlines = new LRUCache<number, Outline>({
+    maxSize: OUTLINED_NAMES_MAX,
+    sizeCalculation: ({ names }) => names.length,
+  });
   /** Parses the blocks of an earlier schema. Undefined for the present one. */
   readonly #parse: ParseBlock | undefined;
   /** Counts the calls of `forget`, so that a read which overlaps one keeps no erased register in memory. */
@@ -85,13 +91,10 @@ export class Journal {
     }
   }
 
-  /** Appends blocks, all or none: one statement is atomic without a transaction. Resolves once they are on disk. */
+  /** Appends consecutive blocks, all or none. Resolves once they are on disk. */
   async append(blocks: readonly Block[]): Promise<void> {
-    const rows: Parameter[] = [];
-    for (const { commit, bytes } of blocks) rows.push(commit, bytes);
-    await this.#database.write(`${APPEND}${', (?, ?)'.repeat(blocks.length - 1)}`, blocks.length, rows);
-    for (const block of blocks)
-      if (block.bytes.length > LARGE_BYTES) this.#outlines.set(block.commit, outlineOf(block));
+    await appendRows(this.#database, blocks);
+    for (const block of blocks) if (isWorthOutline(block)) this.#outlines.set(block.commit, outlineOf(block));
   }
 
   /**
@@ -110,7 +113,8 @@ export class Journal {
     missing.sort((a, b) => a - b);
     await this.#database.lookUp(async () => {
       while (missing.length > 0) {
-        for (const block of await this.#readFirst(missing.slice(0, READ_BLOCKS))) {
+        const count = this.#database.areReadsSlow ? SLOW_READ_BLOCKS : READ_BLOCKS;
+        for (const block of await this.#readFirst(missing.slice(0, count))) {
           blocks.set(missing.shift() as number, block);
           onProgress?.();
         }
@@ -174,8 +178,9 @@ export class Journal {
         yield known;
         continue;
       }
-      const nextKnown = Math.min(...[...this.#outlines.keys()].filter((one) => one > last));
-      for await (const block of this.after(last, Math.min(to, nextKnown - 1))) {
+      let end = last + 1;
+      while (end < Math.min(to, last + OUTLINED_NAMES_MAX) && !this.#outlines.has(end + 1)) end += 1;
+      for await (const block of this.after(last, end)) {
         last = block.commit;
         yield outlineOf(block);
       }
@@ -228,6 +233,10 @@ export class Journal {
     const finding = `Commit ${commit} is missing in ${this.#file}, or the one before it was replaced by another.`;
     return damagedBlock(finding, commit - 1);
   }
+}
+
+function isWorthOutline(block: Block): boolean {
+  return block.bytes.length > OUTLINED_BYTES && block.bytes.length > (OUTLINED_BYTES / 16) * block.slots;
 }
 
 /** Returns how many blocks to read next for about a number of bytes, given those that the last limit brought. */

@@ -6,7 +6,7 @@ const PAGE_BLOCKS = 1_024;
 const PAGE_NAMES = 4_096;
 const PAGE_BYTES = 262_144;
 /** The most blocks that are read at once. */
-const PAGE_STEP = 8;
+const PAGE_STEP = 32;
 
 /** Reads the page after a commit, up to `end` at most: see `Store.savedAfter`. */
 export async function pageAfter(journal: Journal, commit: number, end: number): Promise<JournalPage> {
