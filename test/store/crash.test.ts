@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { BATCH_COMMITS, BATCH_REGISTERS, batchOf } from './children/batch.ts';
+import { BATCH_REGISTERS, batchOf } from './children/batch.ts';
 import { freshStore, outputOf, peek, plain, startChild, withStore } from './world.ts';
 
 /** How many batches the child says that it has saved before it is killed. */
@@ -32,7 +32,7 @@ describe('a save that the disk does not take', () => {
     expect(report).toMatchObject({
       failure: 'STELE_STORE_FAILED',
       overlapping: 'STELE_STORE_FAILED',
-      commits: report.saved * BATCH_COMMITS,
+      commits: report.saved,
       registers: report.saved * BATCH_REGISTERS,
       later: {
         save: 'STELE_STORE_FAILED',
@@ -58,8 +58,8 @@ async function expectWholeBatches(dataDir: string, reported: number): Promise<vo
     }
     const next = await store.load(batchOf(reported).map(({ name }) => name));
     expect([0, BATCH_REGISTERS]).toContain(next.size);
-    expect(store.commits).toBe(BATCH_COMMITS * (reported + next.size / BATCH_REGISTERS));
-    expect(store.registers).toBe((store.commits / BATCH_COMMITS) * BATCH_REGISTERS);
+    expect(store.commits).toBe(reported + next.size / BATCH_REGISTERS);
+    expect(store.registers).toBe(store.commits * BATCH_REGISTERS);
   });
   const [row] = await peek(dataDir, 'SELECT count(*) AS n FROM journal');
   expect(row?.n).toBe(await withStore(dataDir, async (store) => store.commits));

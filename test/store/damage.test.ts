@@ -14,7 +14,7 @@ async function filledStore(): Promise<string> {
     await store.save([change('marked', { ...state, decided: true }), change('promised', { ...state, accepted: null })]);
     await store.savePeer('n2', { storeId: 'other', incarnation: 1, session: 'session', enrolled: true, commits: 5 });
     await store.save([change('between', state)]);
-    await store.save(Array.from({ length: 60 }, (_, at) => change(`filler.${at}`, accepted(Buffer.alloc(100, at)))));
+    await store.save(Array.from({ length: 60 }, (_, at) => change(`filler.${at}`, accepted(Buffer.alloc(190, at)))));
   });
   return dataDir;
 }

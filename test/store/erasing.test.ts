@@ -132,7 +132,7 @@ test('a moving window keeps the journal and the keydir at their size, and reads 
   expect(sizes[13]).toBeLessThan(1.05 * (sizes[7] as number));
   // One hole and one entry for each round that is erased.
   const [row] = await parts.database.all('SELECT count(*) AS rows FROM journal');
-  expect(row?.rows).toBe(6 * 40 + 1 + 8 + 14);
+  expect(row?.rows).toBe(6 * 26 + 1 + 8 + 14);
 });
 
 test('after a large erasure the file shrinks, the index of names has no trace, and one page crosses the hole', async () => {

@@ -22,7 +22,7 @@ async function opened() {
 
 test.each([
   ['small values', times(130, 16), [64, 64, 2]],
-  ['values of 1,100 bytes', times(16, 1_100), [7, 7, 2]],
+  ['values of 1,100 bytes', times(16, 1_100), [11, 5]],
   ['values of 4 KiB', times(7, 4_096), [3, 3, 1]],
   ['values of 16,000 bytes', times(3, 16_000), [1, 1, 1]],
   ['small values around a large one', [16, 16, 60_000, 16], [2, 1, 1]],

@@ -2,13 +2,11 @@ import type { Change } from '../../protocol/register.ts';
 
 /*
  * Reading a register loads and verifies its whole block, so blocks are small. Each block also costs a write some time and
- * a part of a page, so a few larger registers may share one. A register beyond these limits has a block of its own.
+ * a part of a page, so they are no smaller than three values of 4 KiB. A larger register has a block of its own.
  */
 
 const REGISTERS_MAX = 64;
-const BYTES_MAX = 8_192;
-const FEW_REGISTERS = 3;
-const BYTES_MAX_OF_FEW = 16_384;
+const BYTES_MAX = 12_800;
 
 /**
  * Divides the changes of a save into commits, in their order.
@@ -22,7 +20,7 @@ export function splitIntoCommits(changes: readonly Change[], isWritten: (change:
     // The numbers of a register add a few bytes.
     const own = change.name.length + (proposal === undefined ? 0 : proposal.opId.length + proposal.value.length);
     const last = commits.at(-1);
-    if (last !== undefined && fits(last.length + 1, bytes + own)) {
+    if (last !== undefined && last.length < REGISTERS_MAX && bytes + own <= BYTES_MAX) {
       last.push(change);
       bytes += own;
     } else {
@@ -31,8 +29,4 @@ export function splitIntoCommits(changes: readonly Change[], isWritten: (change:
     }
   }
   return commits;
-}
-
-function fits(registers: number, bytes: number): boolean {
-  return registers <= REGISTERS_MAX && bytes <= (registers <= FEW_REGISTERS ? BYTES_MAX_OF_FEW : BYTES_MAX);
 }

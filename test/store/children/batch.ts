@@ -2,8 +2,6 @@ import { createHash } from 'node:crypto';
 import { type Change, UNTOUCHED } from '../../../src/protocol/register.ts';
 
 export const BATCH_REGISTERS = 8;
-/** A batch is too large for one block. */
-export const BATCH_COMMITS = 2;
 
 /** The same changes for the same number, in every process: 8 new registers with values of 1 KiB. */
 export function batchOf(number: number): Change[] {
