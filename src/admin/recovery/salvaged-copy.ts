@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { replicasOf } from '../../follow/journal-pages.ts';
 import { JOURNAL_START, PULLED_REGISTERS_MAX, type Pulled, type PulledRegister } from '../../formats/journal.ts';
 import { NO_EPOCH, UNKNOWN_STORE } from '../../protocol/epochs.ts';
@@ -36,7 +36,7 @@ export function salvagedCopyOf(store: DamagedStore, witnesses: Witnesses): Copy 
       yield { type: 'pulled', sender, next: { commit, skip: 0 }, registers };
       [registers, bytes] = [[], 0];
       // Reading blocks the thread, so a signal would have to wait.
-      await setImmediate();
+      await nextTurn();
     }
     yield { type: 'pulled', sender, next: { commit: commits, skip: 0 }, registers };
   }
