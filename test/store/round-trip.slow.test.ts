@@ -66,7 +66,7 @@ describe('what is saved', () => {
     await withStore(dataDir, async (store) => {
       await store.save(many);
       await store.save(large);
-      expect(store.commits).toBe(Math.ceil(4_000 / 64) + Math.ceil(608 / 64));
+      expect(store.commits).toBe(Math.ceil(4_000 / 64) + 608);
       expect(store.registers).toBe(4_608);
     });
     await withStore(dataDir, async (store) => {
