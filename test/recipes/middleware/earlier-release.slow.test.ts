@@ -157,6 +157,15 @@ test.each<[Scenario['framework'], Partial<Scenario>]>([
   ['node:http', { ending: 'a 200 from a driver', mutex: 'finished' }],
   ['node:http', { ending: 'from a pool, until finished', story: 'leaves' }],
   ['Fastify', { ending: 'a 402 from a driver, until finished', mutex: 'close' }],
+  [
+    'Fastify',
+    {
+      ending: 'a 402 from a driver, until finished',
+      mount: 'two scopes',
+      before: ['timeout: a timer'],
+      story: 'times out',
+    },
+  ],
   ['Hono', { mutex: 'close' }],
 ])('%s with %j waits for no lease, as in 0.7.0', async (framework, features) => {
   for (const release of [releases.present, await releaseOf('0.7.0')])

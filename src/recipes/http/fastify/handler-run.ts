@@ -71,6 +71,11 @@ export class HandlerRun {
     this.#intercept(reply);
   }
 
+  /** Whether a later plugin with another scope runs the handler. */
+  get hasInner(): boolean {
+    return this.#inner !== undefined;
+  }
+
   /** Runs the later `preHandler` hooks, or the handler, in a new layer. */
   enter<Result>(work: () => Result): Result {
     return this.#layers.enter(work);

@@ -90,7 +90,8 @@ export class FastifyPassage<Request extends FastifyRequestLike> {
       return;
     }
     // The handler's response goes on to the end of a spare reply too, because a plugin with another scope may follow.
-    const goesOn = reply === this.#reply ? !delivery.isOwn : delivery.isOwn;
+    // One of unknown origin goes on to such a plugin as well, which would otherwise wait for it.
+    const goesOn = reply === this.#reply ? !delivery.isOwn : delivery.isOwn || this.run?.hasInner === true;
     delivery.afterHooks(payload, done);
     const proceed = () => delivery.proceed();
     if (goesOn) delivery.outcome.then(proceed, proceed).catch(done);
