@@ -74,6 +74,7 @@ export async function startRoutedCluster(options: RoutedOptions = {}): Promise<R
 
 async function mostSubscriptions(monitor: string): Promise<number> {
   const answer = await fetch(`http://${monitor}/connz`);
-  const { connections } = (await answer.json()) as { connections: { subscriptions: number }[] };
-  return Math.max(...connections.map(({ subscriptions }) => subscriptions));
+  const { connections } = (await answer.json()) as { connections: { subscriptions: number; lang?: string }[] };
+  // A server lists its own internal client too.
+  return Math.max(...connections.map(({ subscriptions, lang }) => (lang === 'nats.js' ? subscriptions : 0)));
 }
