@@ -122,8 +122,10 @@ test.each(sample(FAULTS, 1))('if $name, no call fails, and it gets few requests'
   await expectToOutlast(await startRoutedCluster(), fault);
 });
 
-longTest('a hub prefers the leaf nodes of the healthy members', async () => {
-  await expectToOutlast(await startRoutedCluster({ hasHub: true }), FROZEN_HOME);
+longTest('a hub prefers the leaf nodes of the healthy members', async ({ skip }) => {
+  const cluster = await startRoutedCluster({ hasHub: true });
+  skip(cluster.client.info?.version.startsWith('2.9.') === true, 'This hub ignores weights: see SERVICE.md.');
+  await expectToOutlast(cluster, FROZEN_HOME);
 });
 
 longTest('a frozen home of 0.8.0 gets few requests beside members of this release', async () => {
