@@ -5,6 +5,7 @@ import type { Database, Parameter, Row } from '../sqlite/database.ts';
 import { isRetiring, schemaOf } from '../sqlite/schema.ts';
 import { appendRows } from './append.ts';
 import { type Block, bytesOf, type ParseBlock, readBlock } from './block.ts';
+import { BlockCache } from './block-cache.ts';
 import { type Outline, outlineOf } from './outline.ts';
 
 /** Reads the first of some blocks that fit into a number of bytes, or one. The limit keeps blocks out of the window. */
@@ -27,10 +28,6 @@ const STEP_BYTES = 1_048_576;
 /** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
 const SLOW_STEP_BYTES = 196_608;
 const STEP_BLOCKS_MAX = 1_024;
-/** The memory for a block beside its bytes. */
-const BLOCK_BYTES = 1_024;
-/** Larger blocks count twice. They leave the cache so fast that as many again wait for the garbage collector. */
-const LARGE_BYTES = 16_384;
 /** The outline of a block is kept if the block has this many bytes, and a sixteenth of them for each register. */
 const OUTLINED_BYTES = 4_096;
 /** The most names in the outlines that are kept. */
@@ -43,7 +40,7 @@ const OUTLINED_NAMES_MAX = 16_384;
 export class Journal {
   readonly #database: Database;
   readonly #file: string;
-  readonly #recent: LRUCache<number, Block>;
+  readonly #recent: BlockCache;
   /** The outlines of the latest blocks of large registers, because such blocks leave `#recent` before their names are indexed. */
   readonly #outlines = new LRUCache<number, Outline>({
     maxSize: OUTLINED_NAMES_MAX,
@@ -67,10 +64,7 @@ export class Journal {
     this.#database = database;
     this.#file = file;
     this.#parse = parse;
-    this.#recent = new LRUCache({
-      maxSize: cacheBytesMax,
-      sizeCalculation: ({ bytes }) => BLOCK_BYTES + (bytes.length > LARGE_BYTES ? 2 : 1) * bytes.length,
-    });
+    this.#recent = new BlockCache(cacheBytesMax);
   }
 
   /** Returns the block of a commit if it is in memory. */
@@ -79,7 +73,7 @@ export class Journal {
   }
 
   keepInMemory(block: Block): void {
-    this.#recent.set(block.commit, block);
+    this.#recent.keep(block);
   }
 
   /** Drops blocks from memory that were replaced on disk. */
@@ -136,7 +130,7 @@ export class Journal {
       // Without a row of its own, the commit must be in a hole.
       const bytes = found.get(commit) ?? (await this.#rows(commit - 1, STEP, commit - 1, 1))[0]?.block;
       const block = readBlock(this.#file, commit, bytes, this.#parse);
-      if (version === this.#version) this.keepInMemory(block);
+      if (version === this.#version) this.#recent.offer(block);
       blocks.push(block);
     }
     return blocks;
