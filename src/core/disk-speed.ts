@@ -10,8 +10,8 @@ const SLOW_MS = 100;
 const QUICK_MS = 50;
 const IN_A_ROW = 3;
 const LASTING_MS = 3_000;
-/** A member is outpaced by peers this many times as quick: two phases among them take half as long as its vote. */
-export const OUTPACED_FACTOR = 4;
+/** A member is outpaced by peers this many times as quick: they finish an opening and two phases before its vote. */
+export const OUTPACED_FACTOR = 3;
 
 /** The speed of a disk that does answer. For one that hangs, see `DiskWatch`. */
 export class DiskSpeed {

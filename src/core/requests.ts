@@ -126,9 +126,12 @@ export class Requests {
     });
   }
 
-  /** Under overload, the write of a decided register is answered by a read, which does not wait behind other writes. */
+  /**
+   * Under overload, the write of a decided register is answered by a read, which does not wait behind other writes. A retry
+   * joins its proposal instead, if that is under way: a task without waiters would begin no further round.
+   */
   #shouldLookUp(name: string): boolean {
-    if (this.#refusedMs === undefined) return false;
+    if (this.#refusedMs === undefined || this.#tasks.hasProposed(name)) return false;
     const { clock, store } = this.#context;
     const isOverloaded = clock.now() - this.#refusedMs < OVERLOADED_MS;
     return isOverloaded && store.seemsDecided?.(name) === true && !this.#ifBusy(this.#reads, RETRY_ALLOWANCE);
@@ -197,7 +200,7 @@ export class Requests {
     if (!rules.mayServe(clash !== null)) {
       return refused(
         503,
-        `${clash} Until then both refuse all requests, so nothing was started: send it again once that is mended.`,
+        `${clash} Until then both refuse all requests, so nothing was started: send it again once that is fixed.`,
       );
     }
     return undefined;
@@ -210,10 +213,7 @@ export class Requests {
       count < allowance * pendingOperationsMax && bytes < allowance * pendingBytesMax && backlog.hasRoom();
     if (hasRoom) return undefined;
     const { self } = this.#context;
-    return refused(
-      429,
-      `Member ${self} has as much under way as it may. Nothing was started: send it again after a pause.`,
-    );
+    return refused(429, `Member ${self} is overloaded. Nothing was started: send it again after a pause.`);
   }
 
   #ifRetired(name: string): Refused | undefined {
@@ -255,7 +255,7 @@ export class Requests {
     this.#refusedMs = this.#context.clock.now();
     return refused(
       429,
-      `Member ${self} has more under way than it can carry out in time. Nothing was started: send it again after a pause.`,
+      `Member ${self} is overloaded, and could not begin the write in time. Nothing was started: send it again after a pause.`,
     );
   }
 

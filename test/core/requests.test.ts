@@ -18,9 +18,14 @@ const RETIRED = { outcome: 'refused', code: 410 };
 /** The requests of a member, whose tasks all end with one result. */
 function world(result: TaskResult, hearsMajority = true, isStalled = false, announcer?: Announcing) {
   const { context, store } = contextOf({ ports: { announcer } });
-  const tasks: Pick<Tasks, 'has' | 'write'> = { has: () => false, write: (_, __, settle) => settle(result) };
+  const tasks: Pick<Tasks, 'has' | 'hasProposed' | 'write'> = {
+    has: () => false,
+    hasProposed: () => false,
+    write: (_, __, settle) => settle(result),
+  };
   const around = { prefix: { clash: null }, peers: { hearsMajority, isStalled } };
-  const requests = new Requests(context, around, tasks as Tasks, {} as QuorumReader, new DecisionCache(10_000));
+  const reader: Pick<QuorumReader, 'read'> = { read: (_, done) => done({ outcome: 'decided', decision: DECISION }) };
+  const requests = new Requests(context, around, tasks as Tasks, reader as QuorumReader, new DecisionCache(10_000));
   const write = (opId = 'v') => new Promise((done) => requests.write('a', proposal(opId), done));
   const read = () => new Promise((done) => requests.read('a', done));
   return { store, tasks, requests, write, read };
@@ -56,6 +61,19 @@ test('a passed write is not refused for a queue that persists, as the write of a
   onTestFinished(() => hasRoom.mockRestore());
   expect(await write()).toMatchObject({ code: 429 });
   expect(await new Promise((done) => requests.writePassed('a', proposal('v'), done))).toMatchObject({ outcome: 'won' });
+});
+
+test.each([
+  [false, 'won'],
+  [true, 'unknown'],
+])('under overload a retry is looked up, unless its proposal is under way: %s', async (hasProposed, outcome) => {
+  const { store, tasks, write } = world({ type: 'timeout', isProposed: false });
+  expect(await write()).toMatchObject({ code: 429 });
+  Object.assign(store, { seemsDecided: () => true });
+  tasks.has = () => true;
+  tasks.hasProposed = () => hasProposed;
+  tasks.write = (_, __, settle) => settle({ type: 'timeout', isProposed: true });
+  expect(await write()).toMatchObject({ outcome });
 });
 
 describe('a write without a decision', () => {

@@ -135,7 +135,7 @@ describe('a member that does not serve', () => {
   });
 });
 
-describe('a member that has as much under way as it may', () => {
+describe('an overloaded member', () => {
   const BUSY = { outcome: 'refused', code: 429, error: expect.stringContaining('Nothing was started') };
 
   test('refuses further operations, until some have ended', async () => {

@@ -41,6 +41,11 @@ export class Tasks {
     return this.#tasks.has(name);
   }
 
+  /** Returns whether the task of a register has sent a proposal. */
+  hasProposed(name: string): boolean {
+    return this.#tasks.get(name)?.isProposed === true;
+  }
+
   /**
    * Gets a register decided. Its writers share one task, which proposes the value of the one that has
    * waited longest.

@@ -71,12 +71,6 @@ export class Votes {
     return this.#registers.get(name)?.chosen?.proposal;
   }
 
-  /** Tells whether several proposers have each begun more than one round for a register. */
-  hasDuel(name: string): boolean {
-    const proposers = [...(this.#registers.get(name)?.preparedBy.values() ?? [])];
-    return new Set(proposers.filter((life, at) => proposers.indexOf(life) < at)).size > 1;
-  }
-
   /** A commit is about to reach a disk. */
   onCommit(disk: Disk, changes: readonly Change[]): void {
     for (const { name } of changes) {

@@ -36,7 +36,7 @@ test.each(sample(FLOODS, 2))('at twice the capacity, with $name, callers learn w
   expect(figures?.keptShare).toBeGreaterThan(row.kept);
 });
 
-// 0.7.0 wins these whole, and no longer 350 or 1,200.
+// These bursts are close to the largest that fit into the timeout.
 test.each([
   [300, 300],
   [100, 1_100],

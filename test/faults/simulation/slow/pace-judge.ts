@@ -12,7 +12,7 @@ const BASE_MS = 2_000;
  * or a reader may beat it once.
  */
 const STEPS_MAX = 16;
-/** Rounds of several members beat each other for a random number of times. A member that catches up begins rounds too. */
+/** The rounds of two writers beat each other for a random number of times. */
 const CONTESTED_FACTOR = 3;
 const OPERATIONS = 40;
 /** A client repeats an operation as often as the library does. */
@@ -52,7 +52,7 @@ export class PaceJudge {
 
   /** Reads a register while it is empty, writes it, sometimes at two members at once, and reads it again. */
   async #use(name: string): Promise<void> {
-    const { hosts, options, votes } = this.#world;
+    const { hosts, options } = this.#world;
     const { operationTimeoutMs } = options.settings;
     const patienceMs = operationTimeoutMs + 2 * this.#roundTripMs + 500;
     const running = hosts.filter(({ life }) => life?.isAlive);
@@ -65,18 +65,17 @@ export class PaceJudge {
     const takers = hosts.filter(({ getsWrites }) => getsWrites);
     const write = writeAt(this.#dice.pick(takers.length > 0 ? takers : running), 'first');
     const writes = this.#dice.chance(0.15) ? [write, writeAt(reader, 'rival')] : [write];
-    const isContested = () => writes.length > 1 || votes.hasDuel(name);
-    await Promise.all(writes.map((attempt) => this.#retry(attempt, isContested)));
+    await Promise.all(writes.map((attempt) => this.#retry(attempt, writes.length > 1)));
     await this.#retry(read);
   }
 
-  #retry(attempt: () => Promise<Call>, isContested = () => false): Promise<void> {
+  #retry(attempt: () => Promise<Call>, isContested = false): Promise<void> {
     const { timeline, flag } = this.#world;
     const startedMs = timeline.nowMs;
+    const allowedMs = BASE_MS + (isContested ? CONTESTED_FACTOR : 1) * STEPS_MAX * this.#stepMs;
     return new Promise((resolve) => {
       let isOver = false;
       const judge = ({ kind, member, register, outcome = 'unknown' }: Call) => {
-        const allowedMs = BASE_MS + (isContested() ? CONTESTED_FACTOR : 1) * STEPS_MAX * this.#stepMs;
         const isLate = timeline.nowMs > startedMs + allowedMs;
         if (isOver || !(isLate || ['won', 'lost', 'decided', 'empty'].includes(outcome))) return;
         const detail = `a ${kind} at ${member} took over ${allowedMs} ms, with ${JSON.stringify(this.#conditions)}`;

@@ -19,8 +19,18 @@ describe('each operation ends within a few steps of its majority', () => {
     expect([...explain(await play(underSlowness(conditions), AS_SHIPPED))]).toEqual([]);
   });
 
-  it('when members that catch up compete with the only writer', async () => {
-    expect([...explain(await simulateSlowness(852_742))]).toEqual([]);
+  it.each([269, 852_742])(
+    'when the home is slowest, and the majority without it is slow too, seed %i',
+    async (seed) => {
+      expect([...explain(await simulateSlowness(seed))]).toEqual([]);
+    },
+  );
+
+  it('when the home is about four times as slow as the majority without it', async () => {
+    for (let seed = 1; seed <= 10; seed += 1) {
+      const run = await play(underSlowness([{ diskMs: 2_400 }, {}, { diskMs: 600 }]), { ...AS_SHIPPED, seed });
+      expect([...explain(run)]).toEqual([]);
+    }
   });
 
   it.each([1, 2, 3, 4])('under random slowness, seed %i', async (seed) => {
