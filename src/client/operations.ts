@@ -19,6 +19,9 @@ import { previewOf } from './retiring/preview.ts';
 import { askOutlook, requestRetirement } from './retiring/request.ts';
 import type { AskedRule } from './retiring/rule.ts';
 
+/** The reason that a member gives may end with this advice already. */
+const READ_AGAIN = ' Reading again is safe.';
+
 const NOTHING = new Uint8Array(0);
 
 interface ClientOperationsOptions {
@@ -108,7 +111,10 @@ export class ClientOperations {
       hasEffects: false,
       notStarted: `Register ${name} was not read`,
       inDoubt: (reason, cause) =>
-        new UnavailableError(`Register ${name} could not be read: ${reason} Reading again is safe.`, cause),
+        new UnavailableError(
+          `Register ${name} could not be read: ${reason.replace(READ_AGAIN, '')}${READ_AGAIN}`,
+          cause,
+        ),
       retired: () => this.#onRetired(name),
     });
     this.#options.cache?.keep(name, answer);

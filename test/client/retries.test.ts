@@ -145,6 +145,7 @@ describe('a read', () => {
     const error = await caught(createRegisters(unhurried(world.client), { timeoutMs: 300 }).read('orders.17'));
     expect(error).toBeInstanceOf(UnavailableError);
     expect(error).toMatchObject({ code: 'STELE_UNAVAILABLE', message: expect.stringMatching(/Reading again is safe/) });
+    expect(String(error).match(/Reading again/g)).toHaveLength(1);
   });
 
   test('with nobody to serve it is refused with 503', async () => {
