@@ -45,6 +45,12 @@ describe('a cluster', () => {
     expect(dev.printed()).not.toMatch(/^nats \|/m);
   });
 
+  test("no routine logs come before the summary, and its first web address is the viewer's", () => {
+    const [before = '', after] = dev.printed().split('See it, and break it:');
+    expect(before.split('A NATS server and')[0]).not.toMatch(/INFO: (?!.* %$)|http:/m);
+    expect(after?.match(/^n\d serves metrics and probes on http:/gm)).toHaveLength(3);
+  });
+
   test('its NATS server has JetStream, for a stream of decisions', () => {
     expect(nats.info?.jetstream).toBe(true);
   });
@@ -189,6 +195,15 @@ test('what was written is there after a restart, and kill -9 of dev leaves no pr
   expect(await run(['read', 'orders.17', ...nats])).toMatchObject({ code: 0, stdout: 'alice' });
   second.process.kill('SIGINT');
   expect(await second.ended).toMatchObject({ code: 0 });
+});
+
+test('a warning of a member that starts comes before the summary', async () => {
+  const data = join(await temporaryDirectory(), 'cluster');
+  const args = ['dev', '--port', String(await freePort()), '--data', data, '--nodes', '1'];
+  const dev = start(args, { STELE_SETTING: 'decideDelayMs=1' });
+  await dev.untilPrinted(UP);
+  dev.process.kill('SIGINT');
+  expect((await dev.ended).stderr).toMatch(/^n1 \| .*decideDelayMs/m);
 });
 
 test('a new store in the directory runs at once, and the next run has the members of now', async () => {

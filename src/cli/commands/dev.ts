@@ -13,7 +13,7 @@ const MORE = `
 A NATS server listens on the loopback interface. Each member is a process with its own store, and is
 restarted if it dies. If nats-server is missing, it is installed with apt-get if possible; otherwise
 the error explains how to get it. At a terminal, you are asked before sudo is used. The server has
-JetStream, and each member serves its metrics on a free port, which it logs. Ctrl-C stops everything.
+JetStream, and each member serves its metrics on a free port, which is shown. Ctrl-C stops everything.
 The next \`stele dev\` still has all registers.
 
 Examples:

@@ -92,9 +92,11 @@ async function serve({ nodes, port, data }: DevOptions, started: Started, signal
   const roster = new Roster(url, dataDir, network);
   started.roster = roster;
   await roster.start(ids);
+  for (const member of roster.processes) member.isQuiet = true;
   await untilServing(connection, roster, signal);
   await roster.follow();
   const page = await openPage(connection, network, roster);
+  for (const member of roster.processes) member.isQuiet = false;
   try {
     if (roster.canHaveQuorum) await printLine(devScreen(url, dataDir, nats, roster.processes, page?.url));
     while (roster.canHaveQuorum) {

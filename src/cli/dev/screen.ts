@@ -35,14 +35,13 @@ export function devScreen(
   const processes = members.map(({ name, pid }) => {
     return `  ${name.padEnd(4)}  ${directory}/${name}  (${pid === undefined ? 'does not run: see above' : `process ${pid}`})`;
   });
+  const addresses = up.flatMap(({ name, metrics }) => (metrics === undefined ? [] : `${name} serves ${metrics}\n`));
   return `
 A NATS server and ${up.length} ${up.length === 1 ? 'member' : 'members'} are up on this machine.
 
   nats  ${url}  (process ${nats.pid})
 ${processes.join('\n')}
 ${page === undefined ? '' : `\nSee it, and break it:  ${page}\n`}
-Each member has logged the address of its metrics above.
-
 Try next, in another terminal in this directory:
 
 ${steps.map(([command = '', what]) => `  ${command.padEnd(width)}   # ${what}`).join('\n')}
@@ -54,5 +53,6 @@ Any NATS client will do, such as the command line of NATS (https://github.com/na
   ${natsCli} subscribe '${prefix}.decided.>'
   ${natsCli} micro stats register
 
+${addresses.join('')}
 Ctrl-C stops the cluster; what was written stays in ${directory}.`;
 }

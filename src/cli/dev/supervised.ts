@@ -19,6 +19,9 @@ const LINE_BYTES_MAX = 65_536;
  * secret here.
  */
 const CHATTER = /\[(INF|DBG|TRC)\]|Plaintext passwords/;
+/** Matches the routine lines of a member. The progress of a slow start is not among them. */
+const ROUTINE = /^\[[\d:.]+\] INFO: (?!.* %$)/;
+const METRICS = /metrics and probes on http:\S+/;
 
 /**
  * A `stele` command in its own process, which is restarted when it dies.
@@ -28,6 +31,10 @@ const CHATTER = /\[(INF|DBG|TRC)\]|Plaintext passwords/;
  */
 export class Supervised {
   readonly name: string;
+  /** Whether routine lines are left out. */
+  isQuiet = false;
+  /** The words in which a member has logged the address of its metrics. */
+  metrics: string | undefined;
   readonly #args: readonly string[];
   readonly #stopping = new AbortController();
   readonly #ended: Promise<void>;
@@ -133,7 +140,8 @@ export class Supervised {
   }
 
   #say(line: string): void {
-    if (!CHATTER.test(line)) say(`${this.name} | ${line}`);
+    this.metrics ??= METRICS.exec(line)?.[0];
+    if (!CHATTER.test(line) && !(this.isQuiet && ROUTINE.test(line))) say(`${this.name} | ${line}`);
   }
 }
 
