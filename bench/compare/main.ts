@@ -6,10 +6,11 @@ import { compareBuilds, type Options, SIZES } from './measure.ts';
 import { ROWS } from './rows.ts';
 
 const MORE = `
-A figure is worse if its median is more than a tenth worse, and the ranges of the two builds do not overlap. With few
-rounds, as under --quick, that happens by chance. A row that ends in 2ms or 20ms adds that delay to every sync.
+A figure is worse if its median is more than a tenth worse, and its rounds rule out chance. If they do not, it is
+inconclusive, and gets twice as many rounds more. With one round, as under --quick, a verdict means nothing.
+A row that ends in 2ms or 20ms adds that delay to every sync.
 
-It needs nats-server, Go and strace, and about twenty minutes. Close all other programs first.
+It needs nats-server, Go and strace, and half an hour or more. Close all other programs first.
 
 Examples:
   npm run build && npm run bench -- compare

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../../src/contract/thrown.ts';
-import { LAST_RELEASE, TRADE_OFFS } from '../../test/compatibility/releases/last-release.ts';
+import { LAST_RELEASE } from '../../test/compatibility/releases/last-release.ts';
 import { buildRelease, commitIn } from '../../test/compatibility/upgrade/release.ts';
 import { aside } from '../growth/clusters.ts';
 import { machineWords } from '../harness/machine.ts';
@@ -11,7 +11,7 @@ import { json, save } from '../harness/save.ts';
 import type { Site } from '../harness/site.ts';
 import { runOf } from '../release/parts/run.ts';
 import { ROWS } from './rows.ts';
-import { type Comparison, isProblem, reportOn } from './verdict.ts';
+import { type Comparison, isProblem, reportOn, withSecondLook } from './verdict.ts';
 
 /** Five rounds of two equal builds have ranges apart, to the worse side, once in 252 figures. */
 export const SIZES = { rounds: 5, seconds: 1.5, warmupSeconds: 0.3, warmSeconds: 3 };
@@ -32,14 +32,17 @@ export async function compareBuilds(site: Site, options: Options): Promise<void>
   const { rounds, seconds } = run.extent;
   const setup = `${stele} against ${options.before ?? LAST_RELEASE}, in ${rounds} × ${seconds} s, on ${machineWords()}.`;
   const figures: Comparison[] = [];
-  const tradeOffs = options.before === undefined ? TRADE_OFFS : [];
-  const named = (name: string) => ({ name, tradeOff: tradeOffs.find((one) => one.figures.test(name)) });
+  const longer = { ...run, extent: { ...run.extent, rounds: 2 * rounds } };
   const report = () => `${setup}\n\n${reportOn(figures)}`;
   for (const row of options.rows) {
     const startedMs = performance.now();
     site.tell(`\nROW ${row}`);
     try {
-      for (const figure of await aside(run, ROWS[row])) figures.push({ ...figure, ...named(`${row}: ${figure.name}`) });
+      const measured = await withSecondLook(await aside(run, ROWS[row]), () => {
+        site.tell(`ROW ${row} has an inconclusive figure, and is measured again`);
+        return aside(longer, ROWS[row]);
+      });
+      for (const figure of measured) figures.push({ ...figure, name: `${row}: ${figure.name}` });
     } catch (error) {
       site.signal.throwIfAborted();
       site.tell(`FAILED ${row}: ${asError(error).message}`);

@@ -1,5 +1,6 @@
 import { aside } from '../growth/clusters.ts';
-import { fillForReads, KEYS, LARGE_IN_FLIGHT, repeating } from '../harness/large-loads.ts';
+import { fillForReads, KEYS, LARGE_IN_FLIGHT, repeating, VALUE_BYTES, writeValues } from '../harness/large-loads.ts';
+import { median } from '../harness/median.ts';
 import { withSyncDelay } from '../harness/sync-delay.ts';
 import { startStele } from '../harness/systems/stele.ts';
 import { type Cell, COLD_FACTOR, inOrderOf, type Plan, type Turn, takeTurns } from '../harness/turns.ts';
@@ -9,6 +10,7 @@ import { throughService } from '../release/parts/requests.ts';
 import type { Run } from '../release/parts/run.ts';
 import { memoryOf } from '../release/parts/size.ts';
 import { MIXED, SYNC_DELAY_MS } from '../release/parts/syncs.ts';
+import { IN_FLIGHT_MAX, TIMES_THE_CAPACITY } from '../slow/floods.ts';
 import type { Comparison } from './verdict.ts';
 
 const BUILDS = ['stele', 'before'] as const;
@@ -27,6 +29,8 @@ const SMALL = { ...MIXED, keys: KEYS[0], valueBytes: 64 };
 const LARGE = { ...MIXED, keys: 10_000, valueBytes: 4_096, readers: 32 };
 /** Reads that every build keeps up with, so that both have the same work. */
 const STEADY_READS_PER_SECOND = 200;
+/** The capacity is measured with this many writes in flight. A flood fills the queues in its first seconds. */
+const FLOOD = { valueBytes: VALUE_BYTES[0], inFlight: 256, warmupSeconds: 2 };
 const LIBRARY_IN_FLIGHT = 256;
 /** Each sample of a failover needs a new cluster, so it gets only this share of the warm-up. */
 const FAILOVER_WARM_SHARE = 0.1;
@@ -35,6 +39,8 @@ const FAILOVER_WARM_SHARE = 0.1;
 export const ROWS = {
   writes: (run) => writes(run, PLAIN, [1, 64, 1_024]),
   'writes-2ms': (run) => writes(run, NETWORK_DISK, [1, 64]),
+  'writes-60kb': largeWrites,
+  flood,
   reads,
   'reads-64b-2ms': (run) => readsAndWrites(run, NETWORK_DISK, SMALL),
   'reads-1kb-2ms': (run) => readsAndWrites(run, NETWORK_DISK, MIXED),
@@ -58,10 +64,33 @@ async function writes(run: RunOfBoth, cluster: Cluster, inFlight: readonly numbe
   return [...figures, peakMemoryOf(turns)];
 }
 
+async function largeWrites(run: RunOfBoth): Promise<Comparison[]> {
+  const turns = { ...(await startBoth(run, PLAIN)), inFlight: [LARGE_IN_FLIGHT] };
+  return [rateOf(`${LARGE_IN_FLIGHT} in flight`, await writeValues(turns, VALUE_BYTES[1])), peakMemoryOf(turns)];
+}
+
+/** Sends both builds the same multiple of their capacity, whatever they answer, and counts the writes that win. */
+async function flood(run: RunOfBoth): Promise<Comparison[]> {
+  const { valueBytes, inFlight, warmupSeconds } = FLOOD;
+  const turns = { ...(await startBoth(run, PLAIN)), inFlight: [inFlight] };
+  const capacity = rateOf('capacity', await writeValues(turns, valueBytes));
+  const flooded = await takeTurns({
+    ...turns,
+    contenders: turns.contenders.map((one) => ({ ...one, load: { ...one.load, valueBytes, flood: true } })),
+    operation: 'create',
+    inFlight: [IN_FLIGHT_MAX],
+    rate: Math.ceil(TIMES_THE_CAPACITY * median([...capacity.stele, ...capacity.before])),
+    warmupSeconds,
+    isWarm: true,
+  });
+  return [capacity, rateOf('won at twice that rate', flooded), peakMemoryOf(turns)];
+}
+
 async function reads(run: RunOfBoth): Promise<Comparison[]> {
   const plan = await fillForReads(await startBoth(run, PLAIN), run.keys[0]);
   const cells = await takeTurns({ ...plan, inFlight: [LARGE_IN_FLIGHT], warmSeconds: COLD_FACTOR * run.warmSeconds });
-  return [rateOf(`${LARGE_IN_FLIGHT} in flight`, cells), peakMemoryOf(plan)];
+  const name = `${LARGE_IN_FLIGHT} in flight`;
+  return [rateOf(name, cells), p99Of(name, cells), peakMemoryOf(plan)];
 }
 
 async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIXED): Promise<Comparison[]> {
@@ -75,6 +104,7 @@ async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIX
     rateOf('alone', alone),
     rateOf('beside writes', mixed),
     p50Of('beside writes', mixed),
+    p99Of('beside writes', mixed),
     writesOf('those writes', mixed),
     ...(cluster.members > 1
       ? [p50Of(`${STEADY_READS_PER_SECOND} a second beside writes`, steady), peakMemoryOf(plan)]
@@ -123,6 +153,10 @@ function rateOf(name: string, cells: readonly Cell[]): Comparison {
 
 function p50Of(name: string, cells: readonly Cell[]): Comparison {
   return ofTurns(`${name}, p50 in ms`, 'lower', cells, ({ figure }) => figure.p50Ms);
+}
+
+function p99Of(name: string, cells: readonly Cell[]): Comparison {
+  return ofTurns(`${name}, p99 in ms`, 'lower', cells, ({ figure }) => figure.p99Ms);
 }
 
 function writesOf(name: string, cells: readonly Cell[]): Comparison {

@@ -8,8 +8,8 @@ import { until } from '../harness/site.ts';
 import { type Run, startWarm } from '../release/parts/run.ts';
 import type { Flood, Sample } from './rows.ts';
 
-const TIMES_THE_CAPACITY = 2;
-const IN_FLIGHT_MAX = 40_000;
+export const TIMES_THE_CAPACITY = 2;
+export const IN_FLIGHT_MAX = 40_000;
 /** A system has worked off a flood when a new write wins within this time. */
 const RECOVERED_SECONDS = 0.5;
 const RECOVERY_MAX_MS = 180_000;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reportOn, verdictOn } from '../../bench/compare/verdict.ts';
+import { reportOn, verdictOn, withSecondLook } from '../../bench/compare/verdict.ts';
 import { comparison } from '../long/findings.ts';
 
 const before = [98, 100, 102];
@@ -10,8 +10,8 @@ test.each([
   ['higher', [103, 111, 120], 'better'],
   ['lower', [80, 89, 97], 'better'],
   ['higher', [89, 90, 91], 'level'],
-  ['higher', [50, 50, 98], 'level'],
-  ['lower', [102, 200, 200], 'level'],
+  ['higher', [50, 50, 98], 'inconclusive'],
+  ['lower', [102, 200, 200], 'inconclusive'],
   ['lower', [], 'FAILED'],
   ['lower', [100, Number.NaN], 'FAILED'],
 ] as const)('if %s is better, %j against 98 to 102 is %s', (better, stele, verdict) => {
@@ -28,15 +28,27 @@ test('the report lists the figures that are worse or missing, and the long tests
   expect(comparison(report)).toEqual({ covered: '3 figures against the last release', violations: 2 });
 });
 
-test('a trade-off is still listed, and fails beyond its bound', () => {
-  const figure = { better: 'lower', before, tradeOff: { shareMax: 0.5, why: 'A reason.' } } as const;
-  const report = reportOn([
-    { ...figure, name: 'within', stele: [150] },
-    { ...figure, name: 'beyond', stele: [151] },
-  ]);
-  expect(report.match(/^- .*/gm)).toEqual(['- WORSE beyond: 1.51 ×', '- trade-off within: 1.50 ×. A reason.']);
-  expect(comparison(report)).toEqual({
-    covered: '2 figures against the last release, 1 of them worse as a listed trade-off',
-    violations: 1,
-  });
+const figureOf = (stele: number[]) =>
+  ({ name: 'a', better: 'higher', stele, before: stele.map((_, at) => 98 + at) }) as const;
+
+test.each([
+  [[50, 50, 50, 50, 50, 99], 'WORSE'],
+  [[99, 99, 99, 99, 99, 99], 'level'],
+  [[50, 50, 50, 150, 150, 150], 'inconclusive'],
+  [[], 'FAILED'],
+])('an inconclusive figure with the further samples %j is %s, and a worse one stays so', async (more, verdict) => {
+  const first = [figureOf([50, 50, 99]), figureOf([50, 50, 50])];
+  const figures = await withSecondLook(first, async () => [figureOf(more), figureOf([99, 99, 99, 99, 99, 99])]);
+  expect(figures.map(verdictOn)).toEqual([verdict, 'WORSE']);
+});
+
+test('clear figures are measured once', async () => {
+  const clear = [figureOf([50, 50, 50]), figureOf([99, 99, 99])];
+  expect(await withSecondLook(clear, () => Promise.reject(new Error('measured again')))).toEqual(clear);
+});
+
+test('an inconclusive figure is listed, and the long tests count it', () => {
+  const report = reportOn([figureOf([50, 50, 99])]);
+  expect(report.match(/^- .*/gm)).toEqual(['- inconclusive a: 0.51 ×']);
+  expect(comparison(report).covered).toBe('1 figures against the last release, 1 of them inconclusive');
 });

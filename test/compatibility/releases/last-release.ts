@@ -1,8 +1,8 @@
 import { COMMITS } from '../upgrade/commits.ts';
 import type { Correction } from './old-results.ts';
 
-/** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions, trade-offs and corrections. */
-export const LAST_VERSION = '0.7.0';
+/** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions and corrections. */
+export const LAST_VERSION = '0.8.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
@@ -15,35 +15,8 @@ export const EXCEPTIONS = {
   output: [],
 } satisfies Record<string, readonly RegExp[]>;
 
-/** The figures of `bench -- compare` that are worse than that release's on purpose. CHANGELOG.md has each. */
-export const TRADE_OFFS: readonly { readonly figures: RegExp; readonly shareMax: number; readonly why: string }[] = [
-  {
-    figures: /^reads-\w+-20ms: those writes/,
-    shareMax: 0.5,
-    why: 'That release starved the reads which share the connection with these writes.',
-  },
-  {
-    figures: /^reads-1kb-2ms: beside writes, p50/,
-    shareMax: 0.75,
-    why: 'Saturating reads share the wait more evenly: their rate is level, and their p99 is lower.',
-  },
-];
-
 /** The tests of that release that fail in `npm run test:last-release`. CHANGELOG.md has each of these corrections. */
-export const CORRECTED: readonly Correction[] = [
-  {
-    tests: /together.test.ts calls that wait in the client for longer than a try may take/,
-    why: 'It expects a request to stop listening after one attempt, which threw late answers away.',
-  },
-  {
-    tests: /refusals.test.ts without a majority, writes are unknown/,
-    why: "It matches the words of an error, which now has the member's late answer instead of a mere timeout.",
-  },
-  {
-    tests: /letting-go.test.ts a handler that gives up at the end of a timeout/,
-    why: 'A handler that waits for a 202 which other code sent now waits for its lease: see UPGRADES.md.',
-  },
-];
+export const CORRECTED: readonly Correction[] = [];
 
 /** Edits of that release's tests, where their setup depends on its internals or on chance. What they expect stays as it is. */
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
