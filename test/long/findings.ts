@@ -22,7 +22,7 @@ function count(output: string, pattern: RegExp): number {
 }
 
 /** Lists the amounts that are not zero, each before its unit. */
-function amounts(byUnit: Record<string, number>): string {
+export function amounts(byUnit: Record<string, number>): string {
   return Object.entries(byUnit)
     .flatMap(([unit, amount]) => (amount === 0 ? [] : `${amount.toLocaleString('en')} ${unit}`))
     .join(', ');
@@ -116,10 +116,9 @@ export const elections: Reader = (output) => ({
 
 export const mutants: Reader = (output) => {
   const totals = output.match(/^│ +all +│.*/m)?.[0].match(/\d+/g) ?? [];
-  const [planted = 0, killed = 0, timedOut = 0, harmless = 0, unexplained = 0] = totals.map(Number);
+  const [all = 0, , , harmless = 0, unexplained = 0] = totals.map(Number);
   return {
-    covered: amounts({ mutants: planted, 'of them listed as harmless': harmless }),
-    mistakes: { caught: killed + timedOut, planted },
+    covered: amounts({ mutants: all, 'of them listed as harmless': harmless }),
     violations: unexplained,
   };
 };
@@ -127,7 +126,7 @@ export const mutants: Reader = (output) => {
 export const comparison: Reader = (output) => ({
   covered: amounts({
     'figures against the last release': sum(output, /^Figures compared: (\d+)/gm),
-    'of them worse as a listed trade-off': count(output, /^- trade-off /gm),
+    'of them inconclusive': count(output, /^- inconclusive /gm),
   }),
   violations: sum(output, /Worse or failed: (\d+)/g),
 });

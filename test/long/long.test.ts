@@ -6,10 +6,13 @@ import { controlRow, controlsHeader, row, worldRow } from '../faults/explore/pri
 import { temporaryDirectory } from '../support/host.ts';
 import * as read from './findings.ts';
 import { runStep } from './run-step.ts';
-import { hasPassed, runsOf } from './runs.ts';
+import { hasPassed, runsOf, type Source } from './runs.ts';
 import { STEPS, type Step } from './steps.ts';
-import { cellsOf, withTable } from './table.ts';
+import { withSummary } from './summary.ts';
+import { cellsOf, rowOf, withTable } from './table.ts';
 
+const TABLE = 'test/long/RESULTS.md';
+const SUMMARY = 'docs/internals/RELIABILITY.md';
 const SOURCE = '00006';
 const CHANGED = '00007';
 const STEP: Step = { name: 'a', command: '', read: read.tests, isTimed: false, minutes: 3 };
@@ -21,7 +24,10 @@ beforeEach(async () => {
   directory = await temporaryDirectory();
 });
 
-const run = (step: Partial<Step>, { signal = new AbortController().signal, source = (): string => SOURCE } = {}) =>
+const run = (
+  step: Partial<Step>,
+  { signal = new AbortController().signal, source = (): Source => ({ tree: SOURCE }) } = {},
+) =>
   runStep(
     { ...STEP, ...step },
     { records: directory, logs: join(directory, 'logs'), signal, source, say: () => undefined },
@@ -74,12 +80,12 @@ test('a result counts only for the same src/, and for as many minutes as it ran'
   expect(hasPassed(timed, runs(), SOURCE)).toBe(true);
   expect(hasPassed({ ...timed, minutes: 4 }, runs(), SOURCE)).toBe(false);
   expect(hasPassed(timed, runs(), CHANGED)).toBe(false);
-  expect(cells(CHANGED)[0]).toBe('not run; on another `src/`: passed');
+  expect(cells(CHANGED)[0]).toBe(`not run; on ${SOURCE}: passed`);
 });
 
 test('the table needs no logs, and forgets the runs on an earlier source', async () => {
   await run({ command: FAIL });
-  await run({ command: PASS }, { source: () => CHANGED });
+  await run({ command: PASS }, { source: () => ({ tree: CHANGED }) });
   rmSync(join(directory, 'logs'), { recursive: true });
   expect(cells(CHANGED)).toEqual(['passed', '1,200 tests', '', '0']);
 });
@@ -89,21 +95,42 @@ test('an upgrade counts its problems', async () => {
   expect(cells()).toEqual(['failed', 'from 0.1.0 and back, under load', '', '2']);
 });
 
-test('the published table is that of the committed records', () => {
-  const page = readPage('docs/internals/RELIABILITY.md');
-  const tree = /whose git tree is (\w+)/.exec(page)?.[1] ?? '';
-  expect(withTable(page, STEPS, join(import.meta.dirname, 'records'), tree)).toBe(page);
+test('the published tables are those of the committed records', () => {
+  const [table, summary] = [readPage(TABLE), readPage(SUMMARY)];
+  const sources = table.match(/(?<=^\| `\S+` \| )\w+/gm) ?? [];
+  const rows = STEPS.map((step, at) => rowOf(step, join(import.meta.dirname, 'records'), sources[at] ?? ''));
+  expect(withTable(table, rows)).toBe(table);
+  expect(withSummary(summary, rows)).toBe(summary);
+});
+
+test('the summary adds up the steps of a tool, shows failures, and leaves out runs on another source', async () => {
+  await run({ name: 'torture-a', command: PASS });
+  await run({ name: 'torture-b', command: FAIL });
+  await run({ name: 'torture-c', command: PASS }, { source: () => ({ tree: CHANGED }) });
+  const rows = ['a', 'b', 'c'].map((name) => rowOf({ ...STEP, name: `torture-${name}` }, directory, SOURCE));
+  expect(withSummary(readPage(SUMMARY), rows)).toContain('(#torture) | 1 of 3; **1 failed** | 1,212 tests |  |');
+});
+
+test('a step with inputs of its own counts for those, and a new test does not hide its failure', async () => {
+  await run({ command: FAIL }, { source: () => ({ tree: SOURCE, inputs: 'old' }) });
+  const trees = [SOURCE];
+  await run({ command: PASS }, { source: () => ({ tree: trees.pop() ?? CHANGED, inputs: 'new' }) });
+  expect(cells('new')[0]).toBe('passed, after 1 that failed');
+  expect(['new', 'old', SOURCE].map((source) => hasPassed(STEP, runs(), source))).toEqual([true, false, false]);
 });
 
 test('a run during which src/ changes does not count', async () => {
   const sources = [SOURCE];
-  await run({ command: PASS }, { source: () => sources.pop() ?? CHANGED });
+  await run({ command: PASS }, { source: () => ({ tree: sources.pop() ?? CHANGED }) });
   expect(cells()[0]).toBe('not run');
 });
 
 test('the page gets one row for each step, also if none has run', () => {
-  const page = withTable(readPage('docs/internals/RELIABILITY.md'), STEPS, directory, SOURCE);
-  expect(page.match(/(?<=^\| `)\S+(?=` \| not run \|)/gm)).toEqual(STEPS.map(({ name }) => name));
+  const page = withTable(
+    readPage(TABLE),
+    STEPS.map((step) => rowOf(step, directory, SOURCE)),
+  );
+  expect(page.match(/(?<=^\| `)\S+(?=` \| 00006 \| not run \|)/gm)).toEqual(STEPS.map(({ name }) => name));
 });
 
 test('the states, violations and surviving mistakes of a search are counted', () => {

@@ -2,14 +2,17 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { Command } from 'commander';
 import { wholeNumber } from '../../src/cli/options.ts';
+import { hashOf } from './inputs.ts';
 import { runStep } from './run-step.ts';
-import { hasPassed, runsOf, writeWhole } from './runs.ts';
+import { type Source, writeWhole } from './runs.ts';
 import { limitMinutesOf, STEPS, type Step } from './steps.ts';
-import { cellsOf, withTable } from './table.ts';
+import { withSummary } from './summary.ts';
+import { cellsOf, rowOf, withTable } from './table.ts';
 
 const RECORDS = 'test/long/records';
 const LOGS = '.long';
-const PAGE = 'docs/internals/RELIABILITY.md';
+const TABLE = 'test/long/RESULTS.md';
+const SUMMARY = 'docs/internals/RELIABILITY.md';
 const MINUTE_MS = 60_000;
 const MINUTES_MAX = 10_000;
 
@@ -19,7 +22,7 @@ const MORE = `
 Steps, which take at most ${budgetOf(STEPS)} minutes together:
 ${STEPS.map(({ name, isTimed, minutes, isAlone }) => `  ${name.padEnd(26)} ${isTimed ? 'runs for' : 'may take'} ${minutes} minutes${isAlone ? ', alone' : ''}`).join('\n')}
 
-Results are kept in ${RECORDS}/, and logs in ${LOGS}/. A step that has passed on the same src/ is skipped. So once the
+Results are kept in ${RECORDS}/, and logs in ${LOGS}/. A step that has passed on its source is skipped. So once the
 results are committed, the same command continues on any machine. The steps that run alone come last, whatever --jobs says.
 
 Example:
@@ -28,12 +31,12 @@ Example:
 Exit codes: 0 every chosen step has passed, 1 one has not, 2 bad usage.`;
 
 const program = new Command('.ci/long')
-  .description(`Runs the long tests, and writes their results into ${PAGE}.`)
+  .description(`Runs the long tests, and writes their results into ${TABLE} and ${SUMMARY}.`)
   .argument('[steps...]', 'each as name or name=minutes, in the order in which they begin (default: all)')
   .option('--jobs <number>', 'how many steps run at once', wholeNumber(1, 8), 1)
   .option('--budget <minutes>', 'stop after this long (default: the limits of the steps)', wholeNumber(1, MINUTES_MAX))
   .option('--again', 'also run the steps that have passed')
-  .option('--table', 'only write the table')
+  .option('--table', 'only write the tables')
   .addHelpText('after', MORE)
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2))
   .parse();
@@ -50,16 +53,28 @@ function stepNamed(word: string): Step {
 const git = (...args: string[]) => execFileSync('git', ['--no-optional-locks', ...args], { encoding: 'utf8' }).trim();
 
 /** Names the checked-out `src/`. A `+` marks changes that are not committed. */
-const source = () =>
+const tree = () =>
   git('rev-parse', 'HEAD:src').slice(0, 8) + (git('status', '--porcelain', '--', 'src') === '' ? '' : '+');
 
+const source = ({ inputs }: Step): Source => ({ tree: tree(), ...(inputs && { inputs: hashOf(inputs) }) });
+
 const chosen = program.args.length === 0 ? STEPS : program.args.map(stepNamed);
-const tested = source();
+const tested = tree();
 if (tested.endsWith('+')) program.error('Commit the changes in src/ first: each result names its source.');
 
-const isDone = (step: Step) => hasPassed(step, runsOf(RECORDS, step), tested);
-const resultOf = (step: Step) => cellsOf(runsOf(RECORDS, step), tested).filter(Boolean).join(' | ');
-const writeTable = () => writeWhole(PAGE, withTable(readFileSync(PAGE, 'utf8'), STEPS, RECORDS, tested));
+const rowNow = (step: Step) => rowOf(step, RECORDS, step.inputs ? hashOf(step.inputs) : tested);
+const isDone = (step: Step) => rowNow(step).hasPassed;
+
+function resultOf(step: Step): string {
+  const row = rowNow(step);
+  return cellsOf(row.runs, row.source).filter(Boolean).join(' | ');
+}
+
+function writeTables(): void {
+  const rows = STEPS.map(rowNow);
+  writeWhole(TABLE, withTable(readFileSync(TABLE, 'utf8'), rows));
+  writeWhole(SUMMARY, withSummary(readFileSync(SUMMARY, 'utf8'), rows));
+}
 
 async function runAll(waiting: Step[]): Promise<void> {
   const budget = flags.budget ?? budgetOf(waiting);
@@ -79,7 +94,7 @@ async function runAll(waiting: Step[]): Promise<void> {
 
   const next = (mayRun: (step: Step) => boolean) => {
     const at = waiting.findIndex(mayRun);
-    return at === -1 || signal.aborted || source() !== tested ? undefined : waiting.splice(at, 1)[0];
+    return at === -1 || signal.aborted || tree() !== tested ? undefined : waiting.splice(at, 1)[0];
   };
   const work = async (mayRun: (step: Step) => boolean) => {
     for (let step = next(mayRun); step !== undefined; step = next(mayRun)) {
@@ -88,14 +103,14 @@ async function runAll(waiting: Step[]): Promise<void> {
       await runStep(step, { records: RECORDS, logs: LOGS, signal, source, say: (line) => say(`${name}: ${line}`) });
       running.delete(name);
       say(`${name}: ${resultOf(step)}`);
-      writeTable();
+      writeTables();
     }
   };
   await Promise.all(Array.from({ length: flags.jobs }, () => work(({ isAlone }) => !isAlone)));
   await work(() => true);
 }
 
-writeTable();
+writeTables();
 if (!flags.table) {
   await runAll(chosen.filter((step) => flags.again || !isDone(step)));
   const open = chosen.filter((step) => !isDone(step)).map(({ name }) => name);

@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { type Run, record } from './runs.ts';
+import { nameOf, type Run, record, type Source } from './runs.ts';
 import { limitMinutesOf, type Step } from './steps.ts';
 
 /** The time that a tool gets to end its own processes. */
@@ -13,17 +13,17 @@ interface RunOptions {
   readonly records: string;
   readonly logs: string;
   readonly signal: AbortSignal;
-  /** Returns the present tree of `src/`. */
-  source(): string;
+  /** Returns the present source of a step. */
+  source(step: Step): Source;
   say(line: string): void;
 }
 
 /** Runs a step until it ends, reaches its limit or is aborted, and records the run. */
 export async function runStep(step: Step, { records, logs, signal, source, say }: RunOptions): Promise<void> {
   const { name, isTimed, minutes } = step;
-  const tree = source();
+  const tested = source(step);
   // Each version of the source meets new seeds, and a second run repeats those of the first.
-  const seed = Number.parseInt(tree.slice(0, 5), 16) + 1;
+  const seed = Number.parseInt(tested.tree.slice(0, 5), 16) + 1;
   const command = isTimed ? `${step.command} --minutes ${minutes} --seed ${seed}` : step.command;
 
   mkdirSync(join(logs, name), { recursive: true });
@@ -31,9 +31,9 @@ export async function runStep(step: Step, { records, logs, signal, source, say }
   const log = openSync(path, 'wx');
   say(`${command} > ${path}`);
   const exitCode = await execute(command, log, limitMinutesOf(step) * 60_000, signal).finally(() => closeSync(log));
-  const run = { tree, ...(isTimed && { minutes, seed }), ...resultOf(step, readFileSync(path, 'utf8'), exitCode) };
-  if (source() === tree) record(records, step, run);
-  else say('src/ has changed meanwhile, so this run does not count.');
+  const run = { ...tested, ...(isTimed && { minutes, seed }), ...resultOf(step, readFileSync(path, 'utf8'), exitCode) };
+  if (nameOf(source(step)) === nameOf(tested)) record(records, step, run);
+  else say('Its source has changed meanwhile, so this run does not count.');
 }
 
 function resultOf(step: Step, output: string, exitCode: number | undefined): Omit<Run, 'tree'> {

@@ -5,9 +5,20 @@ import type { Step } from './steps.ts';
 
 /* Each step has one committed file, with all its runs on the last source that it ran on. */
 
-export interface Run extends Findings {
-  /** Git's hash of `src/`. A result counts for every commit with the same one. */
+/** The code that a step runs on. */
+export interface Source {
+  /** Git's hash of `src/`. */
   readonly tree: string;
+  /** The hash of the step's own `Inputs`, if it has any. */
+  readonly inputs?: string;
+}
+
+/** A result counts for as long as this name stays the same. */
+export function nameOf({ tree, inputs = tree }: Source): string {
+  return inputs;
+}
+
+export interface Run extends Findings, Source {
   readonly outcome: 'passed' | 'failed' | 'did not finish';
   /** Only a timed step has its minutes and its first seed. */
   readonly minutes?: number;
@@ -29,15 +40,15 @@ export function runsOf(directory: string, { name }: Step): Run[] {
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : [];
 }
 
-/** Adds a run, and drops those on another source. */
+/** Adds a run, and drops those on another source. A failure stays if only a test has changed since. */
 export function record(directory: string, step: Step, run: Run): void {
-  const runs = [...runsOf(directory, step).filter(({ tree }) => tree === run.tree), run];
+  const runs = [...runsOf(directory, step).filter((one) => one.tree === run.tree || nameOf(one) === nameOf(run)), run];
   mkdirSync(directory, { recursive: true });
   writeWhole(join(directory, `${step.name}.json`), `${JSON.stringify(runs, undefined, 2)}\n`);
 }
 
 /** Tells whether the last run was on this source, has passed, and was long enough. */
-export function hasPassed(step: Step, runs: readonly Run[], tree: string): boolean {
+export function hasPassed(step: Step, runs: readonly Run[], source: string): boolean {
   const run = runs.at(-1);
-  return run?.tree === tree && run.outcome === 'passed' && (!step.isTimed || (run.minutes ?? 0) >= step.minutes);
+  return run?.outcome === 'passed' && nameOf(run) === source && (!step.isTimed || (run.minutes ?? 0) >= step.minutes);
 }

@@ -1,7 +1,9 @@
 import manifest from '../../package.json' with { type: 'json' };
 import { LAST_RELEASE, LAST_VERSION } from '../compatibility/releases/last-release.ts';
-import { PARTS } from '../faults/mutation/parts.ts';
+import { HARMLESS } from '../faults/mutation/harmless.ts';
+import { PARTS, type Part } from '../faults/mutation/parts.ts';
 import * as read from './findings.ts';
+import type { Inputs } from './inputs.ts';
 
 export interface Step {
   readonly name: string;
@@ -13,6 +15,8 @@ export interface Step {
   readonly minutes: number;
   /** Whether it runs after the other steps, with none beside it. */
   readonly isAlone?: true;
+  /** Without these, any change of `src/` voids its result. */
+  readonly inputs?: Inputs;
 }
 
 /** The time that a timed step gets to finish its last seed. */
@@ -41,9 +45,22 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
 
+function mutationOf(name: string, part: Part): Step {
+  const tool = 'test/faults/mutation';
+  const entries = [
+    `${tool}/{main.ts,runner.ts,setup.ts,vitest.config.ts,ignorer.mjs}`,
+    ...(part.files === undefined ? ['*.ts'] : Object.keys(part.files)).map((file) => `src/${name}/${file}`),
+    ...part.tests.map((pattern) => `test/${pattern}.test.ts`),
+  ];
+  const reasons = Object.entries(HARMLESS).filter(([path]) => path.startsWith(`${name}/`));
+  const shares = { [`${tool}/parts.ts`]: part, [`${tool}/harmless.ts`]: reasons };
+  const command = `${scripts.mutate} --workers 1 --cache "$(git rev-parse HEAD:src)" src/${name}`;
+  return { ...whole(`mutate-${name}`, 120, read.mutants, command), inputs: { entries, shares } };
+}
+
 /** Each of these keeps one processor busy, and has no bound in real time. */
 const SHARING: readonly Step[] = [
-  whole('explore', 90, read.search, newest('explore')),
+  { ...whole('explore', 90, read.search, newest('explore')), inputs: { entries: ['test/faults/explore/main.ts'] } },
   timed('simulate', 20, read.simulation, newest('simulate', '--no-service')),
   timed('simulate-library', 20, read.simulation, newest('simulate', '--service')),
   timed('simulate-regions', 10, read.simulation, newest('simulate', '--regions --no-service')),
@@ -63,14 +80,7 @@ const SHARING: readonly Step[] = [
   timed('middleware', 20, read.middleware, newest('test:middleware')),
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
-  ...Object.keys(PARTS).map((part) =>
-    whole(
-      `mutate-${part}`,
-      120,
-      read.mutants,
-      `${scripts.mutate} --workers 1 --cache "$(git rev-parse HEAD:src)" src/${part}`,
-    ),
-  ),
+  ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),
 ];
 
 /** These give clusters of real processes bounds in real time, or measure their speed. */
@@ -95,7 +105,7 @@ const ALONE: readonly Step[] = [
   whole('traced', 20, read.tests, newest('test:traced')),
   whole('installs', 30, read.always('npm, pnpm and Yarn'), scripts.installs),
   whole('deployments', 60, read.always('systemd and Compose'), scripts.deployments),
-  whole('speed', 40, read.comparison, newest('bench', 'compare')),
+  whole('speed', 90, read.comparison, newest('bench', 'compare')),
 ];
 
 export const STEPS: readonly Step[] = [...SHARING, ...ALONE.map((step) => ({ ...step, isAlone: true as const }))];
