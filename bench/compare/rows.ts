@@ -7,15 +7,13 @@ import { type Cell, COLD_FACTOR, inOrderOf, type Plan, type Turn, takeTurns } fr
 import { pauseMs } from '../release/parts/failover.ts';
 import { throughRoutes } from '../release/parts/recipes.ts';
 import { throughService } from '../release/parts/requests.ts';
-import type { Run } from '../release/parts/run.ts';
 import { memoryOf } from '../release/parts/size.ts';
 import { MIXED, SYNC_DELAY_MS } from '../release/parts/syncs.ts';
 import { IN_FLIGHT_MAX, TIMES_THE_CAPACITY } from '../slow/floods.ts';
+import { BUILDS, type Build, type RunOfBoth } from './builds.ts';
+import { recovery } from './recovery.ts';
 import type { Comparison } from './verdict.ts';
 
-const BUILDS = ['stele', 'before'] as const;
-type Build = (typeof BUILDS)[number];
-type RunOfBoth = Run & Record<Build, string>;
 type Turns = Omit<Plan, 'operation'>;
 type Row = (run: RunOfBoth) => Promise<Comparison[]>;
 
@@ -51,6 +49,7 @@ export const ROWS = {
   library,
   middleware,
   failover,
+  recovery,
 } satisfies Record<string, Row>;
 
 async function writes(run: RunOfBoth, cluster: Cluster, inFlight: readonly number[]): Promise<Comparison[]> {

@@ -77,7 +77,7 @@ const LAYOUTS: Record<string, Layout> = {
       'syncs.create.64.perSecond': 'writes per second, 64 in flight',
       'syncs.create.1024.perSecond': 'writes per second, 1,024 in flight',
       'syncs.service.create.1024.perSecond': 'writes per second of a Node service, 1,024 in flight',
-      [`syncs.read.${MIXED.readers}.perSecond`]: 'reads per second beside writes',
+      [`syncs.read.${MIXED.readers}.perSecond`]: 'reads per second during writes',
       [`syncs.read.${MIXED.readers}.p50Ms`]: 'their p50, ms',
       [`syncs.read.${MIXED.readers}.retries`]: 'their repeats in a round',
       [`syncs.read.${MIXED.readers}.writes.p50Ms`]: 'the p50 of those writes, ms',
@@ -145,17 +145,20 @@ const SUMMARY: readonly Layout[] = [
     `One cluster, with ${SYNCS}`,
     {
       'syncs.create.1.p50Ms': 'Latency of a lone write, p50 (ms)',
-      'failover.pauseMs': 'Pause in writes after the leader is killed (ms)',
+      'failover.pauseMs': 'The leader is killed: time until a new write succeeds (ms)',
       'syncs.create.64.perSecond': 'Writes per second, 64 in flight',
       'syncs.service.create.1024.perSecond':
         "Writes per second from Node, 1,024 in flight (stele's library batches them)",
       [`syncs.read.${MIXED.readers}.perSecond`]:
-        "Random reads of 1 KB per second, beside writes (JetStream's may be stale)",
+        "Random 1 KB reads per second, during writes (JetStream's may be stale)",
     },
   ],
   [
-    'Three regions',
-    { 'regions.50.p50': 'Write latency in the slowest region, p50 at 50 writes per second (round trips)' },
+    'Without that delay',
+    {
+      'freeze.write.early.failed': 'The leader freezes: failed writes in the first 10 seconds, of 500',
+      'regions.50.p50': 'Three regions: p50 of a write in the slowest, at 50 per second (round trips)',
+    },
   ],
 ];
 
@@ -192,9 +195,10 @@ function originOf(layouts: readonly Layout[], results: readonly PartResult[]): s
   if (!sources.every((source) => source !== undefined)) return undefined;
   const all = (key: Exclude<keyof PartResult, 'figures'>) =>
     [...new Set(sources.flatMap((source) => source[key] ?? []))].join(' or ');
-  const rounds = `${all('rounds')} ${all('rounds') === '1' ? 'round' : 'rounds'}`;
+  const fewest = Math.min(...sources.map((source) => source.rounds));
+  const rounds = `${all('rounds') === `${fewest}` ? '' : 'at least '}${fewest} ${fewest === 1 ? 'round' : 'rounds'}`;
   const length = all('seconds') && ` of ${all('seconds')} s`;
-  return `Measured with stele ${all('version')} (${all('commit')}) in ${rounds}${length}, on ${all('setup')}.`;
+  return `Measured with stele ${all('version')} in ${rounds}${length}, on ${all('setup')}.`;
 }
 
 /** Returns a table of all figures that an earlier build has too. */

@@ -12,7 +12,7 @@ const CLIENT = fileURLToPath(new URL('./library-flood-client.ts', import.meta.ur
 
 /** Floods a new cluster through its library, with the default settings. etcd is left out: its library has no default timeout. */
 export async function measureLibraryFlood(run: Run, system: SystemId, row: LibraryFlood): Promise<Sample[]> {
-  if (system === 'etcd') return [];
+  if (system === 'etcd' || (row.isWithoutJetStream && system.startsWith('jetstream'))) return [];
   const [contender] = await startAll({ ...run, site: withSyncDelay(run.site, row.syncMs) }, [system]);
   const { load } = throughLibrary(contender, run, 1);
   const { rounds, seconds } = run.extent;

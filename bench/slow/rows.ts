@@ -21,6 +21,8 @@ export interface Flood {
 export interface LibraryFlood extends Flood {
   /** The delay of every sync. */
   readonly syncMs: number;
+  /** Set where one process with nats.js cannot send more than JetStream serves. */
+  readonly isWithoutJetStream?: true;
 }
 
 /** Some figures of one system in a row, with one value each. A latency is undefined if no write won. */
@@ -54,7 +56,7 @@ export const FLOODS: Record<string, Flood> = {
 };
 
 export const LIBRARY_FLOODS: Record<string, LibraryFlood> = {
-  'calls-2': { title: 'syncs of 2 ms, 4 KiB', syncMs: 2, valueBytes: 4_096, inFlight: 512 },
+  'calls-2': { title: 'syncs of 2 ms, 4 KiB', syncMs: 2, valueBytes: 4_096, inFlight: 512, isWithoutJetStream: true },
   'calls-300': { title: 'syncs of 300 ms, 16 KiB', syncMs: 300, valueBytes: 16_384, inFlight: 128 },
 };
 

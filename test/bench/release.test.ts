@@ -26,11 +26,11 @@ test('a table says which figures are missing, and shows repeats only if there we
   expect([size?.includes('repeats'), millions?.includes('repeats')]).toEqual([false, true]);
 });
 
-test('a part writes only its own tables, with its commit and rounds', async () => {
+test('a part writes only its own tables, with its version and rounds', async () => {
   const figures = Object.fromEntries(Object.keys(linesOf(ROWS)).map((name) => [name, { stele: [1] }]));
   const blocks = blocksOf([{ version: '1.0.0', setup: 'here', commit: 'abc', rounds: 2, seconds: 10, figures }]);
   expect(Object.keys(blocks).filter((name) => blocks[name] !== undefined)).toEqual(['disks', 'overload', 'calls']);
-  expect(blocks.disks).toContain('stele 1.0.0 (abc) in 2 rounds of 10 s, on here.');
+  expect(blocks.disks).toContain('stele 1.0.0 in 2 rounds of 10 s, on here.');
   const readme = await readFile(join(ROOT, 'README.md'), 'utf8');
   expect(filled(readme, blocks)).toBe(readme);
   expect(filled(await readFile(join(ROOT, 'docs/PERFORMANCE.md'), 'utf8'), blocks)).toContain(blocks.overload);

@@ -28,8 +28,6 @@ export async function measureFailover(plain: Run): Promise<Figures> {
     for (const system of withBefore(run, SYSTEMS)) {
       const tookMs = await aside(run, (own) => pauseMs(own, system, 'leader'));
       record(figures, 'failover.pauseMs', system, [tookMs]);
-      // The leader of a bucket is a NATS server.
-      if (system === 'jetstream-durable') record(figures, 'failover.serverPauseMs', system, [tookMs]);
     }
     for (const build of withBefore(run, ['stele'])) {
       record(figures, 'failover.serverPauseMs', build, [await aside(run, (own) => pauseMs(own, build, 'nats'))]);

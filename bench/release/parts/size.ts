@@ -62,7 +62,7 @@ export function memoryOf(name: string, contenders: readonly Contender[]): Figure
   return figures;
 }
 
-async function bytesBelow(directory: string): Promise<number> {
+export async function bytesBelow(directory: string): Promise<number> {
   let bytes = 0;
   for (const path of await readdir(directory, { recursive: true })) {
     // A running server may delete a file meanwhile.
