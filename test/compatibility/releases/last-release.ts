@@ -7,7 +7,7 @@ export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**
  * The differences from that release that are intended. Each is a corrected result in CHANGELOG.md, or is listed as an
- * exception in docs/UPGRADES.md. One that no longer occurs fails the test.
+ * exception in docs/EXCEPTIONS.md. One that no longer occurs fails the test.
  */
 export const EXCEPTIONS = {
   types: [],

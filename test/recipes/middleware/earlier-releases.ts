@@ -62,7 +62,7 @@ const CORRECTED: Record<string, Correction> = {
     of: ['0.5.0'],
     applies: (one) => one.story === 'times out' && leavesDoubt(one),
   },
-  // No wrong result: such an error now looks like a timeout's, so it frees its key only with the lease. See UPGRADES.md.
+  // No wrong result: such an error now looks like a timeout's, so it frees its key only with the lease. See EXCEPTIONS.md.
   'an error from a pool freed its key at once': {
     of: VERSIONS,
     applies: (one) => /502 (from a pool|in a queue)/.test(one.ending) && one.releases === 'on 5xx',
