@@ -111,7 +111,7 @@ export class JournalPages {
     let next = await this.#fill(page, pull, filter);
     if (next === undefined)
       return { next: { commit: pull.names === undefined ? pull.after.commit : 0, skip: 0 }, ...this.#end(pull) };
-    for (let parts = 1; parts < page.partsMax && next.skip === 0 && page.hasLargeValues; parts += 1) {
+    for (let parts = 1; next.skip === 0 && parts < page.partsMax; parts += 1) {
       const further: JournalPosition | undefined = await this.#fill(page, { ...pull, after: next }, filter);
       if (further === undefined) break;
       next = further;
@@ -182,8 +182,7 @@ export function replicasOf({ identity, peers, enrolled }: Pick<Store, 'identity'
 
 /** A page that is being filled. */
 class Page {
-  /** The most pages of the store that it covers. */
-  readonly partsMax: number;
+  readonly #partsMax: { readonly small: number; readonly large: number };
   readonly #withProposals: boolean;
   readonly #registers = new Map<string, PulledRegister>();
   /** The room for registers with their proposals, which are loaded whether or not they are sent. */
@@ -192,19 +191,22 @@ class Page {
   #roomOnLink: number;
   #loadedBytes = 0;
 
-  constructor({ withProposals, bytes, names }: Pull, payloadBytesMax: number) {
+  constructor({ after, withProposals, bytes, names }: Pull, payloadBytesMax: number) {
     const room = Math.min(PAGE_BYTES_MAX, payloadBytesMax) - PULLED_AROUND_BYTES;
     // Only members state a size. Tools get the same registers with proposals and without.
     const factor = withProposals || bytes === undefined ? 1 : NAMES_PAGE_FACTOR;
-    // A page of the store is a little larger than this one, and its rest alone would waste a round trip.
-    this.partsMax = names === undefined ? Math.max(2, factor) : 1;
+    // A page of the store is a little larger than this one, and its rest alone would waste a round trip. Only members
+    // save that with small values too, because the stream's check reads on until a page ends with a commit.
+    const small = bytes !== undefined && after.skip > 0 ? 2 : 1;
+    this.#partsMax = names === undefined ? { small, large: Math.max(2, factor) } : { small: 1, large: 1 };
     this.#withProposals = withProposals;
     this.#room = factor * room;
     this.#roomOnLink = Math.min(room, bytes ?? room);
   }
 
-  get hasLargeValues(): boolean {
-    return this.#loadedBytes > LARGE_BYTES * this.#registers.size;
+  /** The most pages of the store that it covers, given the size of its values so far. */
+  get partsMax(): number {
+    return this.#partsMax[this.#loadedBytes > LARGE_BYTES * this.#registers.size ? 'large' : 'small'];
   }
 
   has(name: string): boolean {

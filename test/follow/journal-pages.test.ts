@@ -99,3 +99,13 @@ test('no register is skipped if others of its commit are erased between two page
   const names = [third, await pull(third.next)].flatMap(({ registers }) => registers.map(({ name }) => name));
   expect(names).toEqual(['b', 'c']);
 });
+
+test("a member's page with the rest of a commit goes on into the next, and that of a tool or the stream does not", async () => {
+  const { pages } = await pagesOf([['a', 'b'], ['c'], ['d']], 1_000);
+  const pull = { type: 'pull', after: { commit: 0, skip: 1 }, withProposals: true } as const;
+  expect(await pages.read({ ...pull, bytes: 65_536 })).toMatchObject({
+    registers: [{ name: 'b' }, { name: 'c' }],
+    next: { commit: 2, skip: 0 },
+  });
+  expect(await pages.read(pull)).toMatchObject({ registers: [{ name: 'b' }], next: { commit: 1, skip: 0 } });
+});
