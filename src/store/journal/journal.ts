@@ -21,8 +21,7 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
 ) WHERE total <= ?`;
 
 /** The most blocks that a look-up reads in one statement. On a slow disk, even finding their lengths takes time. */
-const READ_BLOCKS = 64;
-const SLOW_READ_BLOCKS = 16;
+const READ_BLOCKS = 16;
 /** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
 const STEP_BYTES = 1_048_576;
 /** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
@@ -107,8 +106,7 @@ export class Journal {
     missing.sort((a, b) => a - b);
     await this.#database.lookUp(async () => {
       while (missing.length > 0) {
-        const count = this.#database.areReadsSlow ? SLOW_READ_BLOCKS : READ_BLOCKS;
-        for (const block of await this.#readFirst(missing.slice(0, count))) {
+        for (const block of await this.#readFirst(missing.slice(0, READ_BLOCKS))) {
           blocks.set(missing.shift() as number, block);
           onProgress?.();
         }
