@@ -27,10 +27,13 @@ const REPLACED = [
   'client/index',
   'contract/errors',
   'version',
-  // Tests make a member fail through the prototypes of these classes.
+  // Tests make a member or a client fail through the prototypes of these classes.
   'store/sqlite-store',
   'nats/denials',
   'retire/rule-log',
+  'store/journal/journal',
+  'core/proposer/tasks',
+  'client/requests/requester',
 ];
 
 /** Adds to the settings of the release that Node loads the build as it is, without Vitest's transformations. */
