@@ -147,10 +147,12 @@ async function makeOne(directory: string, made: string[]): Promise<void> {
   made.unshift(directory);
   await chmod(directory, PRIVATE_DIRECTORY);
   await syncToDisk(dirname(directory), 'directory');
+  await syncNames(dirname(directory));
 }
 
 /**
- * Syncs the names of existing directories as far up as possible, because an interrupted `init` may have created them.
+ * Syncs the names of existing directories as far up as possible, because whoever created them may not have done so:
+ * an interrupted `init`, or `mkdir`.
  */
 async function syncNames(directory: string): Promise<void> {
   for (let at = directory; at !== dirname(at); at = dirname(at)) {
