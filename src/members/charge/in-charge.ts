@@ -58,6 +58,8 @@ export class InCharge {
   #state: InChargeState = 'joining';
   /** The last time at which a member that can serve answered that it takes the writes. */
   #takenElsewhereMs = Number.NEGATIVE_INFINITY;
+  /** How long that member may be silent, given its slowest recent answer. */
+  readonly #takerPatience: RecentPeak;
   /** The time since which this member has been copying from a later epoch. */
   #leftBehindMs: number | undefined;
   #isReturning = false;
@@ -79,6 +81,7 @@ export class InCharge {
     this.#readiness = readiness;
     const openMax = Math.max(PROBES_MIN, Math.ceil(context.settings.peerSilentMs / context.settings.probeDelayMs));
     this.#questions = new OpenRequests(openMax);
+    this.#takerPatience = new RecentPeak(context.clock, PATIENCE_HALF_LIFE_MS);
     const place = succession.indexOf(context.self);
     this.#ahead = succession
       .slice(0, place)
@@ -237,9 +240,11 @@ export class InCharge {
   /** Tells the others that this member cannot decide writes. A member that takes them answers. */
   #askWhoTakes(): void {
     const { transport, clock } = this.#context;
+    const askedMs = clock.now();
     const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
       if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
+      this.#takerPatience.note(clock.now() - askedMs);
       this.child.send({ type: 'WRITES_TAKEN' });
     });
     this.#questions.add(stop);
@@ -247,19 +252,25 @@ export class InCharge {
 
   /** Returns whether others take the writes. A member that cannot ask them has to assume so. */
   #isTakenElsewhere(): boolean {
-    const { transport, clock, settings } = this.#context;
+    const { transport, clock } = this.#context;
     if (transport.isDenied || this.#readiness.isStranded) return true;
-    return clock.now() - this.#takenElsewhereMs < settings.chargeSilentMs;
+    return clock.now() - this.#takenElsewhereMs < this.#silentMsMax(this.#takerPatience);
   }
 
   #isGone(ahead: Ahead): boolean {
     const { settings } = this.#context;
-    // Wait longer for a member that has been slow, because moving the writes back and forth adds to its load. The
-    // wait is capped, because a suspension of this process also looks like a slow answer.
-    const patienceMs = Math.min(ahead.patience.timeoutMs, settings.peerSilentMs);
-    const longestMs = Math.max(settings.chargeSilentMs, patienceMs);
+    const longestMs = this.#silentMsMax(ahead.patience);
     if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';
     return ahead.state === 'gone';
+  }
+
+  /**
+   * Waits longer for a member that has been slow, because moving the writes back and forth adds to its load, and each new
+   * floor beats its rounds. The wait is capped, because a suspension of this process also looks like a slow answer.
+   */
+  #silentMsMax({ timeoutMs }: RecentPeak): number {
+    const { chargeSilentMs, peerSilentMs } = this.#context.settings;
+    return Math.max(chargeSilentMs, Math.min(timeoutMs, peerSilentMs));
   }
 
   #silentMs({ waitingSinceMs }: Ahead): number {

@@ -3,6 +3,7 @@ import type { Options } from '../options.ts';
 import type { Scene } from '../scene.ts';
 import { measure } from '../stage.ts';
 import { AS_SHIPPED } from './run.ts';
+import { slowDown } from './slowness.ts';
 
 /* All times are simulated. n1 is the home. */
 
@@ -55,6 +56,24 @@ test('a home that has stepped aside still votes', () =>
     await writeFor(scene, 10);
     scene.host('n3').vanish();
     expect((await writeFor(scene, 10)).medianMs).toBeLessThan(3 * 450);
+  }));
+
+test('a home that has stepped aside leaves the writes to a stand-in that answers slowly', () =>
+  measure(AS_SHIPPED, async (scene) => {
+    setDisks(scene, 450);
+    await writeFor(scene, 10);
+    const end = slowDown(scene.world, scene.host('n2'), { loopMs: 1_400 });
+    await scene.pass(5_000);
+    const charges: boolean[] = [];
+    scene.host('n1').process?.subscribe((event) => {
+      if (event.type === 'charge') charges.push(event.takesWrites);
+    });
+    await scene.pass(10_000);
+    expect(charges).toEqual([]);
+    end();
+    for (const member of ['n2', 'n3']) scene.host(member).vanish();
+    await scene.pass(AS_SHIPPED.settings.peerSilentMs + 200);
+    expect(charges).toEqual([true]);
   }));
 
 test.each([

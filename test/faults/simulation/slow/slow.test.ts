@@ -19,7 +19,7 @@ describe('each operation ends within a few steps of its majority', () => {
     expect([...explain(await play(underSlowness(conditions), AS_SHIPPED))]).toEqual([]);
   });
 
-  it.each([269, 852_742])(
+  it.each([269, 817_529, 852_742])(
     'when the home is slowest, and the majority without it is slow too, seed %i',
     async (seed) => {
       expect([...explain(await simulateSlowness(seed))]).toEqual([]);
