@@ -1,6 +1,6 @@
 import type { MemberContext } from '../../core/context.ts';
 import type { Link } from '../../follow/link.ts';
-import { followsOf, type Source } from '../../follow/source.ts';
+import { followsOf, GoneError, type Source } from '../../follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Epoch, JournalBefore } from '../../protocol/epochs.ts';
 import { backoffMs } from '../../timing/pauses.ts';
@@ -9,6 +9,8 @@ import { backoffMs } from '../../timing/pauses.ts';
 export interface Donor extends JournalBefore {
   readonly epoch: Epoch;
 }
+
+type DonorsContext = Pick<MemberContext, 'store' | 'clock' | 'settings' | 'lifetime'>;
 
 /** A donor that has failed is ignored for this long. The time doubles with each failure. */
 const IGNORED_MS = 200;
@@ -23,12 +25,12 @@ export class OvertakenError extends Error {}
 
 /** The members that this store could copy from to enter a later epoch. */
 export class Donors {
-  readonly #context: Pick<MemberContext, 'store' | 'clock'>;
+  readonly #context: DonorsContext;
   readonly #linkTo: (member: MemberId) => Pick<Link, 'slowness'>;
   readonly #heard = new Map<string, Donor>();
   readonly #failures = new Map<string, { readonly count: number; readonly untilMs: number }>();
 
-  constructor(context: Pick<MemberContext, 'store' | 'clock'>, linkTo: (member: MemberId) => Pick<Link, 'slowness'>) {
+  constructor(context: DonorsContext, linkTo: (member: MemberId) => Pick<Link, 'slowness'>) {
     this.#context = context;
     this.#linkTo = linkTo;
   }
@@ -51,8 +53,27 @@ export class Donors {
   whileFast(donor: Donor, source: Source): Source {
     return (pull) => {
       const lead = this.#linkTo(donor.member).slowness - this.#linkTo((this.best ?? donor).member).slowness;
-      return lead >= SLOWNESS_MARGIN ? Promise.reject(new OvertakenError()) : source(pull);
+      return lead >= SLOWNESS_MARGIN ? Promise.reject(new OvertakenError()) : this.#unlessSilent(donor, source(pull));
     };
+  }
+
+  /**
+   * Gives up a page after `peerSilentMs` if there is a donor that has not failed yet. The link's own timeout can be many
+   * times as long after one slow page. If all pages are that slow, the last donor gets that whole time.
+   */
+  #unlessSilent<Page>({ member, storeId, epoch }: Donor, page: Promise<Page>): Promise<Page> {
+    const waiting = this.#context.lifetime.child();
+    const isSpare = (other: Donor) =>
+      other.storeId !== storeId && other.epoch.number >= epoch.number && !this.#failures.has(other.storeId);
+    const silence = new Promise<never>((_, reject) => {
+      const wait = () =>
+        waiting.after(this.#context.settings.peerSilentMs, () => {
+          if ([...this.#heard.values()].some(isSpare)) reject(new GoneError(member));
+          else wait();
+        });
+      wait();
+    });
+    return Promise.race([page, silence]).finally(() => waiting.end());
   }
 
   hear(donor: Donor): void {

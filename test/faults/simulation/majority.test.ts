@@ -38,13 +38,16 @@ describe('a majority that is up serves', () => {
     expect([...explain(run)]).toEqual([]);
   });
 
-  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552])('while the others keep failing, seed %i', async (seed) => {
-    const run = await simulateMinority(seed);
-    expect([...explain(run)]).toEqual([]);
-    expect(run.calls.filter(({ client, outcome }) => client === 'judge' && outcome === 'won').length).toBeGreaterThan(
-      1,
-    );
-  });
+  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552, 87_638, 88_079])(
+    'while the others keep failing, seed %i',
+    async (seed) => {
+      const run = await simulateMinority(seed);
+      expect([...explain(run)]).toEqual([]);
+      expect(run.calls.filter(({ client, outcome }) => client === 'judge' && outcome === 'won').length).toBeGreaterThan(
+        1,
+      );
+    },
+  );
 });
 
 it('members that end an epoch over one slow link leave it to the one that is furthest', async () => {
