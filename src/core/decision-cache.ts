@@ -3,6 +3,8 @@ import type { Decision } from '../protocol/register.ts';
 
 /** The approximate size of an entry, without its name and value. */
 const ENTRY_OVERHEAD_BYTES = 200;
+/** Once a generation is full, the cache takes one in this many offers. */
+const OFFERS_PER_ENTRY = 8;
 
 /**
  * Caches the decisions that clients asked for. Entries never go out of date, because a decided value never
@@ -14,6 +16,7 @@ export class DecisionCache {
   #young = new Map<string, Decision>();
   #old = new Map<string, Decision>();
   #youngBytes = 0;
+  #offers = 0;
 
   constructor(bytesMax: number) {
     this.#generationBytesMax = bytesMax / 2;
@@ -30,6 +33,15 @@ export class DecisionCache {
   /** Adds a decision that a client was answered with. */
   add(name: string, decision: Decision): void {
     if (this.get(name) === undefined) this.#insert(name, decision);
+  }
+
+  /**
+   * Adds a decision that the store can find again, if there is room, and otherwise now and then. One that is read often
+   * soon gets in. Random reads would replace all entries without gaining a hit, and leave them to the garbage collector.
+   */
+  offer(name: string, decision: Decision): void {
+    this.#offers = (this.#offers + 1) % OFFERS_PER_ENTRY;
+    if (this.#old.size === 0 || this.#offers === 0) this.add(name, decision);
   }
 
   /** Forgets all decisions, because some may be retired. */

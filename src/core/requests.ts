@@ -159,7 +159,7 @@ export class Requests {
     this.#reader.read(name, (result) => {
       this.#reads.end(result?.outcome === 'decided' || result?.outcome === 'empty');
       this.#finish(bytes);
-      if (result?.outcome === 'decided') this.#decisions.add(name, result.decision);
+      if (result?.outcome === 'decided') this.#decisions.offer(name, result.decision);
       const isSlow =
         result?.outcome === 'unavailable' && result.heldBytes === undefined && this.#around.peers.hearsMajority;
       done(isSlow ? SLOW_READ : result);
@@ -264,7 +264,7 @@ export class Requests {
     const kept = this.#decisions.get(name);
     const known = kept ?? this.#context.store.recall(name);
     this.recalls[known === undefined ? 'miss' : 'hit'] += 1;
-    if (kept === undefined && known !== undefined) this.#decisions.add(name, known);
+    if (kept === undefined && known !== undefined) this.#decisions.offer(name, known);
     return known;
   }
 }

@@ -52,6 +52,23 @@ test('a decision that is kept again and again takes no room of others', () => {
   expect(decisions.get('other')).toEqual(decisionOf('v'));
 });
 
+test('all offers are taken until a generation is full, and then one in eight', () => {
+  const decisions = new DecisionCache(BYTES_MAX);
+  const names = Array.from({ length: 20 }, (_, at) => `r.${at + 1}`);
+  for (const name of names) decisions.offer(name, decisionOf('v'));
+  expect(keptOf(decisions, names)).toEqual(['r.1', 'r.2', 'r.3', 'r.4', 'r.8', 'r.16']);
+});
+
+test('registers that are read again and again all get into a full cache', () => {
+  const decisions = new DecisionCache(100 * BYTES_MAX);
+  for (let at = 0; at < 1_000; at += 1) decisions.add(`earlier.${at}`, decisionOf('v'));
+  const names = Array.from({ length: 64 }, (_, at) => `r.${at}`);
+  for (let round = 0; round < 40; round += 1) {
+    for (const name of names) if (decisions.get(name) === undefined) decisions.offer(name, decisionOf('v'));
+  }
+  expect(keptOf(decisions, names)).toEqual(names);
+});
+
 /** The names that are kept, told by what contradicts them: that looks without moving anything. */
 function keptOf(decisions: DecisionCache, names: readonly string[]): string[] {
   return names.filter((name) => {
