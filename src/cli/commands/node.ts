@@ -92,20 +92,6 @@ export function addNodeCommand(program: Command): void {
   addServiceFlags(command);
 }
 
-/** The flag of V8 for the growth of a heap past its live objects before the next garbage collection. */
-export const GROWTH_FLAG = '--heap-growing-percent';
-const GROWTH_PERCENT = 100;
-
-/**
- * Bounds the heap of this process. A member keeps about 20 MiB alive, and most of its objects die young, but on a
- * machine with much memory V8 let the heap of a busy member grow to ten times that. Most flags of V8 must not change
- * while it runs. This one is a number that V8 reads before each collection.
- */
-async function boundHeapGrowth(): Promise<void> {
-  const { setFlagsFromString } = await import('node:v8');
-  setFlagsFromString(`${GROWTH_FLAG}=${GROWTH_PERCENT}`);
-}
-
 /** The time for the last answers of a drained member to reach NATS. */
 const FLUSH_TIMEOUT_MS = 1_000;
 
@@ -132,7 +118,7 @@ async function runNode(flags: NodeFlags): Promise<number> {
   const { connectMember } = await import('../connect/connection.ts');
   const { createLog, logConnection, logEvents, logOpening, logOutage } = await import('../log.ts');
   const { logRules } = await import('../retirement/log-lines.ts');
-  await boundHeapGrowth();
+  (await import('../heap.ts')).boundHeap();
   const { signal, requested } = listenForShutdown();
   const log = createLog(flags.logLevel, flags.logFormat);
   try {

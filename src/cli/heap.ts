@@ -1,0 +1,39 @@
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+
+/*
+ * Bounds the heap of a member's process. A member keeps about 20 MiB alive, but on a machine with much memory V8 lets
+ * the heap of a busy member grow to ten times that. Most flags of V8 must not change while it runs. These two are
+ * numbers that V8 reads whenever it plans a collection.
+ */
+
+/** The growth of the heap past its live objects before the next major collection. */
+export const GROWTH_FLAG = '--heap-growing-percent';
+const GROWTH_PERCENT = 100;
+
+/** How full the young generation gets before the next minor collection. */
+export const TRIGGER_FLAG = '--minor-gc-task-trigger';
+const TRIGGER_DEFAULT_PERCENT = 80;
+/** Node 22 never uses this much of each half of the young generation. Node 24 uses up to 52 MiB. */
+const YOUNG_BYTES_MAX = 20 * 1_048_576;
+const CHECK_INTERVAL_MS = 250;
+
+/** Sets both bounds, but leaves the young generation alone if the operator has chosen its size. */
+export function boundHeap(): void {
+  setFlagsFromString(`${GROWTH_FLAG}=${GROWTH_PERCENT}`);
+  if (!/semi[-_]space[-_]size/.test([process.env.NODE_OPTIONS, ...process.execArgv].join(' '))) boundYoungGeneration();
+}
+
+/** Its capacity cannot be limited once V8 runs, so the trigger follows it. Pages that are never used take no memory. */
+export function boundYoungGeneration(): void {
+  let percent = TRIGGER_DEFAULT_PERCENT;
+  setInterval(() => {
+    const wanted = Math.min(TRIGGER_DEFAULT_PERCENT, Math.ceil((100 * YOUNG_BYTES_MAX) / youngCapacityBytes()));
+    if (wanted !== percent) setFlagsFromString(`${TRIGGER_FLAG}=${wanted}`);
+    percent = wanted;
+  }, CHECK_INTERVAL_MS).unref();
+}
+
+function youngCapacityBytes(): number {
+  const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  return young === undefined ? 0 : young.space_used_size + young.space_available_size;
+}
