@@ -1,4 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { every } from '../timing/timers.ts';
 
 /*
  * Bounds the heap of a member's process. A member keeps about 20 MiB alive, but on a machine with much memory V8 lets
@@ -26,11 +27,13 @@ export function boundHeap(): void {
 /** Its capacity cannot be limited once V8 runs, so the trigger follows it. Pages that are never used take no memory. */
 export function boundYoungGeneration(): void {
   let percent = TRIGGER_DEFAULT_PERCENT;
-  setInterval(() => {
+  const adjust = () => {
     const wanted = Math.min(TRIGGER_DEFAULT_PERCENT, Math.ceil((100 * YOUNG_BYTES_MAX) / youngCapacityBytes()));
     if (wanted !== percent) setFlagsFromString(`${TRIGGER_FLAG}=${wanted}`);
     percent = wanted;
-  }, CHECK_INTERVAL_MS).unref();
+  };
+  // A failure costs only memory.
+  every(CHECK_INTERVAL_MS, adjust, () => undefined);
 }
 
 function youngCapacityBytes(): number {
