@@ -43,6 +43,11 @@ export function isSetback(cause: unknown): boolean {
   return cause instanceof GoneError || cause instanceof DamagedBlockError;
 }
 
+/** For a promise's `catch`: turns a setback into undefined, and passes any other error on. */
+export function ignoreSetback(cause: unknown): undefined {
+  if (!isSetback(cause)) throw cause;
+}
+
 const ATTEMPTS = 3;
 /** The most registers in a request by name. */
 const NAMES_MAX = 1_024;

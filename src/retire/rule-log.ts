@@ -3,7 +3,7 @@ import type { MemberContext } from '../core/context.ts';
 import { memberWithout, nonVoterWithout } from '../core/earlier-peers.ts';
 import type { TaskResult } from '../core/proposer/task.ts';
 import type { Tasks } from '../core/proposer/tasks.ts';
-import { countsIn, GoneError, type Source } from '../follow/source.ts';
+import { countsIn, ignoreSetback, type Source } from '../follow/source.ts';
 import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { knowsStrictMarks, speaksVersion6 } from '../protocol/capabilities.ts';
@@ -114,8 +114,7 @@ export class RuleLog {
         cancelTimeout();
         asking.after(graceMs, end);
       };
-      const orGone = (cause: unknown) => cause instanceof GoneError || Promise.reject(cause);
-      Promise.all(replicas.map((replica) => askOne(replica).catch(orGone))).then(end, reject);
+      Promise.all(replicas.map((replica) => askOne(replica).catch(ignoreSetback))).then(end, reject);
     });
   }
 }

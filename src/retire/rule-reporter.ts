@@ -1,3 +1,4 @@
+import { ignoreSetback } from '../follow/source.ts';
 import type { Store } from '../ports.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
@@ -13,7 +14,7 @@ export interface RuleReport {
 }
 
 interface ReporterParts {
-  readonly store: Pick<Store, 'retired' | 'erasure' | 'load'>;
+  readonly store: Pick<Store, 'retired' | 'erasure' | 'loadForCopy'>;
   readonly lifetime: Lifetime;
   readonly report: (report: RuleReport) => void;
 }
@@ -50,9 +51,10 @@ export class RuleReporter {
     const { store, lifetime } = this.#parts;
     while (!lifetime.hasEnded && this.#entries < store.retired.entries) {
       const names = entriesAfter(this.#entries, store.retired.entries);
-      const states = await store.load(names);
+      // The store reports a damaged block itself.
+      const states = await store.loadForCopy(names).catch(ignoreSetback);
       for (const name of names) {
-        const value = states.get(name)?.accepted?.proposal.value;
+        const value = states?.get(name)?.accepted?.proposal.value;
         this.#entries += 1;
         if (value !== undefined) this.#onEntry(decodeEntry(value));
       }

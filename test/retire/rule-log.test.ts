@@ -70,6 +70,14 @@ describe('an entry counts as applied', () => {
     await stores[1].put(VOTED, '_epoch.1');
     expect(await isApplied()).toBe(false);
   });
+
+  test('only by the peers, if this member cannot read its vote on the next epoch', async () => {
+    const { stores, isApplied } = await withEntryAt(0, 1);
+    stores[0].damageRegister('_epoch.1');
+    expect(await isApplied()).toBe(false);
+    await stores[2].retire('a');
+    expect(await isApplied()).toBe(true);
+  });
 });
 
 describe('catching up', () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { retirementEntryOf } from '../../src/protocol/register.ts';
 import { RuleReporter } from '../../src/retire/rule-reporter.ts';
 import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
@@ -11,7 +12,7 @@ test('a requested rule is reported when it is applied and when it is erased, als
   for (const name of ['erased', 'unerased']) await store.retire(name);
   const reports: string[] = [];
   const reporter = new RuleReporter({
-    store: { retired: store.retired, erasure, load: (names) => store.load(names) },
+    store: { retired: store.retired, erasure, loadForCopy: (names) => store.loadForCopy(names) },
     lifetime: new Lifetime(clock, (cause) => reports.push(`failed: ${cause}`)),
     report: ({ stage, rule }) => reports.push(`${stage} ${rule.kind} ${rule.name} ${rule.entry}`),
   });
@@ -30,4 +31,22 @@ test('a requested rule is reported when it is applied and when it is erased, als
     expect(reports.splice(0)).toEqual([report]);
   }
   expect(clock.timers).toBe(0);
+});
+
+test('a rule in a damaged block stops neither the member nor the reports of later rules', async () => {
+  const [store, clock] = [new TestStore('n1'), new ManualClock()];
+  const reports: string[] = [];
+  const reporter = new RuleReporter({
+    store,
+    lifetime: new Lifetime(clock, (cause) => reports.push(`failed: ${cause}`)),
+    report: ({ stage, rule }) => reports.push(`${stage} ${rule.name} ${rule.entry}`),
+  });
+  await store.retire('damaged');
+  store.damageRegister(retirementEntryOf(1));
+  reporter.wake();
+  await clock.pass(1);
+  await store.retire('intact');
+  reporter.wake();
+  await clock.pass(1);
+  expect(reports).toEqual(['applied intact 2']);
 });

@@ -8,6 +8,7 @@ import type { CatchUpParts } from '../catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import type { FollowerContext } from '../peer-journal.ts';
 import type { ReadWindow } from '../read-window.ts';
+import { ignoreSetback } from '../source.ts';
 import { PeerNames } from './peer-names.ts';
 
 /*
@@ -104,11 +105,11 @@ export class ListBarrier {
     const { members, epoch: votesIn } = store.identity;
     const epoch = this.#parts.epoch();
     const choice = registerOfEpoch(epoch + 1);
-    const own = store.find([choice]) ?? (await store.load([choice]));
+    const own = store.find([choice]) ?? (await store.loadForCopy([choice]).catch(ignoreSetback));
     if (epoch === NO_EPOCH) return { type: 'no-majority' };
-    // A store without a vote does not count towards the majority.
-    const needed =
-      rules.journalsToList(members.length) - (rules.countsForList(epoch, votesIn, own.get(choice)) ? 1 : 0);
+    // A store without a vote does not count towards the majority, nor does one whose damage may hide the choice.
+    const countsItself = own !== undefined && rules.countsForList(epoch, votesIn, own.get(choice));
+    const needed = rules.journalsToList(members.length) - (countsItself ? 1 : 0);
     if (needed <= 0) return { type: 'passed', undecided: [] };
     const peers = Array.from(this.#parts.up(), ([member, { storeId }]) => this.#namesOf({ member, storeId }, epoch));
     const counted: PeerNames[] = [];

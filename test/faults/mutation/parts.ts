@@ -131,7 +131,17 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'lists/serving-peers.ts': ['ServingPeers.hear'],
       'retired-source.ts': ['withRulesFirst', 'unretired'],
       'saved-position.ts': ['SavedPosition.start', 'SavedPosition.of', 'SavedPosition.save'],
-      'source.ts': ['isSetback', 'heldAt', 'answersAt', 'countsIn', 'since', 'followedBy', 'followsOf', 'peerSource'],
+      'source.ts': [
+        'isSetback',
+        'ignoreSetback',
+        'heldAt',
+        'answersAt',
+        'countsIn',
+        'since',
+        'followedBy',
+        'followsOf',
+        'peerSource',
+      ],
     },
   },
   members: {

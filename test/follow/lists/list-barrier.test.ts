@@ -17,7 +17,7 @@ async function world(count: number, ...up: string[]) {
   const store = new TestStore('n1', members);
   const peers = up.map((member) => new TestStore(member, members));
   for (const peer of peers) await peer.put(VOTED, peer.identity.member);
-  const { context, clock } = contextOf({ members });
+  const { context, clock, failures } = contextOf({ members });
   const around = { epoch: 0, follows: [] as Follows[] };
   const barrier = new ListBarrier(
     { ...context, store },
@@ -32,7 +32,7 @@ async function world(count: number, ...up: string[]) {
       follows: () => around.follows,
     },
   );
-  return { store, peers, clock, around, barrier, lifetime: context.lifetime };
+  return { store, peers, clock, around, barrier, failures, lifetime: context.lifetime };
 }
 
 test('a list waits for the journals of a majority, and gets the undecided names of all of them', async () => {
@@ -48,6 +48,24 @@ test('the own journal does not count once it has a vote on the next epoch', asyn
   const { store, barrier } = await world(3, 'n2');
   await store.put(VOTED, '_epoch.1');
   expect(await barrier.wait()).toEqual(NO_MAJORITY);
+});
+
+test.each([
+  [['n2'], NO_MAJORITY],
+  [['n2', 'n3'], passed('n2', 'n3')],
+])('only the peers %j count if a damaged block hides that vote', async (up, result) => {
+  const { store, barrier, failures } = await world(3, ...up);
+  await store.put(VOTED, '_epoch.1');
+  store.damageRegister('_epoch.1');
+  expect([await barrier.wait(), failures]).toEqual([result, []]);
+});
+
+test('any other failure of the store stops the member', async () => {
+  const { store, barrier, failures } = await world(3);
+  const failure = new Error('The disk failed.');
+  await store.put(VOTED, '_epoch.1');
+  store.loadForCopy = () => Promise.reject(failure);
+  expect([await barrier.wait(), failures]).toEqual([NO_MAJORITY, [failure]]);
 });
 
 test('a store that knows no epoch lists nothing, whoever answers it', async () => {
