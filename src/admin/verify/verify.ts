@@ -4,7 +4,8 @@ import type { ServiceStatus } from '../../contract/status.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
-import { clashAmong, distinct, votersAmong } from '../cluster/answers.ts';
+import { majority } from '../../protocol/quorum.ts';
+import { clashAmong, distinct, isServingMember, votersAmong } from '../cluster/answers.ts';
 import { askCluster, presentIn, type Where } from '../cluster/present.ts';
 import { memberSource } from '../journal/pull.ts';
 import { ComparedStore } from './compared-store.ts';
@@ -47,7 +48,9 @@ interface VerifyOptions extends Where {
  * @throws UnavailableError if no member answers, or those of several clusters do.
  */
 export async function verifyMembers(connection: NatsConnection, options: VerifyOptions): Promise<Verified> {
-  const answers = await askCluster(connection, options);
+  const all = await askCluster(connection, options);
+  const ahead = aheadOfMajority(all);
+  const answers = all.filter((answer) => !ahead.includes(answer));
   const clash = clashAmong(votersAmong(answers).serving);
   if (clash !== null) {
     throw new UnavailableError(
@@ -66,8 +69,14 @@ export async function verifyMembers(connection: NatsConnection, options: VerifyO
   const registers = Math.max(0, ...members.map((member) => member.registers ?? 0));
   await comparison.run((share) => options.onProgress(Math.round(share * registers), share));
   const notCompared = [
+    ...ahead.map(({ member, epoch: later }) => ({
+      member,
+      reason: `its store is in epoch ${later}, in which no member serves: the members are changing, or it belongs to another cluster`,
+    })),
     ...members.flatMap(({ member, storeId }) =>
-      storeId === null ? { member, reason: `it does not answer as a member of epoch ${epoch}` } : [],
+      storeId === null && !ahead.some((one) => one.member === member)
+        ? { member, reason: `it does not answer as a member of epoch ${epoch}` }
+        : [],
     ),
     ...stores.flatMap(({ member, problem }) => (problem === undefined ? [] : { member, reason: problem })),
     ...unansweredIn(answers),
@@ -91,6 +100,16 @@ export async function verifyMembers(connection: NatsConnection, options: VerifyO
     contradicted: listed(contradicted),
     undecided: listed(undecided),
   };
+}
+
+/**
+ * Finds the stores that claim a later epoch than a serving majority, and do not serve. One of another cluster would make
+ * intact registers look lost. If their epoch is real, `confirmEpoch` keeps the earlier one from showing a loss.
+ */
+function aheadOfMajority(answers: readonly ServiceStatus[]): readonly ServiceStatus[] {
+  const { serving, size } = votersAmong(answers.filter(isServingMember));
+  if (serving.length < majority(size)) return [];
+  return answers.filter(({ epoch }) => serving.every((one) => one.epoch < epoch));
 }
 
 /** Lists the stores without a vote that the members hear, and that did not answer. Clients may read from them. */

@@ -18,6 +18,12 @@ test('a member that is cut off fails no read of an export', async () => {
   expect((await simulateTools(851_994)).violations).toEqual([]);
 });
 
+test('a foreign store of a later epoch makes a comparison incomplete, and no register lost', async () => {
+  const { violations, log } = await simulateTools(678_325);
+  expect(violations).toEqual([]);
+  expect(log.join('\n')).toMatch(/n3 is joining on b3-of-n3, epoch 2\n.*verify: incomplete/);
+});
+
 const { hear } = ServingPeers.prototype;
 const { isKept } = verdicts;
 const SEEDS_MAX = 40;
