@@ -46,6 +46,7 @@ export const ROWS = {
   'reads-64b-20ms': (run) => readsAndWrites(run, SLOW_DISK, SMALL),
   'reads-1kb-20ms': (run) => readsAndWrites(run, SLOW_DISK, MIXED),
   'reads-4kb-20ms': (run) => readsAndWrites(run, SLOW_DISK, LARGE),
+  'reads-1kb-paced': pacedReads,
   library,
   middleware,
   failover,
@@ -109,6 +110,20 @@ async function readsAndWrites(run: RunOfBoth, cluster: Cluster, load: typeof MIX
       ? [p50Of(`${STEADY_READS_PER_SECOND} a second beside writes`, steady), peakMemoryOf(plan)]
       : [writesOf(`writes beside ${STEADY_READS_PER_SECOND} reads a second`, steady)]),
   ];
+}
+
+/**
+ * Offers both builds the reads that the slower one can answer. Clients that read as fast as they can give the faster
+ * build more work, so the other rows cannot tell slower writes from a busier machine.
+ */
+async function pacedReads(run: RunOfBoth): Promise<Comparison[]> {
+  const { keys, valueBytes, readers, writesPerSecond } = MIXED;
+  const turns = { ...(await startBoth(run, NETWORK_DISK)), inFlight: [readers] };
+  const plan = { ...(await fillForReads(turns, Math.min(keys, run.keys[0]), valueBytes)), writesPerSecond };
+  const capacity = rateOf('capacity', await takeTurns(plan));
+  const rate = Math.ceil(Math.min(median(capacity.stele), median(capacity.before)));
+  const paced = await takeTurns({ ...plan, warmSeconds: 0, rate });
+  return [rateOf('beside writes', paced), p50Of('beside writes', paced), writesOf('those writes', paced)];
 }
 
 async function library(run: RunOfBoth): Promise<Comparison[]> {
