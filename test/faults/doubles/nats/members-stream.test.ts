@@ -116,9 +116,12 @@ test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetSt
 test.each(seedsOf(3))("the simulation's stream answers a member's calls of seed %i as JetStream does", async (seed) => {
   const [dice, broker, clock] = [new Dice(seed), new Broker(inLaterTurn), new StoppableClock({ keepsAlive: false })];
   onTestFinished(() => clock.stop());
-  serveMembers(broker, new MemoryStream(broker, clock, STREAM_SETTINGS.name, STREAM_SETTINGS.subjects.join()));
+  const { name: streamName, subjects } = STREAM_SETTINGS;
+  const real = await realStream(() => undefined);
+  const { config } = await (await nats.jetstreamManager()).streams.info(streamName);
+  serveMembers(broker, new MemoryStream(broker, clock, streamName, subjects.join()), config.metadata);
   const double = await adapterOn(await memoryNetwork(broker)((connect) => connect()), () => undefined);
-  const pair = new Pair(await realStream(() => undefined), double, new Comparison('fake streams of members'));
+  const pair = new Pair(real, double, new Comparison('fake streams of members'));
   for (let step = 1; step <= STEPS; step += 1) {
     const [name, other] = [`${dice.pick(['a', 'b'])}.${step}`, `a.${dice.below(step)}`];
     const [deleted, from, pattern] = [1 + dice.below(2 * step), 1 + dice.below(step + 1), dice.pick(['>', 'a.>'])];

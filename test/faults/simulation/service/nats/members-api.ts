@@ -7,8 +7,11 @@ import type { MemoryStream } from '../../../../../src/testing/nats/stream.ts';
 export const STREAM_SETTINGS = decisionsStreamSettings(subjectsOf(), 1);
 const NOT_FOUND = { error: { code: 400, err_code: 10_043, description: 'sequence not found' } };
 
-/** Adds the requests that only members send to a stream in memory. `test/faults/doubles/` compares them with JetStream. */
-export function serveMembers(broker: Broker, stream: MemoryStream): void {
+/**
+ * Adds the requests that only members send to a stream in memory. `test/faults/doubles/` compares them with JetStream.
+ * @param metadata what a newer server says about its version. Without it, the stream is like one of nats-server 2.9.
+ */
+export function serveMembers(broker: Broker, stream: MemoryStream, metadata?: Record<string, string>): void {
   const { name } = STREAM_SETTINGS;
   const serve = (verb: string, answer: (request: Published) => Omit<Published, 'subject'>) =>
     broker.subscribe({
@@ -31,7 +34,7 @@ export function serveMembers(broker: Broker, stream: MemoryStream): void {
   serve(`STREAM.INFO.${name}`, () =>
     json({
       created: 'once',
-      config: STREAM_SETTINGS,
+      config: { ...STREAM_SETTINGS, metadata },
       state: { last_seq: stream.lastSequence, messages: stream.messages.length },
     }),
   );
