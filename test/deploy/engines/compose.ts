@@ -52,10 +52,8 @@ function deployedIn(shell: Shell, isInSandbox: boolean): Deployed {
     crash: isInSandbox ? (id) => shell(`kill -9 "$(${inspect(id, 'Pid')})"`) : undefined,
     loseDisk: (id) =>
       shell(`docker compose rm --stop --force ${id}; docker volume rm ${NAME}_${id}; docker compose up --detach ${id}`),
-    damage: (id) =>
-      shell(
-        `docker compose run --rm --entrypoint dd ${id} if=/dev/zero of=/data/stele.sqlite bs=4096 count=1 conv=notrunc`,
-      ),
+    inStore: (id, commands) =>
+      shell(`docker compose run --rm --workdir /data --entrypoint sh ${id} -ec ${quoted(commands)}`),
     untilRefused: (id) => until(shell, inspect(id, 'ExitCode'), /^4$/m),
     ownSteps: ({ write, untilWhole }) => ({
       async 'writes go on without a member and a NATS server'() {

@@ -20,8 +20,10 @@ export interface Deployed {
   readonly crash: ((id: Id) => Promise<unknown>) | undefined;
   /** Puts an empty disk in place of the member's, and starts the member. */
   readonly loseDisk: (id: Id) => Promise<unknown>;
-  /** Overwrites the beginning of the journal of a stopped member. */
-  readonly damage: (id: Id) => Promise<unknown>;
+  /** Runs commands in the directory of a stopped member. */
+  readonly inStore: (id: Id, commands: string) => Promise<unknown>;
+  /** Copies a member's directory to the operator, as `old-<id>`. Absent if the runbook has commands for that. */
+  readonly copyStore?: (id: Id) => Promise<unknown>;
   /** Waits until a member has ended with exit code 4. */
   readonly untilRefused: (id: Id) => Promise<unknown>;
   /** The steps that only this deployment has, by their titles. */

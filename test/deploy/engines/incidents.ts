@@ -8,8 +8,9 @@ const OPERATIONS = 'docs/OPERATIONS.md';
 
 /** Gives a cluster faults, and follows the runbook after each. It rejects if a command fails, or a register is lost. */
 export async function goThroughIncidents(deployed: Deployed): Promise<void> {
-  const { name, runFor, crash, loseDisk, damage, untilRefused } = deployed;
-  const { operate, follow, control, write, untilWhole, unfollowed } = operatorOf(deployed);
+  const { name, runFor, crash, loseDisk, inStore, untilRefused } = deployed;
+  const operator = operatorOf(deployed);
+  const { operate, follow, control, write, untilWhole, unfollowed } = operator;
   await step('First', async () => {
     await write();
     await untilWhole();
@@ -43,8 +44,9 @@ export async function goThroughIncidents(deployed: Deployed): Promise<void> {
   });
   await step('A disk is lost: beside a damaged store', async () => {
     await runFor(['n3'], control('stop'));
-    await damage('n3');
+    await inStore('n3', 'dd if=/dev/zero of=stele.sqlite bs=4096 count=1 conv=notrunc');
     await runFor(['n3'], control('start'));
+    await follow(RUNBOOK, 'A store is damaged');
     await replaceStore();
   });
   await step('A mark is stuck', async () => {
@@ -66,9 +68,30 @@ export async function goThroughIncidents(deployed: Deployed): Promise<void> {
     assert.match(await follow(RUNBOOK, 'Most members are lost', MEMBERS), /^whole: /m);
     await untilWhole();
   });
+  await step('Every store is damaged', () => salvageStores(deployed, operator));
   for (const [title, run] of Object.entries(deployed.ownSteps({ write, untilWhole }))) await step(title, run);
   await step('Compare the members', () => follow(OPERATIONS, 'Compare the members'));
   assert.deepEqual(unfollowed(), [], `No step follows these entries of the runbook with ${name}.`);
+}
+
+/** Damages a different register in each store, so that only the stores together have them all. */
+async function salvageStores(deployed: Deployed, operator: ReturnType<typeof operatorOf>): Promise<void> {
+  const { runFor, inStore, copyStore } = deployed;
+  const { operate, follow, control, write, written, untilWhole } = operator;
+  for (const _ of MEMBERS) await write();
+  await untilWhole();
+  for (const [index, id] of MEMBERS.entries()) {
+    await runFor([id], control('stop').replace('n3', id));
+    await inStore(
+      id,
+      `offsets=$(grep -aboF '"${written.at(-1 - index)}"' stele.sqlite | cut -d: -f1); test -n "$offsets"
+      for at in $offsets; do dd if=/dev/zero of=stele.sqlite bs=1 seek=$at count=8 conv=notrunc; done`,
+    );
+    await copyStore?.(id);
+  }
+  await follow(RUNBOOK, 'Every store is damaged', MEMBERS);
+  await untilWhole();
+  assert.match(await operate('stele stream repair && stele stream verify'), /^whole: /m);
 }
 
 function operatorOf({ name, operator, writer, runFor }: Deployed) {
@@ -80,6 +103,7 @@ function operatorOf({ name, operator, writer, runFor }: Deployed) {
   const followed = new Set(['From directories']);
   return {
     operate,
+    written,
 
     /** Runs the blocks below a heading. Those for this deployment run for the given members, if any. */
     async follow(page: string, heading: string, ids?: readonly Id[]): Promise<string> {

@@ -60,7 +60,7 @@ async function startServers(sandbox: Shell): Promise<void> {
 
 /** Puts the id of a member where the pages have n1 as an example. */
 function forMember(id: Id, commands: string): string {
-  return commands.replaceAll(/\bn1(?=\.pem|\.key| --members|\/\.)/g, id);
+  return commands.replaceAll(/\bn1(?=\.pem|\.key| --members|\/[.*])/g, id);
 }
 
 function deployedOn(machines: Machines, operator: Shell): Deployed {
@@ -70,6 +70,7 @@ function deployedOn(machines: Machines, operator: Shell): Deployed {
     for (const id of ids) {
       const home = quoted(machines[id].home);
       if (commands.includes('*.backup')) await operator(`cp ./*.backup ${home}`);
+      if (commands.includes('saved/')) await operator(`cp -a saved ${home}`);
       said += await machines[id].shell(forMember(id, commands));
     }
     return said;
@@ -82,7 +83,8 @@ function deployedOn(machines: Machines, operator: Shell): Deployed {
     runFor,
     crash: (id) => machines[id].shell('kill -9 "$(systemctl show --value --property MainPID stele)"'),
     loseDisk,
-    damage: (id) => machines[id].shell('dd if=/dev/zero of=/var/lib/stele/stele.sqlite bs=4096 count=1 conv=notrunc'),
+    inStore: (id, commands) => machines[id].shell(`cd /var/lib/stele; ${commands}`),
+    copyStore: (id) => operator(`cp -a ${quoted(machines[id].home)}/../var/lib/stele old-${id}`),
     // A unit that systemd is going to restart is "activating".
     untilRefused: (id) => until(machines[id].shell, 'systemctl status stele || true', /Active: failed.*status=4\b/s),
     ownSteps: ({ write, untilWhole }) => ({
