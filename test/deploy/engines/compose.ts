@@ -42,19 +42,20 @@ function overrideFor(firstStage: string | undefined): string {
 }
 
 function deployedIn(shell: Shell, isInSandbox: boolean): Deployed {
-  const inspect = (id: string, field: string) => `docker inspect --format '{{.State.${field}}}' ${NAME}-${id}-1`;
+  const pidOf = (id: string) => `docker inspect --format '{{.State.Pid}}' ${NAME}-${id}-1`;
   return {
     name: 'Compose',
     operator: shell,
     writer: after('stele() { docker compose run --rm -T writer "$@"; }', shell),
     runFor: (_, commands) => shell(commands),
     // Another engine may run its containers on another machine.
-    crash: isInSandbox ? (id) => shell(`kill -9 "$(${inspect(id, 'Pid')})"`) : undefined,
+    crash: isInSandbox ? (id) => shell(`kill -9 "$(${pidOf(id)})"`) : undefined,
     loseDisk: (id) =>
       shell(`docker compose rm --stop --force ${id}; docker volume rm ${NAME}_${id}; docker compose up --detach ${id}`),
     inStore: (id, commands) =>
       shell(`docker compose run --rm --workdir /data --entrypoint sh ${id} -ec ${quoted(commands)}`),
-    untilRefused: (id) => until(shell, inspect(id, 'ExitCode'), /^4$/m),
+    // Each restart clears the exit code, so a poll can miss it.
+    untilRefused: (id) => until(shell, `timeout 120 docker wait ${NAME}-${id}-1`, /^4$/m),
     ownSteps: ({ write, untilWhole }) => ({
       async 'writes go on without a member and a NATS server'() {
         await shell('docker compose kill n1 nats-1');

@@ -89,7 +89,8 @@ async function salvageStores(deployed: Deployed, operator: ReturnType<typeof ope
     );
     await copyStore?.(id);
   }
-  await follow(RUNBOOK, 'Every store is damaged', MEMBERS);
+  const said = await follow(RUNBOOK, 'Every store is damaged', MEMBERS);
+  for (const id of MEMBERS) assert.match(said, new RegExp(`The store in \\S*old-${id} is damaged`));
   await untilWhole();
   assert.match(await operate('stele stream repair && stele stream verify'), /^whole: /m);
 }
