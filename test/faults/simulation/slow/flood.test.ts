@@ -1,10 +1,19 @@
 import { expect, test } from 'vitest';
-import { sample } from '../../../support/long.ts';
+import { longTest, sample } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { simulateService } from '../service/run.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
 import { flood, Writers } from './flood.ts';
-import { bursts, callers, computing, failuresAround, flooding, type Recovery, stall } from './recovery.ts';
+import {
+  bursts,
+  callers,
+  computing,
+  failuresAround,
+  failuresThrough,
+  flooding,
+  type Recovery,
+  stall,
+} from './recovery.ts';
 
 /** This seed has three near members and small messages, so a flood needs few writes. All times are simulated. */
 const SEED = 7;
@@ -64,6 +73,12 @@ const RECOVERIES: (Recovery & { readonly name: string })[] = [
 
 test.each(sample(RECOVERIES, 2))('a load that won whole wins whole again: $name', async (recovery) => {
   expect(await play((world) => failuresAround(world, recovery))).toEqual({ before: 0, after: 0 });
+});
+
+// This fails: see "Open failures" in test/long/RESULTS.md.
+longTest('callers that never pause win whole again after a flood', async () => {
+  const recovery = { commitDelayMs: 100, trouble: flooding(200), length: 350 };
+  expect(await play((world) => failuresThrough(world, recovery))).toEqual({ before: 0, after: 0 });
 });
 
 test('single commits of over a second are logged, at most every ten seconds', async () => {

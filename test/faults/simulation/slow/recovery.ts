@@ -29,6 +29,29 @@ export async function failuresAround(world: ServiceWorld, { trouble, load, ...me
   return { before, after };
 }
 
+/** Returns how many writes did not win, of callers that keep writing: before the trouble, and a while after it. */
+export async function failuresThrough(
+  world: ServiceWorld,
+  { trouble, length, ...members }: Omit<Recovery, 'load'> & { readonly length: number },
+) {
+  const writers = await Writers.start(world, members);
+  let failures = 0;
+  let isOver = false;
+  const running = Array.from({ length }, async () => {
+    while (!isOver) if ((await writers.write(0)) !== 'won') failures += 1;
+  });
+  await sleep(LOAD_MS);
+  const before = failures;
+  await trouble(writers, world);
+  await sleep(2 * LOAD_MS);
+  failures = 0;
+  await sleep(LOAD_MS);
+  isOver = true;
+  await Promise.all(running);
+  await writers.collect();
+  return { before, after: failures };
+}
+
 /** Freezes all members under light traffic. */
 export function stall(durationMs: number): Trouble {
   return async (writers, { members }) => {
