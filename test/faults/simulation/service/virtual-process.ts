@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { Dice } from '../dice.ts';
+import { Dice } from '../dice.ts';
 import type { Moment, Timeline } from '../timeline.ts';
 
 /*
@@ -116,6 +116,12 @@ export async function withVirtualGlobals<Result>(run: () => Promise<Result>): Pr
   const immediate = (process: VirtualProcess, callback: Callback, ...args: unknown[]) =>
     new VirtualTimer(process, () => callback(...args), 0, false);
   const clear = (_: VirtualProcess, set: VirtualTimer | undefined) => set instanceof VirtualTimer && set.clear();
+  // An operation id varies in length, and so decides how many writes fit into a message.
+  const idDice = new Dice(0);
+  const randomValues = (_: VirtualProcess, values: Uint32Array) => {
+    for (const at of values.keys()) values[at] = idDice.below(2 ** 32);
+    return values;
+  };
   const restores = [
     replace(globalThis, 'setTimeout', timer(false)),
     replace(globalThis, 'setInterval', timer(true)),
@@ -126,6 +132,7 @@ export async function withVirtualGlobals<Result>(run: () => Promise<Result>): Pr
     replace(performance, 'now', ({ timeline }) => timeline.nowMs),
     replace(Date, 'now', ({ timeline }) => Date.UTC(2030, 0) + Math.floor(timeline.nowMs)),
     replace(Math, 'random', ({ dice }) => dice.next()),
+    replace(crypto, 'getRandomValues', randomValues),
   ];
   try {
     return await run();
