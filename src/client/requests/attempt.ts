@@ -1,4 +1,5 @@
 import type { FrameEntry } from '../../contract/frame.ts';
+import type { TryTime } from './settle.ts';
 
 /** The result of one attempt. */
 export type Attempt = Answer | Unanswered<Answer>;
@@ -97,25 +98,24 @@ export class Call implements FrameEntry {
   readonly interest: Interest;
   /** The time after which it is overdue, once it is sent. */
   readonly tryMs: number;
-  /** See `TryTime`. */
-  readonly unstartedTimeoutMs: number | undefined;
   readonly queuedMs = performance.now();
+  /** See `TryTime` for these three. */
+  readonly begunMs: number;
+  readonly doubts: number;
+  readonly unstartedTimeoutMs: number | undefined;
   /** Resolves with the result. Never rejects. */
   readonly attempt: Promise<Attempt>;
   settle!: (attempt: Attempt | Promise<Attempt>) => void;
   #isSent = false;
 
-  constructor(
-    { name, opId, value }: FrameEntry,
-    interest: Interest,
-    tryMs: number,
-    unstartedTimeoutMs: number | undefined,
-  ) {
+  constructor({ name, opId, value }: FrameEntry, { interest, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime) {
     this.name = name;
     this.opId = opId;
     this.value = value;
     this.interest = interest;
     this.tryMs = tryMs;
+    this.begunMs = begunMs ?? this.queuedMs;
+    this.doubts = doubts;
     this.unstartedTimeoutMs = unstartedTimeoutMs;
     this.attempt = new Promise((resolve) => {
       this.settle = resolve;

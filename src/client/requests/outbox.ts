@@ -72,15 +72,11 @@ export class Outbox {
   }
 
   /** Tries an operation once. It never rejects. */
-  attempt(
-    entry: FrameEntry,
-    { tryMs, interest, doubts = 0, unstartedTimeoutMs }: TryTime,
-    signal: AbortSignal | undefined,
-  ): Promise<Attempt> {
-    const scope = this.#scopeOf(entry.name, tryMs);
-    const call = new Call(entry, interest, tryMs, unstartedTimeoutMs);
+  attempt(entry: FrameEntry, time: TryTime, signal: AbortSignal | undefined): Promise<Attempt> {
+    const scope = this.#scopeOf(entry.name, time.tryMs);
+    const call = new Call(entry, time);
     if (this.#shared.overload.sheds(call, call.queuedMs)) call.settle(TOO_LATE);
-    else if (scope !== undefined) this.#gatheringOf(scope, doubts).add(call);
+    else if (scope !== undefined) this.#gatheringOf(scope, call.doubts).add(call);
     else if (call.send()) call.settle(this.#sendAlone(call));
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
   }
@@ -93,7 +89,7 @@ export class Outbox {
       tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
       call.interest,
     );
-    overload.note(result, sentMs);
+    overload.note(result, sentMs, call.doubts > 0);
     return result;
   }
 
@@ -128,6 +124,9 @@ export class Outbox {
 /**
  * Gathers the calls of one scope into messages: those of one turn of the event loop, and those that arrive while others
  * are in flight. A call does not wait if nothing is in flight.
+ *
+ * Calls leave in the order in which their operations were begun. If a refused call went to the back of the queue, chance
+ * would refuse some calls again and again, although the members have time for all.
  */
 class Gathering {
   readonly #options: OutboxOptions;
@@ -137,6 +136,7 @@ class Gathering {
   readonly #onDenied: () => void;
   readonly #onIdle: () => void;
   readonly #waiting: Call[] = [];
+  #isInOrder = true;
   #underWay = 0;
   #sentMs = 0;
   #isAboutToSend = false;
@@ -158,6 +158,7 @@ class Gathering {
   }
 
   add(call: Call): void {
+    if (call.begunMs < (this.#waiting.at(-1)?.begunMs ?? call.begunMs)) this.#isInOrder = false;
     this.#waiting.push(call);
     this.#goOn();
   }
@@ -236,6 +237,8 @@ class Gathering {
     const bytesMax = Math.min(BYTES_MAX, payloadBytesMax);
     let bytes = 0;
     let passed = 0;
+    if (!this.#isInOrder) this.#waiting.sort((a, b) => a.begunMs - b.begunMs);
+    this.#isInOrder = true;
     for (const call of this.#waiting) {
       const more = entryBytes(call);
       if (calls.length > 0 && (bytes + more > bytesMax || calls.length >= entriesMax)) break;
@@ -274,7 +277,7 @@ class Gathering {
       interest,
       calls: calls.length,
     });
-    overload.note(results, sentMs);
+    overload.note(results, sentMs, calls.some(({ doubts }) => doubts > 0));
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));
     return 'type' in results ? 'failed' : endingOf(results);
   }

@@ -25,7 +25,7 @@ const WIDE_FACTOR = 1.5;
  * The most that the wide margin takes of a call's time. Each refusal passes the margin on to the writes behind it. With
  * more, callers that keep a queue of harmless length would be refused for ever.
  */
-const WIDE_SHARE_MAX = 0.5;
+const WIDE_SHARE_MAX = 0.6;
 const HALF_LIFE_MS = 5_000;
 /** A win is quick if it takes less than this share of the timeout of a reply. */
 const QUICK_SHARE = 1 / 16;
@@ -40,15 +40,20 @@ export class Overload {
   /** The last write that ran out of time. It says nothing about writes with a longer timeout. */
   #expired = { atMs: NEVER, timeoutMs: 0 };
 
-  /** Learns from the reply to a message, also from a late one. */
-  note(result: Attempt | BatchAttempt, sentMs: number): void {
-    if ('late' in result) void result.late?.then((late) => this.note(late, sentMs));
+  /**
+   * Learns from the reply to a message, also from a late one.
+   * @param wasStarted whether an earlier attempt may have done the work. Then a quick win says nothing about new writes.
+   */
+  note(result: Attempt | BatchAttempt, sentMs: number, wasStarted: boolean): void {
+    if ('late' in result) void result.late?.then((late) => this.note(late, sentMs, wasStarted));
     const nowMs = performance.now();
     const { isWon, isRefused } = signsOf(result);
     const tookMs = nowMs - sentMs;
     if (isRefused) this.#refusedMs = nowMs;
-    if (isWon) this.#lastWinMs = tookMs;
-    if (isWon && tookMs < QUICK_SHARE * this.#replies.timeoutMs) this.#replies = noReplies();
+    if (isWon && !wasStarted) {
+      this.#lastWinMs = tookMs;
+      if (tookMs < QUICK_SHARE * this.#replies.timeoutMs) this.#replies = noReplies();
+    }
     if (isWon || isRefused) this.#replies.note(tookMs);
   }
 

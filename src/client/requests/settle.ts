@@ -39,6 +39,8 @@ export interface TryTime {
   readonly tryMs: number;
   /** Lasts until the operation ends. An attempt may wait in the client, and then for its reply, as long as this allows. */
   readonly interest: Interest;
+  /** When the operation was begun. By default, with this attempt. */
+  readonly begunMs?: number;
   /** The earlier attempts that may have started the operation. */
   readonly doubts?: number;
   /** The whole time of a write that only overload has kept from starting. Such a write may be refused early. */
@@ -60,14 +62,15 @@ const GRACE_MS = 10;
  */
 export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, options: SettleOptions): Promise<Answer> {
   const { timeoutMs, firstTry, signal, hasEffects } = options;
-  const deadlineMs = performance.now() + timeoutMs;
+  const begunMs = performance.now();
+  const deadlineMs = begunMs + timeoutMs;
   let earlier: EarlierAttempts | undefined;
   for (let tries = 1; ; tries += 1) {
     const startedMs = performance.now();
     const interest = new Interest(deadlineMs);
     const tryMs = Math.min(tryMsOf(tries, options), Math.max(1, deadlineMs - startedMs));
     const unstartedTimeoutMs = hasEffects && earlier?.isHeldBack !== false ? timeoutMs : undefined;
-    const time = { tryMs, interest, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
+    const time = { tryMs, interest, begunMs, doubts: earlier?.doubts ?? 0, unstartedTimeoutMs };
     const tried = signal?.aborted ? NOT_BEGUN : tryOnce(time);
     const attempt = await (earlier?.race(tried) ?? tried);
     firstTry?.note(performance.now() - startedMs);

@@ -33,10 +33,10 @@ class Link {
     });
   }
 
-  write(value = NOTHING): Promise<Attempt> {
+  write(value = NOTHING, begunMs = performance.now()): Promise<Attempt> {
     return this.#outbox.attempt(
       { name: 'orders.1', opId: 'op', value },
-      { tryMs: 1_000, interest: new Interest(performance.now() + 10_000) },
+      { tryMs: 1_000, begunMs, interest: new Interest(begunMs + 10_000) },
       undefined,
     );
   }
@@ -125,6 +125,20 @@ test(
     expect(quantile(await link.load(200), 0.99)).toBeLessThan(67);
   }),
 );
+
+test('a refused call keeps its place ahead of younger calls', () =>
+  onVirtualTime(async () => {
+    const link = new Link(50);
+    const begunMs = performance.now();
+    await sleep(1);
+    // Each of these fills a message.
+    const value = new Uint8Array(400_000);
+    const younger = Promise.all(Array.from({ length: 20 }, () => link.write(value)));
+    await sleep(1);
+    await link.write(value, begunMs);
+    expect(performance.now() - begunMs).toBeLessThan(150);
+    await younger;
+  }));
 
 test('a retry does not wait for younger calls, if the members need longer than an attempt', () =>
   onVirtualTime(async () => {

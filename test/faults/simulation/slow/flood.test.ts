@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { longTest, sample } from '../../../support/long.ts';
+import { sample } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { simulateService } from '../service/run.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
@@ -75,9 +75,8 @@ test.each(sample(RECOVERIES, 2))('a load that won whole wins whole again: $name'
   expect(await play((world) => failuresAround(world, recovery))).toEqual({ before: 0, after: 0 });
 });
 
-// This fails: see "Open failures" in test/long/RESULTS.md.
-longTest('callers that never pause win whole again after a flood', async () => {
-  const recovery = { commitDelayMs: 100, trouble: flooding(200), length: 350 };
+test.each(sample([350, 550], 1))('%i callers that never pause win whole again after a flood', async (length) => {
+  const recovery = { commitDelayMs: 100, trouble: flooding(200), length };
   expect(await play((world) => failuresThrough(world, recovery))).toEqual({ before: 0, after: 0 });
 });
 
