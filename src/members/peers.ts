@@ -164,25 +164,35 @@ export class Peers extends KnownPeers {
     });
     this.noticeSilence();
     this.noteHello();
-    this.#reviewWeight();
+    this.#reviewWeight({ mayTake: true });
     this.#explainWaiting();
     this.#flush();
     this.#cancelNextBeat = this.#lifetime.after(settings.heartbeatMs, () => this.beat());
   }
 
   /**
+   * Also gives the weight back at once, because a member that falls silent with it keeps a full share of the requests.
+   * It takes none: the answers of the other peers may be on their way.
+   */
+  override clearDoubt(peer: Peer): void {
+    super.clearDoubt(peer);
+    if (!this.#lifetime.hasEnded) this.#reviewWeight({ mayTake: false });
+  }
+
+  /**
    * Takes weight while a majority answers this member, and a peer that has not said goodbye does not. A hello goes to all
    * peers at once, so a member that is cut off misses them all at once. It waits only half as long as for reporting a
-   * peer as down: the calls that wait meanwhile still have attempts left, and a mistake costs nothing.
+   * peer as down: the calls that wait meanwhile still have attempts left, and a mistake ends with the peer's answer.
    */
-  #reviewWeight(): void {
+  #reviewWeight({ mayTake }: { readonly mayTake: boolean }): void {
     const { clock, settings, store, rules, members, takeWeight } = this.#context;
     const withinMs = settings.peerSilentMs / 2;
     // Until the peers have had that time, the weight of the last epoch stays.
     if (clock.now() - this.#startedMs < withinMs) return;
     const answering = 1 + this.countAnswering(withinMs);
     const isMissingOne = answering + this.countLeft() < members;
-    takeWeight?.(store.identity.epoch !== NO_EPOCH && isMissingOne && rules.mayTakeWrites(answering, members));
+    const isWanted = store.identity.epoch !== NO_EPOCH && isMissingOne && rules.mayTakeWrites(answering, members);
+    if (mayTake || !isWanted) takeWeight?.(isWanted);
   }
 
   /**

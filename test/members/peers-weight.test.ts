@@ -18,11 +18,33 @@ function started(members: number) {
   return { ...made, beats };
 }
 
+type Started = ReturnType<typeof started>;
+
 test('a member has weight from the second unanswered hello of a peer until its next answer', async () => {
   const { beats } = started(3);
   expect(await beats(3, ['n2', 'n3'])).toEqual([undefined, false, false]);
   expect(await beats(5, ['n2'])).toEqual([false, true, true, true, true]);
   expect(await beats(1, ['n2', 'n3'])).toEqual([false]);
+});
+
+test.each([
+  ['answers', (made: Started) => made.welcome('n3')],
+  ['has restarted', (made: Started) => made.meet(made.helloOf('n3', { incarnation: 9, session: 'later' }))],
+])('a member gives its weight back as soon as the missing peer %s', async (_, comeBack) => {
+  const made = started(3);
+  made.peers.letJoin(true);
+  await made.beats(2, ['n2', 'n3']);
+  expect(await made.beats(2, ['n2'])).toEqual([false, true]);
+  await comeBack(made);
+  expect(made.weight.isTaken).toBe(false);
+});
+
+test('a member that was cut off takes no weight between the first answers', async () => {
+  const { beats, welcome, weight } = started(3);
+  await beats(2, ['n2', 'n3']);
+  await beats(3, []);
+  await welcome('n2');
+  expect(weight.isTaken).toBe(false);
 });
 
 test('a peer that has never answered is missed too, and until then the weight of the last epoch stays', async () => {

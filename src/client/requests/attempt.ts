@@ -108,7 +108,10 @@ export class Call implements FrameEntry {
   settle!: (attempt: Attempt | Promise<Attempt>) => void;
   #isSent = false;
 
-  constructor({ name, opId, value }: FrameEntry, { interest, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime) {
+  constructor(
+    { name, opId, value }: FrameEntry,
+    { interest, tryMs, begunMs, doubts = 0, unstartedTimeoutMs }: TryTime,
+  ) {
     this.name = name;
     this.opId = opId;
     this.value = value;

@@ -277,7 +277,11 @@ class Gathering {
       interest,
       calls: calls.length,
     });
-    overload.note(results, sentMs, calls.some(({ doubts }) => doubts > 0));
+    overload.note(
+      results,
+      sentMs,
+      calls.some(({ doubts }) => doubts > 0),
+    );
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));
     return 'type' in results ? 'failed' : endingOf(results);
   }
