@@ -20,8 +20,8 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
   FROM (SELECT id, length(block) AS bytes FROM journal WHERE id > ? ORDER BY id LIMIT ?)
 ) WHERE total <= ?`;
 
-/** The most blocks that a look-up reads in one statement. On a slow disk, even finding their lengths takes time. */
-const READ_BLOCKS = 16;
+/** The most blocks that a look-up reads in one statement. More delay the commits beside them, and fewer slow the reads. */
+const READ_BLOCKS = 8;
 /** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
 const STEP_BYTES = 1_048_576;
 /** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
