@@ -6,20 +6,26 @@ import { startCluster } from '../support/cluster.ts';
 import { longTest } from '../support/long.ts';
 import { undo } from '../support/undo.ts';
 
+const SERVING = '"state":"serving"';
+const OLD_COPY = 'has seen a later state of this store';
+
 /** Starts three members, wins some registers, and deletes every log. */
-async function clusterWithoutLogs() {
+async function clusterWithoutLogs(frozen?: string) {
   const cluster = await startCluster();
   undo.add(() => cluster.stop());
   await cluster.ready();
   const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   const names = Array.from({ length: 20 }, (_, at) => `before.${at}`);
   for (const name of names) await registers.write(name, 'first');
+  if (frozen !== undefined) cluster.process(frozen).signal('SIGSTOP');
   for (const dataDir of cluster.members.map(cluster.dataDir)) {
     for (const name of readdirSync(dataDir)) if (name.endsWith('-wal')) rmSync(join(dataDir, name));
   }
-  const restartAndWriteAgain = async () => {
-    for (const member of cluster.members) cluster.start(member);
-    await cluster.ready();
+  const restartAndWriteAgain = async (refusedMax = 0) => {
+    const started = cluster.members.map((member) => cluster.start(member));
+    const logged = (text: string) => started.filter(({ log }) => log().includes(text)).length;
+    await expect.poll(() => logged(SERVING) + logged(OLD_COPY)).toBe(started.length);
+    expect(logged(OLD_COPY)).toBeLessThanOrEqual(refusedMax);
     const results = await Promise.all(names.map((name) => registers.write(name, 'second')));
     return results.map(({ outcome, value }) => `${outcome}: ${value}`);
   };
@@ -35,10 +41,21 @@ test('members whose logs are deleted stop, and no register is won again', async 
   expect(new Set(await restartAndWriteAgain())).toEqual(new Set(['lost: first']));
 });
 
-longTest('no register is won again if all members are killed at the first write without their logs', async () => {
-  const { cluster, restartAndWriteAgain } = await clusterWithoutLogs();
+/** A write waits only for a majority. The third member may be killed before it can notice, and is then an old copy. */
+async function killAtFirstWrite(frozen?: string) {
+  const { cluster, restartAndWriteAgain } = await clusterWithoutLogs(frozen);
   const hasty = createRegisters(cluster.connection, { timeoutMs: 3_000 });
   await hasty.write('after', 'first').catch(() => undefined);
   await Promise.all(cluster.members.map(cluster.kill));
-  expect(new Set(await restartAndWriteAgain())).toEqual(new Set(['lost: first']));
+  return { cluster, outcomes: new Set(await restartAndWriteAgain(1)) };
+}
+
+longTest('no register is won again if all members are killed at the first write without their logs', async () => {
+  expect((await killAtFirstWrite()).outcomes).toEqual(new Set(['lost: first']));
+});
+
+longTest('a member that is killed before it can notice its lost log is refused, and the others serve', async () => {
+  const { cluster, outcomes } = await killAtFirstWrite('n2');
+  expect(outcomes).toEqual(new Set(['lost: first']));
+  expect(cluster.process('n2').log()).toContain(OLD_COPY);
 });
