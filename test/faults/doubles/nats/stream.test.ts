@@ -33,6 +33,12 @@ async function newPair(comparison = new Comparison('stream in memory')): Promise
   return new Pair(real, double, comparison);
 }
 
+/** Waits until the consumer has counted the messages too. The server does that in the background. */
+async function publishAll(side: StreamSide, names: readonly string[]): Promise<void> {
+  for (const name of names) await side.publish(name, '', true);
+  await expect.poll(() => side.find('d')).toMatchObject({ num_pending: names.length });
+}
+
 test.each(seedsOf(10))('the stream in memory answers the calls of seed %i as JetStream does', async (seed) => {
   await new StreamCalls(await newPair(), seed).run();
 });
@@ -69,7 +75,7 @@ test('both deliver a message again after the delay of a nak, and count it as una
   const pair = await newPair();
   const { messages } = await pair.call('pulling', '', async (side) => {
     await side.create('d', { ...DURABLE, ack_wait: 1e13, max_ack_pending: 2 });
-    for (const name of ['a', 'b', 'c']) await side.publish(name, '', true);
+    await publishAll(side, ['a', 'b', 'c']);
     await side.pull('d', 2);
     await side.acknowledge('d', 1, nakAfter(3_600_000));
     await side.acknowledge('d', 2, nakAfter(50));
@@ -88,7 +94,7 @@ test('both change the limit of a durable, and keep its position', async () => {
     });
   expect(await limitAfter(undefined)).toBe(1_000);
   await pair.call('pulling', '', async (side) => {
-    for (const name of ['a', 'b', 'c', 'd']) await side.publish(name, '', true);
+    await publishAll(side, ['a', 'b', 'c', 'd']);
     return await side.pull('d', 2);
   });
   expect(await limitAfter(1)).toBe(1);
