@@ -83,14 +83,6 @@ test.each([
   expect((await during(load, [commit])).commits).toBe(1);
 });
 
-test.each([
-  [2, 4],
-  [20, 2],
-])('with syncs of %i ms, a load of 32 blocks takes %i statements', async (syncMs, reads) => {
-  const { load, during } = await world({ syncMs, readMs: 0.25 }, 32, 100);
-  expect((await during(load)).reads).toBe(reads);
-});
-
 test('large blocks share a statement: fewer of them for a while after a slow read', async () => {
   const disk = { syncMs: 6_000, readMs: 100 };
   const { load, commit, during } = await world(disk, 28, 72_000);

@@ -20,10 +20,8 @@ const COUNT_WITHIN = `SELECT count(*) AS blocks FROM (
   FROM (SELECT id, length(block) AS bytes FROM journal WHERE id > ? ORDER BY id LIMIT ?)
 ) WHERE total <= ?`;
 
-/** The most blocks that a look-up reads in one statement. On a slow disk, each further statement may wait for a sync. */
+/** The most blocks that a look-up reads in one statement. On a slow disk, even finding their lengths takes time. */
 const READ_BLOCKS = 16;
-/** The same on a quick disk, where the running statement is much of what a commit waits for. */
-const QUICK_READ_BLOCKS = 8;
 /** The bytes that one statement reads, or one block. A commit has to wait for the statement that is running. */
 const STEP_BYTES = 1_048_576;
 /** The same for a look-up on a slow disk. On a quick one, more statements would cost a sixth more processor time. */
@@ -108,8 +106,7 @@ export class Journal {
     missing.sort((a, b) => a - b);
     await this.#database.lookUp(async () => {
       while (missing.length > 0) {
-        const count = this.#database.isQuick ? QUICK_READ_BLOCKS : READ_BLOCKS;
-        for (const block of await this.#readFirst(missing.slice(0, count))) {
+        for (const block of await this.#readFirst(missing.slice(0, READ_BLOCKS))) {
           blocks.set(missing.shift() as number, block);
           onProgress?.();
         }

@@ -79,11 +79,6 @@ export class Database {
     return this.#turns.areReadsSlow;
   }
 
-  /** See `Turns`. */
-  get isQuick(): boolean {
-    return this.#turns.isQuick;
-  }
-
   /** Runs calls of `read` without a write between them, if they are quick. `work` must wait for nothing else. */
   lookUp<Result>(work: () => Promise<Result>): Promise<Result> {
     return this.#turns.lookUp(work);

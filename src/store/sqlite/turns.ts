@@ -13,7 +13,6 @@ const PATIENCE_MS_MAX = 100;
 /** After a read that takes this long, reads count as slow for a while. Quick ones between may have met a cache. */
 const SLOW_READ_MS = 50;
 const STAYS_SLOW_MS = 5_000;
-const SLOW_WRITE_MS = 16;
 
 interface WaitingWrite {
   readonly start: () => void;
@@ -31,20 +30,11 @@ export class Turns {
   #lastLookUp = 0;
   #isBusy = false;
   #hasJustWritten = false;
-  #writeMs = 0;
+  #patienceMs = 0;
   #slowUntilMs = 0;
 
   get areReadsSlow(): boolean {
     return performance.now() < this.#slowUntilMs;
-  }
-
-  /** Whether neither the recent reads nor the last write were slow. */
-  get isQuick(): boolean {
-    return this.#writeMs < SLOW_WRITE_MS && !this.areReadsSlow;
-  }
-
-  get #patienceMs(): number {
-    return Math.min(PATIENCE_MS_MAX, PATIENCE_SHARE * this.#writeMs);
   }
 
   /** Runs reads that belong together. Writes may wait for `work`, so it must wait for nothing but `read`. */
@@ -87,7 +77,7 @@ export class Turns {
     try {
       return await statement();
     } finally {
-      this.#writeMs = performance.now() - startedMs;
+      this.#patienceMs = Math.min(PATIENCE_MS_MAX, PATIENCE_SHARE * (performance.now() - startedMs));
       this.#hasJustWritten = true;
       this.#isBusy = false;
       this.#startNext();
