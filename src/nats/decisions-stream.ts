@@ -24,7 +24,7 @@ import {
 } from './decision-publisher.ts';
 import type { Finding } from './missing-stream.ts';
 import { type AcknowledgementsOptions, StreamAcknowledgements } from './stream-acknowledgements.ts';
-import { type Refusable, StreamApi } from './stream-api.ts';
+import { OutOfReachError, type Refusable, StreamApi } from './stream-api.ts';
 import {
   sentenceOfFailedDelete,
   sentenceOfFault,
@@ -297,7 +297,7 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     if (request === undefined) return { error: 'The request is ill-formed. Use "stele stream" of the same release.' };
     return await listener.check(request).then(
       (check) => ({ ...check, refusal: this.#acknowledgements.refusal }),
-      (error: unknown) => ({ error: natsFaultOf(error) === 'no-responders' ? UNREACHED : asError(error).message }),
+      (error: unknown) => ({ error: error instanceof OutOfReachError ? UNREACHED : asError(error).message }),
     );
   }
 }

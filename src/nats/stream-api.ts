@@ -24,6 +24,9 @@ export interface Refusable {
   readonly error?: { readonly err_code: number; readonly description: string };
 }
 
+/** Nothing answers for the stream where the member asks. */
+export class OutOfReachError extends Error {}
+
 /** Sends a member's requests to JetStream. The library would listen for answers on `_INBOX.>`, which members may not. */
 export class StreamApi {
   /** The name of the stream of decisions. */
@@ -42,10 +45,9 @@ export class StreamApi {
 
   /**
    * Sends a request, such as `STREAM.INFO.register_decided`.
-   * @param permission the subject to name if there is no answer, where that is wider than the request's.
    * @throws an error that names the permission if there is no answer, because a denied request just times out.
    */
-  async ask(verb: string, body?: object, { timeoutMs = ANSWER_TIMEOUT_MS, permission = verb } = {}): Promise<Msg> {
+  async ask(verb: string, body?: object, { timeoutMs = ANSWER_TIMEOUT_MS } = {}): Promise<Msg> {
     const { connection, subjects, address, member, onFailure } = this.#options;
     const subject = `${address.api}.${verb}`;
     const options = { timeout: timeoutMs, noMux: true, reply: subjects.answerTo(member, randomUUID()) };
@@ -54,19 +56,23 @@ export class StreamApi {
       return await ask(connection, request, (error) => onFailure(subject, error));
     } catch (error) {
       if (natsFaultOf(error) !== 'timeout') throw error;
-      throw new Error(`JetStream gave no answer. ${this.permit(permission)}`, { cause: error });
+      throw new Error(`JetStream gave no answer. ${this.permit(verb)}`, { cause: error });
     }
   }
 
-  /** Like `ask`, for the requests that are sent by the hundred. Its errors are sentences, and not those of NATS. */
-  async askInBatch(verb: string, body: object): Promise<Msg> {
+  /**
+   * Like `ask`, for the requests that are sent by the hundred: they share one subscription. Its errors are sentences, and
+   * not those of NATS.
+   * @param permission the subject to name if there is no answer, where that is wider than the request's.
+   */
+  async askInBatch(verb: string, body?: object, permission = verb): Promise<Msg> {
     const answer = await this.#inbox.request(
       `${this.#options.address.api}.${verb}`,
-      JSON.stringify(body),
+      body === undefined ? '' : JSON.stringify(body),
       ANSWER_TIMEOUT_MS,
     );
-    if (answer === undefined) throw new Error(`JetStream gave no answer. ${this.permit(verb)}`);
-    if (answer.headers?.code === NO_RESPONDERS) throw new Error(`The stream ${this.name} is out of reach.`);
+    if (answer === undefined) throw new Error(`JetStream gave no answer. ${this.permit(permission)}`);
+    if (answer.headers?.code === NO_RESPONDERS) throw new OutOfReachError(`The stream ${this.name} is out of reach.`);
     return answer;
   }
 

@@ -1,6 +1,7 @@
 import type { Msg } from 'nats';
 import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
-import type { StreamApi } from './stream-api.ts';
+import { jsonIn } from '../contract/json-bytes.ts';
+import type { Refusable, StreamApi } from './stream-api.ts';
 
 /*
  * A direct get is cheap, but any replica may answer it, and so may any mirror of the stream. An answer with a message names
@@ -71,19 +72,19 @@ export class StreamMessages {
   #askDirectly(wanted: Wanted): Promise<Msg> {
     const verb = `DIRECT.GET.${this.#api.name}`;
     if ('seq' in wanted) return this.#api.askInBatch(verb, wanted);
-    return this.#api.ask(`${verb}.${wanted.last_by_subj}`, undefined, { permission: `${verb}.>` });
+    return this.#api.askInBatch(`${verb}.${wanted.last_by_subj}`, undefined, `${verb}.>`);
   }
 
   async #askLeader(wanted: Wanted): Promise<Found | undefined> {
     type Answer = { readonly message?: { subject: string; seq: number; time: string; data?: string } };
-    const answer = await this.#api.call<Answer>(`STREAM.MSG.GET.${this.#api.name}`, wanted).catch((error: unknown) => {
+    const answer = await this.#api.askInBatch(`STREAM.MSG.GET.${this.#api.name}`, wanted).catch((error: unknown) => {
       // A leader that has answered before is probably just away.
       if (this.#hasLeader) this.#probeDueMs = Number.NEGATIVE_INFINITY;
       this.#hasLeader = false;
       throw error;
     });
     this.#hasLeader = true;
-    const { message, error } = answer;
+    const { message, error }: Answer & Refusable = Object(jsonIn(answer.data));
     if (message !== undefined) {
       const { subject, seq: sequence, data = '', time } = message;
       return { subject, sequence, bytes: Buffer.byteLength(data, 'base64'), stamp: stampOf(time) };
