@@ -1,14 +1,12 @@
-import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection } from 'nats';
 import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
 import { keptBytes } from '../contract/kept-bytes.ts';
 import type { ReadResult } from '../contract/outcomes.ts';
 import { subjectsOf } from '../contract/subjects.ts';
-import { ask } from '../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { PassOn } from '../ports.ts';
 import { type MemberId, parseBallot } from '../protocol/ballot.ts';
 import { after, type OnFailure } from '../timing/timers.ts';
+import { hasNoResponders, SharedInbox } from './shared-inbox.ts';
 
 /** The pause before the members are asked again, if none serves at present. */
 const ASK_AGAIN_MS = 100;
@@ -29,15 +27,17 @@ export interface PassOnOptions {
 export function createPassOn({ connection, prefix, member, timeoutMs, onFailure }: PassOnOptions): PassOn {
   const { passedReadOf, inboxOf } = subjectsOf(prefix);
   const subject = passedReadOf(member);
+  const inbox = new SharedInbox(connection, (token) => inboxOf(member, token), onFailure);
   const read = async (name: string): Promise<ReadResult> => {
     for (const endMs = performance.now() + timeoutMs; ; await pause()) {
       const timeout = endMs - performance.now();
       if (timeout < ASK_AGAIN_MS || connection.isClosed()) return { outcome: 'unavailable' };
-      const options = { timeout, noMux: true, reply: inboxOf(member, randomUUID()) };
       try {
-        return resultOf(await ask(connection, () => connection.request(subject, name, options), onFailure));
-      } catch (error) {
-        if (natsFaultOf(error) !== 'no-responders') return { outcome: 'unavailable' };
+        const answer = await inbox.request(subject, name, timeout);
+        if (answer === undefined) return { outcome: 'unavailable' };
+        if (!hasNoResponders(answer)) return resultOf(answer);
+      } catch {
+        return { outcome: 'unavailable' };
       }
     }
   };

@@ -4,6 +4,8 @@ import { send } from '../nats-libraries/sending.ts';
 import type { OnFailure } from '../timing/timers.ts';
 import { receiveOn } from './connection.ts';
 
+const NO_RESPONDERS = 503;
+
 /**
  * Sends requests whose answers share one subscription, which lasts while any of them waits. Outside its own inbox the
  * library subscribes for each request, and all NATS servers hear of that. It doubles the cost of a batch.
@@ -12,7 +14,7 @@ export class SharedInbox {
   readonly #connection: NatsConnection;
   readonly #prefix: string;
   readonly #onFailure: OnFailure;
-  readonly #waiting = new Map<string, (answer: Msg) => void>();
+  readonly #waiting = new Map<string, (answer: Msg | undefined) => void>();
   #subscription: Subscription | undefined;
   #requests = 0;
 
@@ -23,10 +25,9 @@ export class SharedInbox {
     this.#onFailure = onFailure;
   }
 
-  /** Returns the first answer, which may be a status of NATS. Undefined if there is none in time. */
+  /** Returns the first answer, which may be a status of NATS. Undefined if none comes in time, or none can come. */
   async request(subject: string, payload: string, timeoutMs: number): Promise<Msg | undefined> {
-    const receive = (answer: Msg) => this.#waiting.get(answer.subject)?.(answer);
-    this.#subscription ??= receiveOn(this.#connection, `${this.#prefix}.*`, receive, this.#onFailure);
+    this.#subscription ??= this.#subscribe();
     this.#requests += 1;
     const reply = `${this.#prefix}.${this.#requests}`;
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -48,4 +49,20 @@ export class SharedInbox {
       }
     }
   }
+
+  #subscribe(): Subscription {
+    const receive = (answer: Msg) => this.#waiting.get(answer.subject)?.(answer);
+    const subscription = receiveOn(this.#connection, `${this.#prefix}.*`, receive, this.#onFailure);
+    // It also ends with the connection, or if NATS denies it.
+    const giveUp = () => {
+      if (this.#subscription === subscription) for (const resolve of this.#waiting.values()) resolve(undefined);
+    };
+    subscription.closed.then(giveUp, giveUp);
+    return subscription;
+  }
+}
+
+/** Returns whether an answer is the status with which NATS says that nobody subscribes to the request's subject. */
+export function hasNoResponders(answer: Msg): boolean {
+  return answer.headers?.code === NO_RESPONDERS;
 }

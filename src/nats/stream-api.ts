@@ -6,10 +6,9 @@ import type { Subjects } from '../contract/subjects.ts';
 import { ask } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import { SharedInbox } from './shared-inbox.ts';
+import { hasNoResponders, SharedInbox } from './shared-inbox.ts';
 
 const ANSWER_TIMEOUT_MS = 5_000;
-const NO_RESPONDERS = 503;
 
 export interface StreamApiOptions {
   readonly connection: NatsConnection;
@@ -72,7 +71,7 @@ export class StreamApi {
       ANSWER_TIMEOUT_MS,
     );
     if (answer === undefined) throw new Error(`JetStream gave no answer. ${this.permit(permission)}`);
-    if (answer.headers?.code === NO_RESPONDERS) throw new OutOfReachError(`The stream ${this.name} is out of reach.`);
+    if (hasNoResponders(answer)) throw new OutOfReachError(`The stream ${this.name} is out of reach.`);
     return answer;
   }
 
