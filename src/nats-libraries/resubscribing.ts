@@ -11,14 +11,15 @@ interface Internals {
 }
 
 /**
- * Returns a function that sends all subscriptions of a connection again, as a reconnect does. A server at its limit does
- * not say which one it has refused, and ignores those that it has. Undefined if a wrapper hides the library's internals.
+ * Returns a function that sends one or all subscriptions of a connection again, as a reconnect does. A server at its
+ * limit does not say which one it has refused, and ignores those that it has. Undefined if a wrapper hides the library's
+ * internals.
  */
-export function resubscriberOf(connection: object): (() => void) | undefined {
+export function resubscriberOf(connection: object): ((only?: OwnSubscription) => void) | undefined {
   const { protocol } = connection as Internals;
   if (protocol?._subunsub === undefined || protocol.subscriptions?.all === undefined) return undefined;
-  return () => {
-    for (const subscription of protocol.subscriptions?.all?.() ?? []) {
+  return (only) => {
+    for (const subscription of only ? [only] : (protocol.subscriptions?.all?.() ?? [])) {
       if (!subscription.isDraining()) protocol._subunsub?.(subscription);
     }
   };

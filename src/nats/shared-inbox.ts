@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection, Subscription } from 'nats';
+import { resubscriberOf } from '../nats-libraries/resubscribing.ts';
 import { send } from '../nats-libraries/sending.ts';
 import type { OnFailure } from '../timing/timers.ts';
 import { receiveOn } from './connection.ts';
@@ -28,11 +29,12 @@ export class SharedInbox {
   /** Returns the first answer, which may be a status of NATS. Undefined if none comes in time, or none can come. */
   async request(subject: string, payload: string, timeoutMs: number): Promise<Msg | undefined> {
     this.#subscription ??= this.#subscribe();
+    const subscription = this.#subscription;
     this.#requests += 1;
     const reply = `${this.#prefix}.${this.#requests}`;
     let timer: ReturnType<typeof setTimeout> | undefined;
     try {
-      return await new Promise<Msg | undefined>((resolve, reject) => {
+      const answer = await new Promise<Msg | undefined>((resolve, reject) => {
         this.#waiting.set(reply, resolve);
         timer = setTimeout(resolve, timeoutMs, undefined);
         // A process whose connection is closed need not wait for it.
@@ -40,6 +42,9 @@ export class SharedInbox {
         const failure = send(this.#connection, subject, payload, { reply });
         if (failure !== undefined) reject(failure);
       });
+      // NATS may have refused the subscription at its limit. Requests that overlap would never make a new one.
+      if (answer === undefined && !subscription.isClosed()) resubscriberOf(this.#connection)?.(subscription);
+      return answer;
     } finally {
       clearTimeout(timer);
       this.#waiting.delete(reply);

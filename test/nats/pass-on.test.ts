@@ -32,6 +32,23 @@ test('300 reads at once fit into 100 subscriptions, and each gets its own answer
   expect(await results).toEqual(names.map((name) => ({ outcome: outcomeOf(name) })));
 });
 
+test('reads that overlap are answered again once NATS has room for the subscription', async () => {
+  const { connection, asked, read } = await start(500);
+  const others = Array.from({ length: 100 }, (_, at) => connection.subscribe(`other.${at}`));
+  const answer = headers();
+  answer.set(OUTCOME_HEADER, 'empty');
+  const results: unknown[] = [];
+  const step = () => {
+    void read('a').then((result) => results.push(result));
+    for (const request of asked.splice(0)) request.respond('', { headers: answer });
+    return results;
+  };
+  step();
+  await connection.flush();
+  for (const other of others) other.unsubscribe();
+  await expect.poll(step, { interval: 20, timeout: 8_000 }).toContainEqual({ outcome: 'empty' });
+});
+
 test('a read ends with its connection, long before its timeout', async () => {
   const { connection, asked, read } = await start(3_600_000);
   const result = read('a');
