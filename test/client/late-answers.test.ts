@@ -106,11 +106,13 @@ describe.each([
   });
 
   test('a call keeps a bounded number of requests open, among them its first', async () => {
-    const shortestPauses = vi.spyOn(Math, 'random').mockReturnValue(0.001);
+    // The values must differ, because nats-core 3.5 makes the reply subject of each request from one.
+    const { random } = Math;
+    const shortestPauses = vi.spyOn(Math, 'random').mockImplementation(() => random() / 1_000);
     onTestFinished(() => shortestPauses.mockRestore());
     const result = createRegisters(connection, TIMES).write('a.1', 1);
     await until(writes, 20);
-    expect(openRequests()).toBeLessThanOrEqual(17);
+    expect([16, 17]).toContain(openRequests());
     writes[0]?.win();
     expect(await result).toMatchObject({ outcome: 'won' });
     expect(openRequests()).toBe(0);
