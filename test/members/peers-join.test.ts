@@ -207,6 +207,13 @@ describe('hellos go out', () => {
     expect(hellos).toHaveLength(2);
   });
 
+  test('at once when it first hears a process that it knew before its own restart', async () => {
+    const { peers, hellos, helloOf, meet } = world({ known: { n2: {} } });
+    peers.start();
+    await meet(helloOf('n2'));
+    expect(hellos).toHaveLength(2);
+  });
+
   test('to each by itself where a minority hears each other: the others may go on without them, and not listen', async () => {
     const { peers, clock, hellos } = world({ members: 5, known: { n2: {}, n3: {}, n4: {}, n5: {} } });
     peers.start();

@@ -276,12 +276,6 @@ export const HARMLESS: Reasons = {
   'members/admission.ts': {
     'Admission.#admit': [
       ['The two epochs differ here.', 'epoch > store.identity.epoch ⟶ epoch >= store.identity.epoch'],
-      [
-        'It only decides whether this member says hello before its next heartbeat.',
-        'peer.heardMs === undefined || peer.record?.session !== session ⟶ peer.heardMs === undefined && peer.record?.session !== session',
-        'peer.heardMs === undefined ⟶ false',
-        'peer.record?.session !== session ⟶ false',
-      ],
       ['A peer that was heard has a record.', 'peer.record?.session ⟶ peer.record.session'],
     ],
   },
