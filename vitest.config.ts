@@ -23,7 +23,7 @@ const PROGRAMS = 'test/{docs/pages,recipes/examples,recipes/languages,testing/cl
 /** `npm run test:system`: the fault tools, clusters of processes, the command line, deployments and upgrades. */
 const SYSTEM = [
   'test/faults/{simulation,explore,torture,power-cut,doubles/store}/**/!(smoke).test.ts',
-  'test/{system,deploy,compatibility/upgrade,compatibility/releases,package,page,bench}/**/*.test.ts',
+  'test/{system,deploy,compatibility/upgrade,compatibility/releases,compatibility/programs,package,page,bench}/**/*.test.ts',
   `test/cli/**/!(${PURE_CLI}).test.ts`,
   PROGRAMS,
   SLOW,
@@ -87,6 +87,7 @@ const FIRST = [
   'stream-failed-overwrite',
   'simulation/controls',
   'power-cut/',
+  'programs/',
   'releases/commands',
   'package/runners',
   'nats-libraries/pulse',

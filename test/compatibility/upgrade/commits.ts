@@ -11,6 +11,7 @@ export const COMMITS = {
   '0.6.0': 'dd85f044',
   '0.7.0': '0563f246',
   '0.8.0': '8ec8afa2',
+  '0.9.0': '243113cc',
 } as const;
 
 export type Version = keyof typeof COMMITS;

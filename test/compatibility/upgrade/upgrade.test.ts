@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
  * The first release that takes part in a rolling upgrade, the last without floors, one without regions, one with them,
  * and the last two.
  */
-const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', '0.4.1', '0.5.0', '0.6.0', '0.7.0', LAST_VERSION] as const;
+const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', '0.4.1', '0.5.0', '0.6.0', '0.7.0', '0.8.0', LAST_VERSION] as const;
 
 test.each(VERSIONS.filter((version) => IS_LONG || version === LAST_VERSION))(
   'members of %s are replaced one at a time, and every write and read is right',

@@ -1,9 +1,9 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type NatsServer, startNatsServer } from '../../../support/nats-server.ts';
 import { Comparison } from '../comparison.ts';
 import { ALL_SEEDS_MS, seedsOf } from '../seeds.ts';
 import { type Answered, callCore } from './core-calls.ts';
-import { memoryNetwork, type Network, realNetwork, simulatedNetwork } from './networks.ts';
+import { type Connect, memoryNetwork, type Network, realNetwork, simulatedNetwork } from './networks.ts';
 
 const SEEDS = seedsOf(12);
 const ofReal = new Map<number, readonly Answered[]>();
@@ -29,7 +29,7 @@ async function compare(comparison: Comparison, networkOf: (seed: number) => Netw
 
 test.each([
   ['NATS in memory', () => memoryNetwork()],
-  ['simulated NATS', simulatedNetwork],
+  ['simulated NATS', (seed: number) => simulatedNetwork(seed)],
 ] as const)(
   'the %s answers as nats-server does, except for the listed differences',
   async (double, networkOf) => {
@@ -56,4 +56,22 @@ test.each([
   expect(heavy).toBe(2_000 - Number(light));
   // A tenth, give or take seven standard deviations.
   expect(Math.abs(Number(light) - 200)).toBeLessThan(100);
+});
+
+test('the simulated NATS denies a request as nats-server does', async () => {
+  const strict = await startNatsServer({
+    config:
+      'no_auth_user: a, authorization: { users: [{ user: a, password: p, permissions: { publish: { deny: ["shut"] } } }] }',
+  });
+  onTestFinished(() => strict.stop());
+  const ask = async (connect: Connect) => {
+    const connection = await connect();
+    const failures = ['shut', 'open'].map((subject) =>
+      connection.request(subject, '', { timeout: 60_000 }).catch(({ code, message }) => ({ code, message })),
+    );
+    return await Promise.all(failures).finally(() => connection.close());
+  };
+  const real = await realNetwork(strict.url)(ask);
+  expect(real).toMatchObject([{ code: 'PERMISSIONS_VIOLATION' }, { code: '503' }]);
+  expect(await simulatedNetwork(1, (_, subject) => subject === 'shut')(ask)).toEqual(real);
 });

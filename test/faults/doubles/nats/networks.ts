@@ -27,11 +27,12 @@ export function memoryNetwork(broker = new Broker(inLaterTurn)): Network {
 }
 
 /** The simulated NATS with its delays, and without faults. */
-export function simulatedNetwork(seed: number): Network {
+export function simulatedNetwork(seed: number, denies?: SimulatedNats['denies']): Network {
   return (work) => {
     const [timeline, dice] = [new Timeline(), new Dice(seed)];
     const options = { timeline, dice, payloadBytesMax: PAYLOAD_BYTES_DEFAULT, delayMaxMs: 2, count: () => undefined };
     const nats = new SimulatedNats(options);
+    nats.denies = denies;
     return withVirtualGlobals(async () => {
       let isOver = false;
       const working = new VirtualProcess('client', timeline, dice).call(() => work(() => nats.connect()));

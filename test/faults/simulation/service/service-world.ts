@@ -12,7 +12,7 @@ import { until } from './clients/sleep.ts';
 import { MemberHost } from './member-host.ts';
 import { Regions } from './nats/regions.ts';
 import type { SimulatedJetStream } from './nats/simulated-jetstream.ts';
-import { SimulatedNats, type Subscriber } from './nats/simulated-nats.ts';
+import { type NatsOptions, SimulatedNats, type Subscriber } from './nats/simulated-nats.ts';
 import { VirtualProcess } from './virtual-process.ts';
 
 /** What a run gets wrong on purpose, to show that the judge notices. */
@@ -31,6 +31,12 @@ export interface ClientHost {
   readonly nats: NatsConnection;
   readonly application: Application;
   readonly plain: PlainClient;
+}
+
+/** The parts of a world that its seed would otherwise pick. */
+interface Given {
+  readonly members?: number;
+  readonly nats?: Pick<NatsOptions, 'payloadBytesMax' | 'delayMaxMs'>;
 }
 
 /** With small messages, lists have several pages, and replies leave values out. */
@@ -66,7 +72,7 @@ export class ServiceWorld {
   readonly #tampering: Tampering;
 
   /** @param isQuiet whether nothing may go wrong by itself, not even an overload. */
-  constructor(seed: number, tampering: Tampering, hasRegions: boolean, isQuiet = false) {
+  constructor(seed: number, tampering: Tampering, hasRegions: boolean, isQuiet = false, given: Given = {}) {
     const dice = new Dice(seed ^ 0x5e41ce);
     const { route } = tampering;
     runs += 1;
@@ -88,9 +94,10 @@ export class ServiceWorld {
       delayMaxMs: dice.pick([0.3, 2, 10]),
       count: (fault) => this.count(fault),
       route: route && ((subject, subscribers) => route(subject, subscribers, this)),
+      ...given.nats,
     });
     this.wayMs = 2 * this.nats.delayMaxMs + (this.regions?.wayMs ?? 0);
-    const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, dice.chance(0.2) ? 5 : 3);
+    const names = ['n1', 'n2', 'n3', 'n4', 'n5'].slice(0, given.members ?? (dice.chance(0.2) ? 5 : 3));
     this.members = names.map((name) => new MemberHost(this, name, names));
     this.registers = new Registers(`t${String(runs).padStart(7, '0')}`, dice.fork());
   }

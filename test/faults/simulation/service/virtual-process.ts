@@ -15,6 +15,8 @@ export class VirtualProcess {
   readonly name: string;
   readonly timeline: Timeline;
   readonly dice: Dice;
+  /** The timers that have neither fired nor been cleared. */
+  readonly timers = new Set<{ hasRef(): boolean }>();
   readonly #onEnd = new Set<() => void>();
   #isAlive = true;
   #backlog: (() => void)[] | undefined;
@@ -77,30 +79,40 @@ export class VirtualProcess {
 class VirtualTimer {
   readonly #process: VirtualProcess;
   #moment: Moment | undefined;
+  #hasRef = true;
 
   constructor(process: VirtualProcess, run: () => void, delayMs: number, repeats: boolean) {
     this.#process = process;
     const fire = () => {
       if (this.#moment === undefined) return;
       if (repeats) arm();
+      else process.timers.delete(this);
       run();
     };
     const arm = () => {
       this.#moment = process.timeline.plan(delayMs, () => process.enter(fire));
     };
     arm();
+    process.timers.add(this);
   }
 
   clear(): void {
     if (this.#moment !== undefined) this.#process.timeline.cancel(this.#moment);
     this.#moment = undefined;
+    this.#process.timers.delete(this);
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef;
   }
 
   ref(): this {
+    this.#hasRef = true;
     return this;
   }
 
   unref(): this {
+    this.#hasRef = false;
     return this;
   }
 }

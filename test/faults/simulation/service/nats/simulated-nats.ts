@@ -5,8 +5,17 @@ import type { Timeline } from '../../timeline.ts';
 import { VirtualProcess } from '../virtual-process.ts';
 import type { Regions } from './regions.ts';
 import { SimulatedJetStream } from './simulated-jetstream.ts';
-import { Socket } from './socket.ts';
-import { deliveryOf, greeting, matcherOf, noResponders, type Operation, PONG, type Published } from './wire.ts';
+import { Link, Socket } from './socket.ts';
+import {
+  deliveryOf,
+  denialOf,
+  greeting,
+  matcherOf,
+  noResponders,
+  type Operation,
+  PONG,
+  type Published,
+} from './wire.ts';
 
 const LATE_MS_MAX = 400;
 
@@ -39,12 +48,14 @@ export interface NatsOptions {
   readonly route?: ((subject: string, subscribers: readonly Subscriber[]) => readonly Subscriber[]) | undefined;
 }
 
-/** Core NATS, spoken on the wire to the real package `nats`. It has no permissions, and JetStream only if asked. */
+/** Core NATS, spoken on the wire to the real package `nats`. It has JetStream only if asked. */
 export class SimulatedNats {
   /** The share of SUB and UNSUB operations that are late. */
   lateShare = 0;
   /** Each returns whether a message between two processes is lost, as on a broken route between their servers. */
   readonly losses = new Set<(from: string, to: string, subject: string) => boolean>();
+  /** Returns whether a process lacks the permission to publish on a subject. */
+  denies: ((process: string, subject: string) => boolean) | undefined;
   /** Returns the delay of each copy of a message to one recipient; undefined for one copy in the usual time. */
   delaysOf: ((message: Published) => readonly number[] | undefined) | undefined;
   /** The ballot of each published decision, by register. */
@@ -52,6 +63,7 @@ export class SimulatedNats {
   readonly #options: NatsOptions;
   /** The subscriptions of each open connection, by their ids. */
   readonly #clients = new Map<Socket, Map<string, Subscription>>();
+  readonly #links = new Map<string, Link>();
   readonly #accepted = new WeakSet<Socket>();
   #downUntilMs = 0;
   #jetStream: SimulatedJetStream | undefined;
@@ -84,6 +96,12 @@ export class SimulatedNats {
 
   get sockets(): Socket[] {
     return [...this.#clients.keys()];
+  }
+
+  linkOf(process: string): Link {
+    const link = this.#links.get(process) ?? new Link();
+    this.#links.set(process, link);
+    return link;
   }
 
   subscriptionsOf(process: string): Pick<Subscription, 'subject' | 'queue'>[] {
@@ -155,6 +173,10 @@ export class SimulatedNats {
     const { route = (_, subscribers) => subscribers } = this.#options;
     const { subject, reply } = message;
     const from = sender.process.name;
+    if (this.denies?.(from, subject)) {
+      sender.deliver(denialOf(subject));
+      return;
+    }
     this.#noteAnnouncement(message);
     const subscribers = route(subject, this.#subscribersOf(subject, sender));
     const queues = new Set(subscribers.map(({ queue }) => queue));

@@ -3,21 +3,41 @@ import type { VirtualProcess } from '../virtual-process.ts';
 import type { SimulatedNats } from './simulated-nats.ts';
 import { operationsIn } from './wire.ts';
 
+/** The network between one process and NATS. Both directions are alike. */
+export class Link {
+  delayMs = 0;
+  bytesPerMs = Number.POSITIVE_INFINITY;
+  /** The most bytes that were in flight in one direction, with those that waited to be sent. */
+  peakBytes = 0;
+}
+
 /** One direction of a TCP connection: it delays, and keeps the order. */
 class Pipe {
   readonly #process: VirtualProcess;
+  readonly #link: Link;
   readonly #waiting: (() => void)[] = [];
+  #bytes = 0;
+  /** When the last byte so far has left, and when it arrives. */
+  #sentMs = 0;
   #lastMs = 0;
 
-  constructor(process: VirtualProcess) {
+  constructor(process: VirtualProcess, link: Link) {
     this.#process = process;
+    this.#link = link;
   }
 
-  carry(delayMs: number, arrive: () => void): void {
+  carry(delayMs: number, arrive: () => void, bytes = 0): void {
     const { timeline } = this.#process;
-    this.#lastMs = Math.max(this.#lastMs, timeline.nowMs + delayMs);
+    const link = this.#link;
+    this.#bytes += bytes;
+    link.peakBytes = Math.max(link.peakBytes, this.#bytes);
+    this.#sentMs = Math.max(this.#sentMs, timeline.nowMs) + bytes / link.bytesPerMs;
+    this.#lastMs = Math.max(this.#lastMs, this.#sentMs + link.delayMs + delayMs);
     this.#waiting.push(arrive);
-    timeline.plan(this.#lastMs - timeline.nowMs, () => this.#waiting.shift()?.());
+    timeline.plan(this.#lastMs - timeline.nowMs, () => {
+      this.#bytes -= bytes;
+      this.#waiting.shift()?.();
+    });
   }
 }
 
@@ -37,8 +57,8 @@ export class Socket implements Transport {
   constructor(nats: SimulatedNats, process: VirtualProcess) {
     this.#nats = nats;
     this.process = process;
-    this.#up = new Pipe(process);
-    this.#down = new Pipe(process);
+    this.#up = new Pipe(process, nats.linkOf(process.name));
+    this.#down = new Pipe(process, nats.linkOf(process.name));
   }
 
   async connect(): Promise<void> {
@@ -52,7 +72,8 @@ export class Socket implements Transport {
     for (const operation of operationsIn(frame)) {
       const isInterest = operation.type === 'SUB' || operation.type === 'UNSUB';
       const lateMs = isInterest ? this.#nats.lateMs(`late ${operation.type}`) : 0;
-      this.#up.carry(delayMs + lateMs, () => this.#nats.handle(this, operation));
+      const bytes = operation.type === 'PUB' ? operation.subject.length + operation.bytes.length : 0;
+      this.#up.carry(delayMs + lateMs, () => this.#nats.handle(this, operation), bytes);
     }
   }
 
@@ -61,7 +82,7 @@ export class Socket implements Transport {
     this.#toClient(() => {
       this.#received.push(bytes);
       this.#wake();
-    });
+    }, bytes.length);
   }
 
   /** Tells the client that the server has closed the connection. */
@@ -113,7 +134,7 @@ export class Socket implements Transport {
     this.#up.carry(this.#nats.delayMs(), () => this.#nats.drop(this));
   }
 
-  #toClient(arrive: () => void): void {
-    this.#down.carry(this.#nats.delayMs(), () => this.process.enter(arrive));
+  #toClient(arrive: () => void, bytes = 0): void {
+    this.#down.carry(this.#nats.delayMs(), () => this.process.enter(arrive), bytes);
   }
 }

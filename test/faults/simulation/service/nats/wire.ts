@@ -48,6 +48,10 @@ export function noResponders(subject: string): Published {
   return { subject, reply: undefined, bytes, headerBytes: bytes.length };
 }
 
+export function denialOf(subject: string): Uint8Array {
+  return Buffer.from(`-ERR 'Permissions Violation for Publish to "${subject}"'\r\n`);
+}
+
 export function greeting(payloadBytesMax: number, cluster: string | undefined): Uint8Array {
   const info = { server_id: 'simulated', version: '2.10.28', proto: 1, headers: true, max_payload: payloadBytesMax };
   return Buffer.from(`INFO ${JSON.stringify({ ...info, cluster })}\r\n`);
