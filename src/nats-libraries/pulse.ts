@@ -1,5 +1,13 @@
 import { after, every } from '../timing/timers.ts';
 import { followStatus } from './connection-status.ts';
+import {
+  hasStoppedReading,
+  type LibraryTransport,
+  type Look,
+  lookAt,
+  showsLife,
+  transportOf,
+} from './signs-of-life.ts';
 
 /** The parts of a connection to NATS that are used. `nats` 2 and `nats-core` 3 both have them. */
 export interface Beating {
@@ -20,26 +28,8 @@ export interface PulseFollower {
   onSilent?(isDropped: boolean): void;
   /** Called when the server of a connection that could not be dropped was heard again. */
   onHeard?(): void;
-}
-
-/** Members that the types of the library lack. */
-interface WithTransport {
-  readonly protocol?: { readonly transport?: LibraryTransport };
-}
-
-/** An attempt of the library to reach a server, and the resulting connection. */
-interface LibraryTransport {
-  /** Whether it has ended. The library is notified once, when this becomes true. */
-  done: boolean;
-  /** A socket of Node for TCP and TLS, or a WebSocket. Undefined until it is connected. */
-  readonly socket?: Partial<Socket> | undefined;
-}
-
-interface Socket {
-  readonly bytesRead: number;
-  /** The handle that Node uses for its own socket timeouts. */
-  readonly _handle: { readonly writeQueueSize?: number } | null;
-  destroy(): void;
+  /** Called when the connection was dropped because the library had stopped reading it. */
+  onDeaf?(): void;
 }
 
 const TICK_MS = 1_000;
@@ -54,7 +44,7 @@ const SILENT_TICKS = 5;
 /**
  * Detects that the server of a connection has disappeared without closing it, as when its machine or the network
  * fails. TCP takes a quarter of an hour for that. While somebody waits for messages, a silent server is pinged, and a
- * connection without any sign of life for five seconds is dropped.
+ * connection without any sign of life for five seconds is dropped. So is one that the library no longer reads.
  *
  * It counts ticks, not time: a process that was frozen or busy has not listened, and finds what arrived meanwhile.
  */
@@ -69,7 +59,7 @@ export class Pulse {
   #silentTicks = 0;
   #pongs = 0;
   #transport: LibraryTransport | undefined;
-  #lastSign = '';
+  #lastLook: Look | undefined;
 
   static of(connection: Beating): Pulse {
     const known = Pulse.#known.get(connection) ?? new Pulse(connection);
@@ -146,23 +136,23 @@ export class Pulse {
   #look(): void {
     this.#endUnlessNeeded();
     if (this.#stop === undefined || !this.#isUp) return;
-    const sign = this.#sign();
-    if (sign !== this.#lastSign) {
-      this.#lastSign = sign;
+    const [last, now] = [this.#lastLook, lookAt(this.#connection, this.#pongs)];
+    this.#lastLook = now;
+    if (hasStoppedReading(last, now) && this.#drop()) {
+      for (const follower of [...this.#followers]) follower.onDeaf?.();
+      return;
+    }
+    if (showsLife(last, now)) {
       this.#silentTicks = 0;
       if (this.#isSilent) this.#tellHeard();
       return;
     }
     this.#silentTicks += 1;
     if (this.#silentTicks === 1) void this.#ask();
-    if (this.#silentTicks === SILENT_TICKS) this.#drop();
-  }
-
-  /** Returns a text that changes with all data that the server sends or accepts. */
-  #sign(): string {
-    const { bytesRead, _handle } = transportOf(this.#connection)?.socket ?? {};
-    // Behind a long backlog even the ping waits. The system accepts more data only as the server reads it.
-    return [this.#pongs, this.#connection.stats?.().inBytes, bytesRead, _handle?.writeQueueSize].join();
+    if (this.#silentTicks !== SILENT_TICKS) return;
+    this.#isSilent = true;
+    const isDropped = this.#drop();
+    for (const follower of [...this.#followers]) follower.onSilent?.(isDropped);
   }
 
   async #ask(): Promise<void> {
@@ -174,15 +164,15 @@ export class Pulse {
     }
   }
 
-  #drop(): void {
-    this.#isSilent = true;
+  /** Makes the library connect again. Returns false if this connection offers no way to do that. */
+  #drop(): boolean {
     const { reconnect } = this.#connection;
     const socket = transportOf(this.#connection)?.socket;
     const isDropped = reconnect !== undefined || socket?.destroy !== undefined;
     Promise.resolve(reconnect?.call(this.#connection)).catch(() => undefined);
     // The library would first wait until the server has read everything.
     socket?.destroy?.();
-    for (const follower of [...this.#followers]) follower.onSilent?.(isDropped);
+    return isDropped;
   }
 
   /**
@@ -202,8 +192,4 @@ export class Pulse {
     this.#isSilent = false;
     for (const follower of [...this.#followers]) follower.onHeard?.();
   }
-}
-
-function transportOf(connection: object): LibraryTransport | undefined {
-  return (connection as WithTransport).protocol?.transport;
 }

@@ -110,6 +110,10 @@ export function deadConnection(connection: NatsConnection): string {
   return `${silenceOf(connection)}, and the connection has no reconnect() to switch to another one. Until the server is back, this member is unreachable. Run it again on a new connection, of nats 2.19 or later.`;
 }
 
+/** Describes a connection that the NATS library had stopped reading. */
+export const DEAF_CONNECTION =
+  'The NATS library had stopped reading the connection of this member, so the member connects again. The library does that when the callback of any subscription on the connection throws, and prints the error as "reader closed". Catch the errors of your callbacks, or give the member a connection of its own. Nothing that was decided is lost.';
+
 function silenceOf(connection: NatsConnection): string {
   return `The NATS server ${connection.getServer()} has been silent for some seconds, and does not answer pings`;
 }

@@ -46,6 +46,22 @@ describe('a server that falls silent without closing anything', () => {
     expect(Pulse.of(connection).isSilent).toBe(false);
   });
 
+  test('is given up no later because a backlog begins meanwhile', async () => {
+    const wire = await openWire(first.port);
+    const connection = await connected(wire);
+    wire.hold();
+    // Each tick asks for the statistics once.
+    const stats = connection.stats.bind(connection);
+    let ticks = 0;
+    connection.stats = () => {
+      ticks += 1;
+      if (ticks === 3) for (let sent = 0; sent < 40; sent += 1) connection.publish('a', new Uint8Array(1_000_000));
+      return stats();
+    };
+    await new Promise((onSilent) => Pulse.of(connection).watch({ onSilent }));
+    expect(ticks).toBe(6);
+  });
+
   test('is given up though those who wait pause between their tries', async () => {
     const wire = await openWire(first.port);
     const connection = await connected(wire);

@@ -1,5 +1,5 @@
 import { runbookOf } from '../../contract/runbook.ts';
-import { deadConnection, silentServer } from '../../nats/connection.ts';
+import { DEAF_CONNECTION, deadConnection, silentServer } from '../../nats/connection.ts';
 import { followClosed, followStatus } from '../../nats-libraries/connection-status.ts';
 import { Pulse } from '../../nats-libraries/pulse.ts';
 import { MemberMetrics } from '../../observe/metrics.ts';
@@ -50,6 +50,7 @@ export function wireMetrics(
       if (isDropped) member.report(silentServer(connection), runbookOf('nats-lost'));
       else member.reportLasting(deadConnection(connection), 'nats-lost');
     },
+    onDeaf: () => member.report(DEAF_CONNECTION, runbookOf('nats-lost')),
     onHeard: () => metrics.onConnection('reconnect'),
   };
   endings.push(

@@ -1,0 +1,77 @@
+/*
+ * Decides what shows that a connection works, from two looks at it. These do:
+ *
+ * - A pong or a message that the library has parsed, or a part of a large message that it has taken from the socket.
+ * - Progress of data that the system had refused to take. It makes room only as the server reads, and behind a long
+ *   backlog even a ping waits.
+ *
+ * Data that the system takes at once shows nothing, and neither does a backlog that begins. Nor do bytes that nobody
+ * parses: the library stops reading for good if a callback of any subscription throws, while its socket goes on receiving.
+ */
+
+/** Members that the types of the library lack. */
+interface WithProtocol {
+  readonly protocol?: { readonly connected?: boolean; readonly transport?: LibraryTransport };
+}
+
+/** An attempt of the library to reach a server, and the resulting connection. */
+export interface LibraryTransport {
+  /** Whether it has ended. The library is notified once, when this becomes true. */
+  done: boolean;
+  /** The chunks that wait for the parser. It takes them in the turn of the event loop in which they arrive. */
+  readonly yields?: readonly Uint8Array[];
+  /** A socket of Node for TCP and TLS, or a WebSocket. Undefined until it is connected. */
+  readonly socket?: Partial<Socket> | undefined;
+}
+
+interface Socket {
+  readonly bytesRead: number;
+  readonly _handle: Handle | null;
+  destroy(): void;
+}
+
+/** The handle that Node uses for its own socket timeouts. */
+interface Handle {
+  /** The handle of TCP, below that of TLS. */
+  readonly _parent?: Handle;
+  /** The bytes that Node has offered to the system, and those of them that the system has not taken. */
+  readonly bytesWritten?: number;
+  readonly writeQueueSize?: number;
+}
+
+/** The state of a connection at one moment. */
+export interface Look {
+  /** Changes with all that arrives. */
+  readonly received: string;
+  /** The oldest chunk that the library has not parsed. */
+  readonly unparsed: Uint8Array | undefined;
+  readonly takenBytes: number;
+  readonly hasBacklog: boolean;
+}
+
+export function transportOf(connection: object): LibraryTransport | undefined {
+  return (connection as WithProtocol).protocol?.transport;
+}
+
+/** @param pongs the number of pings that were answered. */
+export function lookAt(connection: { stats?(): { readonly inBytes: number } }, pongs: number): Look {
+  const { connected, transport } = (connection as WithProtocol).protocol ?? {};
+  const { bytesRead, _handle: handle } = transport?.socket ?? {};
+  const { bytesWritten = 0, writeQueueSize = 0 } = handle?._parent ?? handle ?? {};
+  return {
+    received: [pongs, connection.stats?.().inBytes, bytesRead].join(),
+    // During a handshake, the greeting of the server waits there.
+    unparsed: connected ? transport?.yields?.[0] : undefined,
+    takenBytes: bytesWritten - writeQueueSize,
+    hasBacklog: writeQueueSize > 0,
+  };
+}
+
+export function showsLife(last: Look | undefined, now: Look): boolean {
+  if (now.unparsed !== undefined) return false;
+  return now.received !== last?.received || (last.hasBacklog && now.takenBytes !== last.takenBytes);
+}
+
+export function hasStoppedReading(last: Look | undefined, now: Look): boolean {
+  return now.unparsed !== undefined && now.unparsed === last?.unparsed;
+}
