@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { BadInputError, NatsUnfitError } from '../contract/errors.ts';
 import { problemWithPrefix } from '../contract/names.ts';
@@ -80,7 +81,7 @@ export function createNode(options: NodeOptions<GivenConnection>): Promise<Stele
 export function createNode(options: NodeOptions): Promise<SteleNode>;
 export async function createNode({
   nats,
-  dataDir,
+  dataDir: givenDir,
   prefix = DEFAULT_PREFIX,
   jetstreamDomain,
   settings,
@@ -91,14 +92,16 @@ export async function createNode({
   const all = parseSettings(settings);
   const problem = problemWithPrefix(prefix) ?? problemWithDomain(jetstreamDomain);
   if (problem !== undefined) throw new BadInputError(problem);
-  if (typeof dataDir !== 'string' || dataDir === '') {
+  if (typeof givenDir !== 'string' || givenDir === '') {
     throw new BadInputError('The option dataDir is not a directory. Use the one that "stele init" created.');
   }
   assertUsable(nats);
   const lack = problemWithServer(nats.info) ?? problemWithPayloadLimit(payloadBytesMaxOf(nats));
   if (lack !== undefined) throw new NatsUnfitError(`${lack} The member was not started, and nothing was changed.`);
   const beforeMigration = (own: KnownCluster) => requireSafeMigration(nats, own, prefix);
-  const store = await openStore({ dataDir, onProgress, beforeMigration });
+  // The process may change its working directory. Errors of the opening name the directory as it was given.
+  const dataDir = resolve(givenDir);
+  const store = await openStore({ dataDir: givenDir, onProgress, beforeMigration });
   const endings: Endings = [];
   try {
     if (observer) requireNonVoter(store);
