@@ -1,5 +1,5 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createRegisters, type Decisions, type Registers } from '../../src/index.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { createRegisters, type Decisions, type KeptDecision, type Registers } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
@@ -106,4 +106,25 @@ describe.each([undefined, 'durable'])('now is the time of the call (%s)', (kind)
     await publishDecisions(world.client, [`${scope}.new`, `${scope}.later`]);
     expect(await firstOf(decisions)).toBe(`${scope}.new`);
   });
+});
+
+test('acknowledgements right after drain() make room for no message to its cancelled pull', async () => {
+  const options = { ...(await decided('drained', 4)), ack: 'manual', unacknowledgedMax: 2 } as const;
+  const decisions = registers.decisions(options);
+  const got: KeptDecision[] = [];
+  void (async () => {
+    for await (const decision of decisions) got.push(decision);
+  })();
+  const info = () => askJetStream(world.client, 'CONSUMER.INFO.register_decided.drained');
+  await expect.poll(async () => [got.length, (await info()).num_waiting]).toEqual([2, 1]);
+  const sent = vi.spyOn(Object(world.client).protocol, 'sendCommand');
+  onTestFinished(() => sent.mockRestore());
+
+  const drained = decisions.drain();
+  for (const { ack } of got) ack();
+  await drained;
+
+  const verbs = sent.mock.calls.flatMap(([command]) => /^(UNSUB|PUB \$JS\.ACK)/.exec(String(command))?.[0] ?? []);
+  expect(verbs[0]).toBe('UNSUB');
+  await expect.poll(info).toMatchObject({ num_ack_pending: 0, num_pending: 2 });
 });
