@@ -119,7 +119,7 @@ export class UnknownOutcomeError extends SteleError {
   static override readonly code = 'STELE_UNKNOWN';
   readonly code = UnknownOutcomeError.code;
   override readonly isRetryable: boolean;
-  /** The id of the write. Empty for `retire`, which needs none. */
+  /** The id of the write. Empty for `retire`, and after the work of a recipe: repeat those calls as they were. */
   readonly opId: string;
 
   constructor(opId: string, message: string, cause?: unknown, isRetryable = true) {

@@ -25,6 +25,7 @@ const unwrittenOf = new WeakMap<Registers, Recent<{ readonly result: unknown }>>
  * @throws ValueError if the handler ran, now or earlier, but its result cannot be stored. It does not run again.
  * @throws UnknownOutcomeError if the handler ran, and three tries did not store its result. The next call with these
  * registers stores it.
+ * @throws RefusedError if NATS denies the write of the result. Its message says that the handler ran.
  * @throws the errors of the handler, `Registers.find` and `Registers.write`. Calling again is safe.
  * @example
  * const receipt = await withIdempotencyKey(registers, `payments.${key}`, () => charge(card, amount, key));

@@ -31,15 +31,16 @@ export async function repeated<Outcome>(
 }
 
 /**
- * Returns the error for a call that failed after it had an effect. A RefusedError would say that it started nothing, so
- * it becomes the cause of an UnknownOutcomeError.
+ * Returns the error for a call that failed after it had an effect, in place of a refusal that says that it started
+ * nothing. After an outage the outcome is unknown. A lasting refusal stays one, because callers repeat what is unknown.
  * @param sentence says what has happened.
  */
 export function afterEffect(error: unknown, sentence: string): unknown {
   if (!RefusedError.is(error)) return error;
+  const message = `${sentence} ${reasonOf(error)}`;
   // A closed connection leaves a plain write unknown and retryable too.
-  const isRetryable = error.isRetryable || error.status === 503;
-  return new UnknownOutcomeError('', `${sentence} ${reasonOf(error)}`, error, isRetryable);
+  const isOutage = error.isRetryable || error.status === 503;
+  return isOutage ? new UnknownOutcomeError('', message, error) : new RefusedError(error.status, message, error.cause);
 }
 
 /** Returns the message of a refusal without its first clause, which says that nothing was started. */
