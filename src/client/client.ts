@@ -5,14 +5,14 @@ import { problemWithPattern } from '../contract/patterns.ts';
 import { problemWithRetiredName } from '../contract/retirement.ts';
 import type { Subjects } from '../contract/subjects.ts';
 import { within } from '../timing/timers.ts';
-import type { Connection } from './connection.ts';
+import { type Connection, IS_OUTAGE_LASTING } from './connection.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { type Kept, readDecisions } from './decisions/reader.ts';
 import { waitUntilDecided } from './decisions/wait.ts';
 import { startWatch } from './decisions/watch.ts';
 import { listingOf } from './lists/listing.ts';
 import { awaitable, Loop, subscriptionOver } from './loops.ts';
-import { eachOf } from './many.ts';
+import { eachOf } from './many/each.ts';
 import { bytesTold, type ClientOperations } from './operations.ts';
 import {
   assertBytes,
@@ -46,7 +46,6 @@ import { answerPings, type Pinged, ping } from './pings.ts';
 import type { Many, RegisterClient } from './registers.ts';
 import type { Answer } from './requests/attempt.ts';
 import { untilItsTurn } from './requests/refetches.ts';
-import { UNKNOWN_VALUE_BYTES } from './requests/window.ts';
 import { ruleOf } from './retiring/rule.ts';
 import { assertSchema, fitted, type InputOf, type OutputOf, outputOf, type StandardSchema } from './schemas.ts';
 import type { Decisions, Watch } from './subscriptions.ts';
@@ -176,12 +175,11 @@ export class Client implements RegisterClient {
     loop: Loop,
     timeoutMs: number | undefined,
   ): AsyncGenerator<ReadOutcome | FailedOutcome, void> {
-    const options = { signal: loop.signal, timeoutMs };
-    const read = async (name: string): Promise<ReadOutcome> => {
-      const found = await untilItsTurn(() => this.find(name, options));
+    const read = async (name: string, _: unknown, signal = loop.signal): Promise<ReadOutcome> => {
+      const found = await untilItsTurn(() => this.find(name, { signal, timeoutMs }));
       return found === undefined ? { outcome: 'empty', name, value: undefined } : { outcome: 'decided', ...found };
     };
-    return eachOf(names, (name) => name, read, { loop, expectedBytes: UNKNOWN_VALUE_BYTES });
+    return eachOf(names, (name) => name, read, { loop, areReads: true });
   }
 
   list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome | FailedOutcome> {
@@ -272,6 +270,10 @@ export class Client implements RegisterClient {
 
   untyped(): RegisterClient {
     return this.#shape === undefined ? this : new Client(this.#shared);
+  }
+
+  [IS_OUTAGE_LASTING](): boolean {
+    return Object(this.#shared.connection)[IS_OUTAGE_LASTING]?.() === true;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

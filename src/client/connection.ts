@@ -10,6 +10,12 @@ export interface Connection {
   closed(): Promise<unknown>;
 }
 
+/**
+ * The key of a method that returns whether a test expects its outage to last, so that recipes need not wait it out.
+ * Only the connection of registers in memory has it. The recipes repeat this name, since they import nothing internal.
+ */
+export const IS_OUTAGE_LASTING = Symbol.for('stele.isOutageLasting');
+
 // Each type is a subset of the one in the package, because TypeScript compares parameters contravariantly.
 
 interface NatsRequestOptions {

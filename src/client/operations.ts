@@ -50,17 +50,16 @@ export class ClientOperations {
     this.#writes = new Outbox({
       ...options,
       subjectOf: subjects.batchWriteOf,
-      sendAlone: ({ name, opId, value }, timeoutMs, interest) => {
+      sendAlone: ({ name, opId, value }, { timeoutMs, interest, firstUntilMs }) => {
         // The id is printable, so it contains no line break.
         const headers = readyHeaders(`${OP_ID_HEADER}: ${opId}\r\n`);
-        return requester.attempt(subjects.writeOf(name), value, { timeoutMs, interest, headers });
+        return requester.attempt(subjects.writeOf(name), value, { timeoutMs, interest, firstUntilMs, headers });
       },
     });
     this.#reads = new Outbox({
       ...options,
       subjectOf: subjects.batchReadOf,
-      sendAlone: ({ name }, timeoutMs, interest) =>
-        requester.attempt(subjects.readOf(name), NOTHING, { timeoutMs, interest }),
+      sendAlone: ({ name }, request) => requester.attempt(subjects.readOf(name), NOTHING, request),
     });
   }
 

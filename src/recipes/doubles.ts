@@ -33,3 +33,8 @@ export async function snapshotOf(registers: Registers, name: string, value: unkn
 export function untyped(registers: Registers): Registers {
   return clientOf(registers)?.untyped() ?? registers;
 }
+
+/** Returns whether a unit test has taken the majority of its registers away for so long that it must expect an error. */
+export function isOutageLasting(registers: Registers): boolean {
+  return Object(registers)[Symbol.for('stele.isOutageLasting')]?.() === true;
+}

@@ -1,7 +1,7 @@
 import { type CallOptions, type Decided, RefusedError, type Registers, SteleError } from '../index.ts';
 import { assertFunction, assertText } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
-import { clientOf, snapshotOf, untyped } from './doubles.ts';
+import { clientOf, isOutageLasting, snapshotOf, untyped } from './doubles.ts';
 import { afterEffect, reasonOf, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 import { retirementIn } from './retired.ts';
@@ -29,13 +29,15 @@ const OUTAGE_WAIT_MS = 30_000;
  * If the worker dies, the job is not run again, and the other callers time out. To give up such a job, write
  * `{ error: 'given up' }` to `<job>.ended`. If the worker is still alive, it gets that error too.
  *
- * A worker keeps trying to write the end for as long as its connection is open. Its call waits 30 seconds for that.
+ * A worker keeps trying to write the end for as long as its connection is open. Its call waits 30 seconds for that,
+ * or about three on registers in memory.
  * @param worker the name of the worker, for the investigation of a job that does not end.
  * @param work Its result is JSON or bytes. Every call gets the stored form, in which a `Date` is text.
  * @param options `timeoutMs` applies to each step: the start, the wait for the end, and each try to write the end.
  * `signal` ends the first two, and the worker's wait after the present try. It stops neither the job nor the tries.
  * @throws UnknownOutcomeError if the start of the job is unknown: this call did not run it, and maybe no other will. If
  * the error names `<job>.ended`, the job did run.
+ * @throws RefusedError if the start is refused, or if NATS denies the end. Then its message says that the job ran.
  * @throws RetiredError if the job is retired. It never runs again.
  * @throws WaitTimeoutError if the job did not end in time.
  * @example
@@ -59,7 +61,10 @@ export async function runOnce<Result>(
   }
   const ending = await Promise.resolve().then(work).then(endingOf).catch(failureOf);
   try {
-    const end = await throughOutage(signal, (persist) => writeEnd(registers, ended, ending, { timeoutMs }, persist));
+    const isCutShort = () => signal?.aborted || isOutageLasting(registers);
+    const end = await throughOutage(isCutShort, (persist) =>
+      writeEnd(registers, ended, ending, { timeoutMs }, persist),
+    );
     return (await resultIn(registers, end, { timeoutMs })) as Result;
   } catch (error) {
     throw afterEffect(error, `The job ran, and is not run again, but its end may not be in ${ended} yet.`);
@@ -67,9 +72,9 @@ export async function runOnce<Result>(
 }
 
 /** Waits for writes that are repeated. They go on after the wait has ended, because nobody else can end the job. */
-function throughOutage(signal: AbortSignal | undefined, task: (persist: Persist) => Promise<End>): Promise<End> {
+function throughOutage(isCutShort: () => boolean, task: (persist: Persist) => Promise<End>): Promise<End> {
   const untilMs = performance.now() + OUTAGE_WAIT_MS;
-  const isAwaited = () => !signal?.aborted && performance.now() < untilMs;
+  const isAwaited = () => !isCutShort() && performance.now() < untilMs;
   return new Promise((resolve, reject) => {
     const goOn = (_: number, error: unknown) => {
       if (!isAwaited()) reject(error);

@@ -1,4 +1,5 @@
 import type { NatsConnection } from 'nats';
+import { IS_OUTAGE_LASTING } from '../client/connection.ts';
 import { decisionsStreamOf } from '../contract/decisions-stream.ts';
 import { createOpIds } from '../contract/op-ids.ts';
 import { subjectsOf } from '../contract/subjects.ts';
@@ -20,6 +21,8 @@ import { shiftWithMarks } from './time/members-time.ts';
 
 const MEMBER = 'n1';
 const HOUR_MS = 3_600_000;
+/** The real time after which a test waits for an error rather than for the majority. Test runners stop at five seconds. */
+const OUTAGE_MS_MAX = 2_500;
 
 /** The member has no peers and loses no message. So it is idle between requests, and gives none up on a busy machine. */
 const SETTINGS: Settings = {
@@ -51,6 +54,8 @@ export class MemoryCluster implements Backend {
   #member: Epochs | undefined;
   /** How far the member's wall clock is ahead of the real one. */
   #aheadMs = 0;
+  /** The real time at which the majority was lost. Undefined while it is there. */
+  #lostMs: number | undefined;
 
   constructor() {
     const broker = new Broker(inLaterTurn);
@@ -60,16 +65,20 @@ export class MemoryCluster implements Backend {
     this.#ofMember = new MemoryConnection(broker, this.#memberClock);
     // A busy machine must not fail a test, so only a frozen member lets a request time out.
     this.connection = new MemoryConnection(broker, this.#clientClock, () => this.#ofMember.isPaused);
+    const isOutageLasting = () => this.#lostMs !== undefined && realTimeMs() - this.#lostMs > OUTAGE_MS_MAX;
+    Object.assign(this.connection, { [IS_OUTAGE_LASTING]: isOutageLasting });
     this.ready = this.#start();
   }
 
   async loseMajority(): Promise<void> {
     await this.ready;
+    this.#lostMs ??= realTimeMs();
     this.#ofMember.pause();
   }
 
   async restoreMajority(): Promise<void> {
     await this.ready;
+    this.#lostMs = undefined;
     this.#ofMember.resume();
   }
 

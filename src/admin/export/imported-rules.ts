@@ -1,5 +1,5 @@
 import type { RegisterClient } from '../../client/index.ts';
-import { eachOf } from '../../client/many.ts';
+import { eachOf } from '../../client/many/each.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
 import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';

@@ -4,7 +4,7 @@ import type { ImportedRules } from '../../admin/export/imported-rules.ts';
 import type { ExportedRegister, Line, LongLine } from '../../admin/export/parse-line.ts';
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
-import { eachOf } from '../../client/many.ts';
+import { eachOf } from '../../client/many/each.ts';
 import { RetiredError, UnavailableError } from '../../contract/errors.ts';
 import type { Retirement } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';

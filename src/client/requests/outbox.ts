@@ -6,7 +6,7 @@ import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refused
 import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
 import { Overload } from './overload.ts';
 import { Refetches } from './refetches.ts';
-import type { BatchAttempt, Requester } from './requester.ts';
+import type { BatchAttempt, Requester, RequestOptions } from './requester.ts';
 import type { TryTime } from './settle.ts';
 
 /** The time after which more messages may be sent, so that one slow register does not block the others. */
@@ -36,7 +36,7 @@ const DENIED_MAX = 1_000;
 interface OutboxOptions {
   readonly requester: Requester;
   /** Sends one operation as a request of its own. */
-  readonly sendAlone: (entry: FrameEntry, timeoutMs: number, interest: Interest) => Promise<Attempt>;
+  readonly sendAlone: (entry: FrameEntry, options: RequestOptions) => Promise<Attempt>;
   readonly tryTimeoutMs: number;
   /** Returns the subject for batches of a scope. */
   readonly subjectOf: (scope: string) => string;
@@ -84,11 +84,11 @@ export class Outbox {
   async #sendAlone(call: Call): Promise<Attempt> {
     const { overload } = this.#shared;
     const sentMs = performance.now();
-    const result = await this.#options.sendAlone(
-      call,
-      tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
-      call.interest,
-    );
+    const result = await this.#options.sendAlone(call, {
+      timeoutMs: tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
+      interest: call.interest,
+      firstUntilMs: call.doubts > 0 ? undefined : call.deadlineMs,
+    });
     overload.note(result, sentMs, call.doubts > 0);
     return result;
   }
@@ -271,17 +271,15 @@ class Gathering {
     const { overload } = this.#shared;
     const timeoutMs = tryMsUntil(overload.tryMs(Math.max(...calls.map(({ tryMs }) => tryMs))), endsMs);
     const interest = Interest.ofAny(calls.map((call) => call.interest));
+    const wasStarted = calls.some(({ doubts }) => doubts > 0);
     const sentMs = performance.now();
     const results = await this.#options.requester.attemptBatch(this.#subject, encodeEntries(calls), {
       timeoutMs,
       interest,
       calls: calls.length,
+      firstUntilMs: wasStarted ? undefined : endsMs,
     });
-    overload.note(
-      results,
-      sentMs,
-      calls.some(({ doubts }) => doubts > 0),
-    );
+    overload.note(results, sentMs, wasStarted);
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));
     return 'type' in results ? 'failed' : endingOf(results);
   }

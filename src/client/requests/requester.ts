@@ -102,7 +102,7 @@ export interface ReplyForm<Read = Answer> {
 const OF_REGISTER: ReplyForm = { isOfService, read: attemptOf };
 const OF_BATCH: ReplyForm<readonly FrameResult[]> = { isOfService, read: resultsOf };
 
-interface RequestOptions {
+export interface RequestOptions {
   /** The time of the attempt. */
   readonly timeoutMs: number;
   /** Keeps the request open beyond that time, and cancels it. */
@@ -110,6 +110,8 @@ interface RequestOptions {
   readonly headers?: MessageHeaders;
   /** The number of calls in the message. 1 by default. */
   readonly calls?: number;
+  /** The soonest deadline of those calls, if none of them has an earlier request in doubt. */
+  readonly firstUntilMs?: number | undefined;
 }
 
 interface SentRequest extends Omit<RequestOptions, 'headers'> {
@@ -165,7 +167,7 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, interest, headers, calls = 1 }: RequestOptions,
+    { timeoutMs, interest, headers, calls = 1, firstUntilMs }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
@@ -174,7 +176,10 @@ export class Requester {
     const sentBefore = this.#sent;
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
-    return this.#follow({ subject, reply, pending, sentBefore, timeoutMs, listenMs, interest, calls }, form);
+    return this.#follow(
+      { subject, reply, pending, sentBefore, timeoutMs, listenMs, interest, calls, firstUntilMs },
+      form,
+    );
   }
 
   /** Waits for the result of a request, or until it is overdue. It does not keep the payload in memory. */
@@ -208,14 +213,21 @@ export class Requester {
         });
         resolve({ type: 'in-doubt', failure, late });
       };
-      const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
+      let endWait: (() => void) | undefined;
+      const onTimeUp = () => {
+        endWait = this.#overdue.putOff((sent.firstUntilMs ?? 0) - performance.now(), onOverdue);
+        if (endWait === undefined) onOverdue();
+      };
+      const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onTimeUp, ignore) : undefined;
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
         isOver = true;
         clearTimeout(timer);
         unwatch();
+        endWait?.();
         if (overdue !== undefined) this.#overdue.remove(overdue, isAnswer(result));
+        else if (endWait === undefined && isAnswer(result)) this.#overdue.noteTimelyAnswer();
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);

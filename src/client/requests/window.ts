@@ -25,6 +25,11 @@ export class ByteWindow {
     return this.#bytes < this.#bytesMax;
   }
 
+  /** Returns whether these bytes alone are within the limit. */
+  fits(bytes: number): boolean {
+    return bytes <= this.#bytesMax;
+  }
+
   /** Records that an operation has begun. */
   add(bytes: number): void {
     this.#bytes += bytes;
@@ -45,9 +50,10 @@ export class ByteWindow {
   /**
    * Records that an operation has failed in an outage. Its time says nothing about the link. The limit grows unless the
    * link has shown one, because too many bytes on a thin link would prolong the outage.
+   * @param sentBytes the size of its request. The limit grows only by those, because nothing else crosses the link now.
    */
-  removeUnanswered(bytes: number): void {
-    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * bytes);
+  removeUnanswered(bytes: number, sentBytes: number): void {
+    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * sentBytes);
     this.#bytes -= bytes;
   }
 

@@ -161,7 +161,7 @@ test('a retry does not wait for younger calls, if the members need longer than a
     const answer = { type: 'answered', ...WON, bytes: NOTHING, tooLarge: undefined } as const;
     const outbox = new Outbox({
       requester: { payloadBytesMax: 1_048_576, attemptBatch } as Requester,
-      sendAlone: (entry, timeoutMs) => carry([entry], timeoutMs, answer),
+      sendAlone: (entry, { timeoutMs }) => carry([entry], timeoutMs, answer),
       tryTimeoutMs: 1_000,
       subjectOf: (scope) => scope,
       scopeOf: () => 'orders',

@@ -1,8 +1,10 @@
-import { RefusedError, UnavailableError, UnknownOutcomeError } from '../contract/errors.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
-import type { FailedOutcome } from './outcomes.ts';
-import type { Many } from './registers.ts';
-import { ByteWindow, OUTAGE_FACTOR, WINDOW_BYTES_MAX } from './requests/window.ts';
+import { RefusedError } from '../../contract/errors.ts';
+import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import type { FailedOutcome } from '../outcomes.ts';
+import type { Many } from '../registers.ts';
+import { ByteWindow, OUTAGE_FACTOR, UNKNOWN_VALUE_BYTES, WINDOW_BYTES_MAX } from '../requests/window.ts';
+import { OutageDetector } from './outage-detector.ts';
+import { isTakenBack, type OutageRead, type OutageReads } from './outage-reads.ts';
 
 /*
  * Two limits decide how far operations run ahead of the loop. The number of operations grows by one with each quick
@@ -10,7 +12,7 @@ import { ByteWindow, OUTAGE_FACTOR, WINDOW_BYTES_MAX } from './requests/window.t
  * link. The size of a reply is not known in advance, so an operation counts with the size of recent values.
  *
  * In an outage each operation takes its whole timeout, however few there are. Then the limits grow, so that the loop does
- * not wait for one timeout after the other.
+ * not wait for one timeout after the other. `OutageReads` keeps the reads among them from flooding the link afterwards.
  */
 
 /** The most operations in flight, or finished and not yet taken by the loop. */
@@ -24,8 +26,13 @@ const EXPECTED_DECAY = 0.99;
 /**
  * Carries out the operation for an item.
  * @param sends takes the size of the request. Call it before the first `await`.
+ * @param signal takes the place of the loop's signal, for some reads.
  */
-export type CarryOut<Item, Outcome> = (item: Item, sends: (bytes: number) => void) => Promise<Outcome>;
+export type CarryOut<Item, Outcome> = (
+  item: Item,
+  sends: (bytes: number) => void,
+  signal?: AbortSignal,
+) => Promise<Outcome>;
 
 /** Takes items from a source and begins their operations, as far as the limits allow. */
 export class ReadAhead<Item, Outcome> {
@@ -34,23 +41,30 @@ export class ReadAhead<Item, Outcome> {
   readonly #carryOut: CarryOut<Item, Outcome>;
   readonly #begun: Promise<Outcome | FailedOutcome>[] = [];
   readonly #window = new ByteWindow();
+  readonly #detector: OutageDetector;
+  readonly #outageReads: OutageReads | undefined;
   #begunMax = BEGUN_INITIAL;
   #expectedBytes: number;
   #hasSeenValue = false;
   /** The bytes of the values in outcomes that the loop has not taken. */
   #finishedBytes = 0;
-  #answeredMs = Number.NEGATIVE_INFINITY;
-  /** Whether operations fail, and none is answered. */
-  #isOutage = false;
   #end: { readonly error?: unknown } | undefined;
   #wakeLoop: () => void = () => undefined;
   #wakeSource: () => void = () => undefined;
 
-  constructor(items: Many<Item>, nameOf: (item: Item) => string, carryOut: CarryOut<Item, Outcome>, bytes: number) {
+  /** @param outageReads undefined unless the operations are reads. */
+  constructor(
+    items: Many<Item>,
+    nameOf: (item: Item) => string,
+    carryOut: CarryOut<Item, Outcome>,
+    outageReads?: OutageReads,
+  ) {
     this.#source = (Symbol.asyncIterator in items ? items : fromCollection(items))[Symbol.asyncIterator]();
     this.#nameOf = nameOf;
     this.#carryOut = carryOut;
-    this.#expectedBytes = bytes;
+    this.#detector = new OutageDetector(outageReads !== undefined);
+    this.#outageReads = outageReads;
+    this.#expectedBytes = outageReads === undefined ? 0 : UNKNOWN_VALUE_BYTES;
   }
 
   /** The oldest operation that the loop has not taken. */
@@ -104,6 +118,7 @@ export class ReadAhead<Item, Outcome> {
   }
 
   get #isFull(): boolean {
+    if (this.#outageReads?.areWaiting) return true;
     return this.#begun.length >= this.#begunMax || !this.#window.hasRoom || this.#finishedBytes >= WINDOW_BYTES_MAX;
   }
 
@@ -111,34 +126,44 @@ export class ReadAhead<Item, Outcome> {
     const startedMs = performance.now();
     // The source may reuse the item.
     const name = this.#nameOf(item);
-    let bytes = 0;
+    const read = this.#detector.isOutage ? this.#outageReads?.add() : undefined;
+    let [bytes, sentBytes] = [0, 0];
     try {
-      let sentBytes = 0;
-      const carried = this.#carryOut(item, (sent) => (sentBytes = sent));
+      const carried = this.#carryOut(item, (sent) => (sentBytes = sent), read?.signal);
       bytes = Math.max(sentBytes, Math.floor(this.#expectedBytes));
       this.#window.add(bytes);
       const outcome = await carried;
       this.#learnSize(valueBytesOf(outcome));
-      this.#answeredMs = performance.now();
-      this.#isOutage = false;
+      this.#detector.noteAnswer(performance.now() - startedMs);
       return outcome;
     } catch (error) {
-      // Slow members still answer other operations while this one runs out of time.
-      this.#isOutage ||= isUnavailable(error) && this.#answeredMs < (startedMs + performance.now()) / 2;
+      if (read !== undefined && isTakenBack(error)) {
+        return new Promise((resolve) => (read.beginAgain = () => resolve(this.#settle(item))));
+      }
+      this.#detector.noteFailure(error, performance.now() - startedMs, this.#hasSeenValue ? bytes : 0);
       const { cause } = Object(error);
       if (natsFaultOf(cause) === 'closed') this.end({ error: new RefusedError(503, CLOSED, cause) });
       return { outcome: 'failed', name, value: undefined, error };
     } finally {
-      this.#adjustLimits(bytes, performance.now() - startedMs);
+      if (read?.beginAgain === undefined) this.#adjustLimits(bytes, sentBytes, performance.now() - startedMs);
+      this.#limitOutageReads(read);
       this.#wakeSource();
     }
   }
 
-  #adjustLimits(bytes: number, tookMs: number): void {
-    if (this.#isOutage) {
+  #limitOutageReads(ended: OutageRead | undefined): void {
+    const reads = this.#outageReads;
+    if (reads === undefined || reads.size === 0) return;
+    if (ended !== undefined) reads.remove(ended);
+    if (!this.#window.fits(reads.size * this.#expectedBytes)) reads.takeBack();
+    reads.resume(() => this.#window.hasRoom);
+  }
+
+  #adjustLimits(bytes: number, sentBytes: number, tookMs: number): void {
+    if (this.#detector.isOutage) {
       this.#begunMax = Math.min(BEGUN_MAX, this.#begunMax + OUTAGE_FACTOR - 1);
       this.#expectedBytes = 0;
-      this.#window.removeUnanswered(bytes);
+      this.#window.removeUnanswered(bytes, sentBytes);
     } else {
       this.#begunMax = tookMs > LONG_MS ? Math.max(1, this.#begunMax - 1) : Math.min(BEGUN_MAX, this.#begunMax + 1);
       this.#window.remove(bytes, tookMs);
@@ -153,12 +178,6 @@ export class ReadAhead<Item, Outcome> {
 }
 
 const CLOSED = 'The connection to NATS is closed, so no further operation of this loop was begun. Connect again.';
-
-/** Returns whether an operation failed for lack of members or of NATS. A refusal for overload shows that both are there. */
-function isUnavailable(error: unknown): boolean {
-  if (RefusedError.is(error)) return error.isRetryable && error.status !== 429;
-  return UnknownOutcomeError.is(error) || UnavailableError.is(error);
-}
 
 function valueBytesOf(outcome: unknown): number {
   return (outcome as { readonly bytes?: Uint8Array } | undefined)?.bytes?.length ?? 0;

@@ -1,14 +1,15 @@
-import { onAbort, throwIfAborted } from './abort.ts';
-import { Loop } from './loops.ts';
-import type { FailedOutcome } from './outcomes.ts';
+import { onAbort, throwIfAborted } from '../abort.ts';
+import { Loop } from '../loops.ts';
+import type { FailedOutcome } from '../outcomes.ts';
+import type { Many } from '../registers.ts';
+import { OutageReads } from './outage-reads.ts';
 import { type CarryOut, ReadAhead } from './read-ahead.ts';
-import type { Many } from './registers.ts';
 
 interface EachOptions {
   /** The loop whose signal the operations use. */
   readonly loop?: Loop;
-  /** The size to expect of a value until the first one has arrived. */
-  readonly expectedBytes?: number;
+  /** Whether the operations are reads, whose size is unknown and which can be repeated. */
+  readonly areReads?: boolean;
 }
 
 /**
@@ -19,10 +20,10 @@ export async function* eachOf<Item, Outcome>(
   items: Many<Item>,
   nameOf: (item: Item) => string,
   carryOut: CarryOut<Item, Outcome>,
-  { loop = new Loop(), expectedBytes = 0 }: EachOptions = {},
+  { loop = new Loop(), areReads = false }: EachOptions = {},
 ): AsyncGenerator<Outcome | FailedOutcome, void> {
-  const ahead = new ReadAhead(items, nameOf, carryOut, expectedBytes);
   const { signal } = loop;
+  const ahead = new ReadAhead(items, nameOf, carryOut, areReads ? new OutageReads(signal) : undefined);
   const letGo = onAbort(signal, () => ahead.end());
   // An operation ends by its timeout, but the source may never yield again.
   loop.onLeft = () => ahead.end();

@@ -1,0 +1,69 @@
+import { onAbort } from '../abort.ts';
+
+/*
+ * In an outage a loop begins reads whatever their size, so that each is tried and the loop still ends soon. If the
+ * members return, all those values would arrive at once, and most too late. So the loop can take these reads back, and
+ * begin them again in their order as it has room. A read has no effect, so that costs only a round trip.
+ */
+
+const TAKEN_BACK = new Error('The read is begun again later.');
+
+export interface OutageRead {
+  readonly signal: AbortSignal;
+  /** Set once the read has been taken back, and has ended. */
+  beginAgain?: () => void;
+}
+
+/** The reads that one loop has begun in an outage. */
+export class OutageReads {
+  readonly #loopSignal: AbortSignal;
+  /** The oldest first, so those that were taken back come before the others. */
+  readonly #reads = new Set<OutageRead>();
+  #controller = new AbortController();
+
+  constructor(loopSignal: AbortSignal) {
+    this.#loopSignal = loopSignal;
+    onAbort(loopSignal, () => this.#controller.abort(loopSignal.reason));
+  }
+
+  get size(): number {
+    return this.#reads.size;
+  }
+
+  /** Whether some have been taken back, and not begun again. */
+  get areWaiting(): boolean {
+    const [oldest] = this.#reads;
+    return oldest?.signal.reason === TAKEN_BACK;
+  }
+
+  add(): OutageRead {
+    const read = { signal: this.#loopSignal.aborted ? this.#loopSignal : this.#controller.signal };
+    this.#reads.add(read);
+    return read;
+  }
+
+  /** Forgets a read that has ended, unless it is to begin again. */
+  remove(read: OutageRead): void {
+    if (read.beginAgain === undefined) this.#reads.delete(read);
+  }
+
+  /** Aborts all of them with an error for which `isTakenBack` holds. */
+  takeBack(): void {
+    if (this.areWaiting) return;
+    this.#controller.abort(TAKEN_BACK);
+    this.#controller = new AbortController();
+  }
+
+  /** Begins those again that were taken back, for as long as there is room. */
+  resume(hasRoom: () => boolean): void {
+    for (const read of this.#reads) {
+      if (read.beginAgain === undefined || !hasRoom()) return;
+      this.#reads.delete(read);
+      read.beginAgain();
+    }
+  }
+}
+
+export function isTakenBack(error: unknown): boolean {
+  return error === TAKEN_BACK;
+}

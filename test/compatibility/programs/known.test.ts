@@ -1,0 +1,96 @@
+import { expect, test } from 'vitest';
+import { IS_LONG } from '../../support/long.ts';
+import { buildOf } from './build.ts';
+import { isWorse, judge } from './judge.ts';
+import type { Program } from './program.ts';
+import { run } from './run.ts';
+
+/* All times are simulated. */
+
+/** A program that 0.9.0 made worse. */
+interface Known {
+  readonly program: Program;
+  /** The figure that shows it, and the most that is right. */
+  readonly figure: string;
+  readonly max: number;
+}
+
+const PLAIN = {
+  on: 'a cluster',
+  valueBytes: 20,
+  hasScope: false,
+  timeoutMs: undefined,
+  faultMs: undefined,
+  faultAfter: 0,
+} as const;
+const LARGE_READS = { ...PLAIN, workload: 'readMany', calls: 3_000, valueBytes: 50_000 } as const;
+const SLOW_LINK = { ...PLAIN, timeoutMs: 60_000, fault: 'a round trip takes 1.5 s' } as const;
+const AFTERWARDS = { figure: 'failures after the fault', max: 0 };
+
+/** CI runs the first `KNOWN_IN_CI` of them. */
+const KNOWN: Readonly<Record<string, Known>> = {
+  'a unit test loses the majority inside a job': {
+    program: {
+      ...PLAIN,
+      on: 'test registers',
+      workload: 'runOnce',
+      calls: 1,
+      fault: 'loseMajority',
+      faultMs: 45_000,
+      faultAfter: 1,
+    },
+    figure: 'ms of the first round',
+    max: 4_000,
+  },
+  'a result is denied': {
+    program: { ...PLAIN, workload: 'withIdempotencyKey', calls: 1, fault: 'writes are denied' },
+    figure: 'errors UnknownOutcomeError',
+    max: 0,
+  },
+  'batches of patient writes cross a slow link': {
+    program: { ...SLOW_LINK, workload: 'write', calls: 5_000, hasScope: true },
+    figure: 'ms of the first round',
+    max: 2_000,
+  },
+  'the members freeze during large reads': {
+    program: { ...LARGE_READS, calls: 1_000, fault: 'the members are frozen', faultMs: 12_000, faultAfter: 20 },
+    ...AFTERWARDS,
+  },
+  'patient reads cross a slow link, each alone': {
+    program: { ...SLOW_LINK, workload: 'read', calls: 1_500 },
+    figure: 'ms of the first round',
+    max: 2_000,
+  },
+  'the members are down when large reads begin': {
+    program: { ...LARGE_READS, fault: 'the members are down', faultMs: 12_000 },
+    ...AFTERWARDS,
+  },
+  'a link becomes thin during large reads': {
+    program: { ...LARGE_READS, timeoutMs: 600, fault: 'the link carries 20 Mbit/s', faultAfter: 600 },
+    ...AFTERWARDS,
+  },
+};
+
+const KNOWN_IN_CI = 4;
+const CASES = Object.entries(KNOWN).slice(0, IS_LONG ? undefined : KNOWN_IN_CI);
+
+test.each(CASES)('a program works well although %s', async (_, { program, figure, max }) => {
+  expect((await run(program, await buildOf(), 0))[figure] ?? 0).toBeLessThanOrEqual(max);
+});
+
+test.each(CASES.slice(0, IS_LONG ? undefined : 2))(
+  'the judge finds that 0.9.0 is worse than 0.8.0 if %s',
+  async (_, { program, figure, max }) => {
+    const differences = await judge(program, { before: await buildOf('0.8.0'), after: await buildOf('0.9.0') });
+    const { after = [] } = differences.find((found) => found.figure === figure) ?? {};
+    expect(Math.max(...after)).toBeGreaterThan(max);
+  },
+  600_000,
+);
+
+test('a figure is not worse if a run of the earlier build came as far, or if few runs of the later one do', () => {
+  const figure = 'failures after the fault';
+  expect(isWorse({ figure, before: [0, 0, 0], after: [0, 1, 1] })).toBe(true);
+  expect(isWorse({ figure, before: [0, 0, 1], after: [1, 1, 1] })).toBe(false);
+  expect(isWorse({ figure, before: [0, 0, 0], after: [0, 0, 9] })).toBe(false);
+});
