@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { eachOf } from '../../src/client/many.ts';
+import { eachOf } from '../../src/client/many/each.ts';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';

@@ -109,6 +109,11 @@ export const middleware: Reader = (output) => ({
   violations: sum(output, /^\d+ scenarios from seed \d+: (\d+) violations/gm),
 });
 
+export const programs: Reader = (output) => ({
+  covered: amounts({ 'generated programs': sum(output, /^(\d+) programs from seed/gm) }),
+  violations: sum(output, /^\d+ programs from seed .*: (\d+) got worse/gm),
+});
+
 export const elections: Reader = (output) => ({
   covered: amounts({ runs: sum(output, /^runs +(\d+)$/gm), terms: sum(output, /^terms +(\d+)$/gm) }),
   violations: sum(output, /^runs with a violation +(\d+)$/gm),

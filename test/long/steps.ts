@@ -78,6 +78,7 @@ const SHARING: readonly Step[] = [
   timed('power-cut', 10, read.powerCuts, newest('power-cut')),
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
   timed('middleware', 20, read.middleware, newest('test:middleware')),
+  timed('programs', 20, read.programs, newest('test:programs')),
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),
