@@ -1,6 +1,6 @@
 import type { Build } from './build.ts';
 import type { Program } from './program.ts';
-import { type Figures, run } from './run.ts';
+import { type Figures, run, UNFINISHED } from './run.ts';
 
 /** A figure that has got worse, with its values in each run. */
 export interface Difference {
@@ -41,6 +41,8 @@ export async function judge(
     for (let chance = runs.before.length; chance < count; chance += 1) {
       for (const side of ['before', 'after'] as const) runs[side].push(await run(program, builds[side], chance));
     }
+    // A program that did not work before has nothing to lose.
+    if (runs.before.some((figures) => UNFINISHED in figures)) return [];
     const valuesOf = (side: keyof Builds, figure: string) => runs[side].map((figures) => figures[figure] ?? 0);
     differences = (differences?.map(({ figure }) => figure) ?? Object.keys(runs.after[0] ?? {}))
       .map((figure) => ({ figure, before: valuesOf('before', figure), after: valuesOf('after', figure) }))

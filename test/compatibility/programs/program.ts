@@ -28,9 +28,12 @@ const PAIRS = new Dice(1).shuffle(
   Object.entries<Workload>(WORKLOADS).flatMap((workload) => {
     const onCluster = Object.entries(CLUSTER_FAULTS).map((fault) => ['a cluster', workload, fault] as const);
     const inTests = Object.entries(TEST_FAULTS).map((fault) => ['test registers', workload, fault] as const);
-    // A few calls on test registers take next to no time, so they come more often.
-    const times = workload[1].callsMax[0] > 1_000 ? 1 : 4;
-    return [...onCluster, ...Array.from({ length: times }, () => inTests).flat()];
+    // A few calls on test registers take next to no time, and a loop has the most state that outlasts an outage.
+    const often = [
+      ...(workload[1].callsMax[0] > 1_000 ? [] : inTests),
+      ...onCluster.filter(([, [name], [, { durationsMs }]]) => name.endsWith('Many') && durationsMs !== undefined),
+    ];
+    return [...onCluster, ...inTests, ...often, ...often, ...often];
   }),
 );
 type Pair = (typeof PAIRS)[number];

@@ -10,7 +10,8 @@ import { type Round, WORKLOADS, type Workload } from './workloads.ts';
 /** What a run has cost, by name. More is always worse, and a missing figure is 0. */
 export type Figures = Record<string, number>;
 
-/** A round that takes longer counts with this time, and ends the run. */
+/** A round that takes longer than `ROUND_MAX_MS` ends the run, which then lacks its later figures. */
+export const UNFINISHED = 'rounds that did not end';
 const ROUND_MAX_MS = 200_000;
 /** The time that members and connections get to come back. */
 const RETURN_MS = 1_000;
@@ -68,7 +69,7 @@ class Run {
     const sampling = setInterval(() => this.#raise('open requests', stage.openRequests()), 250);
     if (this.#program.faultAfter === 0) await this.#beginFault();
     for (const round of rounds) {
-      if (!(await this.#playRound(round))) return { ...this.#figures };
+      if (!(await this.#playRound(round))) return { ...this.#figures, [UNFINISHED]: 1 };
       this.#fault ??= Promise.resolve(async () => undefined);
       await (await this.#fault)();
     }
