@@ -10,7 +10,11 @@ interface Intended {
 }
 
 const WITH_WORK: readonly Program['workload'][] = ['runOnce', 'withIdempotencyKey', 'runIdempotent', 'SharedLog'];
-const SILENCES = ['the members are frozen', 'NATS is down', 'loseMajority'];
+
+function meetsSilence({ fault, timeoutMs = 5_000 }: Program): boolean {
+  if (fault === 'a round trip takes 1.5 s') return timeoutMs < 1_500;
+  return ['the members are frozen', 'NATS is down', 'loseMajority'].includes(fault);
+}
 
 /** Empty this list after a release. */
 export const INTENDED: readonly Intended[] = [
@@ -32,8 +36,8 @@ export const INTENDED: readonly Intended[] = [
       'Silence is an outage only after a few timeouts, because frozen members would flood the link with large values.',
     changelog: 'a loop over large values ends a few timeouts later',
     figures: /^ms of the first round/,
-    concerns: ({ workload, valueBytes, fault }) =>
-      ['readMany', 'list'].includes(workload) && valueBytes > 2_048 && SILENCES.includes(fault),
+    concerns: (program) =>
+      ['readMany', 'list'].includes(program.workload) && program.valueBytes > 2_048 && meetsSilence(program),
   },
 ];
 
