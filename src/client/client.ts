@@ -179,7 +179,7 @@ export class Client implements RegisterClient {
       const found = await untilItsTurn(() => this.find(name, { signal, timeoutMs }));
       return found === undefined ? { outcome: 'empty', name, value: undefined } : { outcome: 'decided', ...found };
     };
-    return eachOf(names, (name) => name, read, { loop, areReads: true });
+    return eachOf(names, (name) => name, read, { loop, readsOver: this.#shared.connection });
   }
 
   list(pattern?: string, options?: ListOptions): Listing<ListedOutcome | ReadOutcome | FailedOutcome> {
@@ -272,7 +272,7 @@ export class Client implements RegisterClient {
     return this.#shape === undefined ? this : new Client(this.#shared);
   }
 
-  [IS_OUTAGE_LASTING](): boolean {
+  get [IS_OUTAGE_LASTING](): boolean {
     return Object(this.#shared.connection)[IS_OUTAGE_LASTING]?.() === true;
   }
 

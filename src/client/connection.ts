@@ -12,7 +12,8 @@ export interface Connection {
 
 /**
  * The key of a method that returns whether a test expects its outage to last, so that recipes need not wait it out.
- * Only the connection of registers in memory has it. The recipes repeat this name, since they import nothing internal.
+ * Only the connection of registers in memory has it, and clients pass its result on under the same key. The recipes
+ * repeat this name, since they import nothing internal.
  */
 export const IS_OUTAGE_LASTING = Symbol.for('stele.isOutageLasting');
 

@@ -69,6 +69,7 @@ interface OwnSubscription {
   readonly requestSubject?: string;
   /** The number of messages it accepts. An unreadable one can be the last. */
   readonly max?: number;
+  unsubscribe?(): void;
 }
 
 /**
@@ -78,11 +79,16 @@ interface OwnSubscription {
  */
 export function ask<Reply>(connection: object, request: () => Reply, onFailure: OnFailure = () => undefined): Reply {
   const reply = request();
-  const subscriptions = (connection as Asking).protocol?.subscriptions;
-  const last = subscriptions?.get?.(subscriptions.sidCounter);
-  guardOwn(subscriptions?.getMux?.(), onFailure);
-  if (last?.requestSubject !== undefined) guardOwn(last, onFailure);
+  guardOwn((connection as Asking).protocol?.subscriptions?.getMux?.(), onFailure);
+  guardOwn(newestInboxOf(connection), onFailure);
   return reply;
+}
+
+/** Returns the newest subscription of a connection, if it is the inbox of one request. */
+export function newestInboxOf(connection: object): OwnSubscription | undefined {
+  const subscriptions = (connection as Asking).protocol?.subscriptions;
+  const newest = subscriptions?.get?.(subscriptions.sidCounter);
+  return newest?.requestSubject === undefined ? undefined : newest;
 }
 
 /** Each is guarded once. Its callback tells nothing, because another copy of this package may have wrapped it since. */

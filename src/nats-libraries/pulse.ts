@@ -50,6 +50,8 @@ const SILENT_TICKS = 5;
  */
 export class Pulse {
   static readonly #known = new WeakMap<Beating, Pulse>();
+  /** The number of reconnects while somebody waited for messages. */
+  reconnects = 0;
   readonly #connection: Beating;
   readonly #followers = new Set<PulseFollower>();
   #stop: (() => void) | undefined;
@@ -114,6 +116,7 @@ export class Pulse {
       if (type === 'reconnecting') this.#leaveLast();
       if (type === 'disconnect') this.#isUp = false;
       if (type !== 'reconnect') return;
+      this.reconnects += 1;
       this.#isUp = true;
       this.#isSilent = false;
       this.#silentTicks = 0;

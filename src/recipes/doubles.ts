@@ -36,5 +36,10 @@ export function untyped(registers: Registers): Registers {
 
 /** Returns whether a unit test has taken the majority of its registers away for so long that it must expect an error. */
 export function isOutageLasting(registers: Registers): boolean {
-  return Object(registers)[Symbol.for('stele.isOutageLasting')]?.() === true;
+  try {
+    return Object(registers)[Symbol.for('stele.isOutageLasting')] === true;
+  } catch {
+    // A proxy of the registers may expect only names.
+    return false;
+  }
 }

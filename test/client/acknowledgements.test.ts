@@ -122,9 +122,10 @@ test('acknowledgements right after drain() make room for no message to its cance
 
   const drained = decisions.drain();
   for (const { ack } of got) ack();
-  await drained;
 
+  // They leave at once, because the caller may close the connection next.
   const verbs = sent.mock.calls.flatMap(([command]) => /^(UNSUB|PUB \$JS\.ACK)/.exec(String(command))?.[0] ?? []);
-  expect(verbs[0]).toBe('UNSUB');
+  expect(verbs).toEqual(['UNSUB', 'PUB $JS.ACK', 'PUB $JS.ACK']);
+  await drained;
   await expect.poll(info).toMatchObject({ num_ack_pending: 0, num_pending: 2 });
 });

@@ -1,6 +1,5 @@
 import { SteleError } from '../../contract/errors.ts';
 import { sleep } from '../../timing/timers.ts';
-import { onAbort } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import { type Consumer, placeOf } from './consumers.ts';
 import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';
@@ -109,15 +108,9 @@ export class Fetcher {
   }
 
   async #pull(): Promise<PullEnd> {
-    const { stream, consumer, unacknowledged } = this.#parts;
-    const { signal } = this.#cancelling;
-    // The NATS library unsubscribes a few microtasks later. An acknowledgement before that makes room for a message to
-    // the cancelled pull, which nobody would get until its `ack_wait` has passed.
-    const letGo = onAbort(signal, () => unacknowledged.holdBack());
-    const end = await stream.pull(this.#name, this.#size.next(), this.#take, signal);
-    letGo();
-    unacknowledged.sendHeldBack();
-    if (signal.aborted) await consumer.dropCancelledPulls();
+    const { stream, consumer } = this.#parts;
+    const end = await stream.pull(this.#name, this.#size.next(), this.#take, this.#cancelling.signal);
+    if (this.#cancelling.signal.aborted) await consumer.dropCancelledPulls();
     return end;
   }
 

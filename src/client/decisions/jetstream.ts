@@ -3,6 +3,7 @@ import { RefusedError } from '../../contract/errors.ts';
 import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { withPromptStop } from '../../nats-libraries/prompt-stop.ts';
 import { within } from '../../timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
@@ -157,8 +158,8 @@ export class JetStream {
     const pull = () => this.#connection.requestMany(subject, bytesOf(request), options);
     let letGo: () => void = () => undefined;
     try {
-      const messages: AsyncIterable<Message> & { stop?(): void } = await ask(this.#connection, pull);
-      // `stop` is missing in the libraries' types.
+      // An acknowledgement that got ahead of the end would make room for a message that nobody hears, until its `ack_wait`.
+      const messages = await withPromptStop(this.#connection, subject, ask(this.#connection, pull));
       if (signal?.aborted) messages.stop?.();
       else letGo = onAbort(signal, () => messages.stop?.());
       for await (const message of messages) {

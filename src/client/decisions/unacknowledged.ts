@@ -8,8 +8,6 @@ export class Unacknowledged {
   readonly #waiting: Message[] = [];
   /** The messages that it has got, by their sequences. If one comes again, either delivery settles both. */
   readonly #given = new Map<number, Message>();
-  /** The acknowledgements that wait to be sent. Undefined while they are sent at once. */
-  #heldBack: (() => void)[] | undefined;
   #movedMs = 0;
   #addedMs = 0;
 
@@ -57,19 +55,7 @@ export class Unacknowledged {
   settle(message: Message, as: Acknowledgement): void {
     this.#given.delete(placeOf(message).sequence);
     this.#movedMs = performance.now();
-    const send = () => this.#consumer.acknowledge([message], as);
-    if (this.#heldBack === undefined) send();
-    else this.#heldBack.push(send);
-  }
-
-  /** Delays the acknowledgements of `settle` until `sendHeldBack`. */
-  holdBack(): void {
-    this.#heldBack ??= [];
-  }
-
-  sendHeldBack(): void {
-    for (const send of this.#heldBack ?? []) send();
-    this.#heldBack = undefined;
+    this.#consumer.acknowledge([message], as);
   }
 
   /** Tells JetStream that all messages are still in progress. */

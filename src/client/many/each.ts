@@ -1,15 +1,15 @@
 import { onAbort, throwIfAborted } from '../abort.ts';
+import type { Connection } from '../connection.ts';
 import { Loop } from '../loops.ts';
 import type { FailedOutcome } from '../outcomes.ts';
 import type { Many } from '../registers.ts';
-import { OutageReads } from './outage-reads.ts';
 import { type CarryOut, ReadAhead } from './read-ahead.ts';
 
 interface EachOptions {
   /** The loop whose signal the operations use. */
   readonly loop?: Loop;
-  /** Whether the operations are reads, whose size is unknown and which can be repeated. */
-  readonly areReads?: boolean;
+  /** The connection, if the operations are reads. Their size is unknown, and they can be repeated. */
+  readonly readsOver?: Connection;
 }
 
 /**
@@ -20,10 +20,10 @@ export async function* eachOf<Item, Outcome>(
   items: Many<Item>,
   nameOf: (item: Item) => string,
   carryOut: CarryOut<Item, Outcome>,
-  { loop = new Loop(), areReads = false }: EachOptions = {},
+  { loop = new Loop(), readsOver }: EachOptions = {},
 ): AsyncGenerator<Outcome | FailedOutcome, void> {
   const { signal } = loop;
-  const ahead = new ReadAhead(items, nameOf, carryOut, areReads ? new OutageReads(signal) : undefined);
+  const ahead = new ReadAhead(items, nameOf, carryOut, readsOver && { connection: readsOver, signal });
   const letGo = onAbort(signal, () => ahead.end());
   // An operation ends by its timeout, but the source may never yield again.
   loop.onLeft = () => ahead.end();

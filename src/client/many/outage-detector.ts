@@ -1,47 +1,71 @@
 import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../contract/errors.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import type { Connection } from '../connection.ts';
 
 /*
  * Tells an outage from slowness, by the time for which a loop has had no answer. It counts in timeouts.
  *
- * Silence is in doubt if values are large: a thin link may be full of late answers, and frozen members answer all that
- * they were sent once they go on. So such a loop waits longer, unless NATS says that nobody serves. An outage that is
- * seen too soon floods the link. One that is seen too late makes the loop end later.
+ * For reads of large values, silence is in doubt: a thin link may be full of late answers, and frozen members answer all
+ * that they were sent once they go on. So such a loop waits longer. An outage that is seen too soon floods the link. One
+ * that is seen too late makes the loop end later.
  */
 
 /** Slow members still answer other operations while one runs out of time. */
 const USUAL_TIMEOUTS = 0.5;
 /** By default, that is longer than NATS keeps a frozen member, with the pings of `deploy/nats`. */
-const LARGE_READ_TIMEOUTS = 2.5;
-/** If the last answer was nearly too late, more are queued behind it. */
+const FREEZE_TIMEOUTS = 2.5;
 const BACKLOG_TIMEOUTS = 16;
 const LARGE_BYTES = 2_048;
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class OutageDetector {
   /** Whether operations fail, and none is answered. */
   isOutage = false;
-  readonly #areReads: boolean;
-  #answer = { atMs: Number.NEGATIVE_INFINITY, tookMs: 0 };
+  /** Whether the latest operation has failed in a silence that is in doubt. */
+  isInDoubt = false;
+  /** Whether NATS said, at the latest failure, that no member serves. */
+  wasNobodyThere = false;
+  readonly #connection: Connection | undefined;
+  #answer = { atMs: NEVER, tookMs: 0, isAmongFailures: false };
+  /** An answer before this time comes within one timeout of a failure. */
+  #failingUntilMs = NEVER;
+  /** The bytes that the connection had received at the first failure since the last answer. */
+  #receivedBytes: number | undefined;
 
-  constructor(areReads: boolean) {
-    this.#areReads = areReads;
+  /** @param connection undefined unless the operations are reads. */
+  constructor(connection: Connection | undefined) {
+    this.#connection = connection;
   }
 
   noteAnswer(tookMs: number): void {
-    this.#answer = { atMs: performance.now(), tookMs };
+    const atMs = performance.now();
+    this.#answer = { atMs, tookMs, isAmongFailures: atMs < this.#failingUntilMs };
+    this.#receivedBytes = undefined;
     this.isOutage = false;
+    this.isInDoubt = false;
   }
 
   /** @param bytes the size of recent values; 0 if the loop has seen none. */
   noteFailure(error: unknown, tookMs: number, bytes: number): void {
+    this.isInDoubt = false;
     if (!isUnavailable(error)) return;
-    const timeouts = bytes > LARGE_BYTES && isSilence(error) ? this.#timeoutsInDoubt(tookMs) : USUAL_TIMEOUTS;
-    this.isOutage ||= performance.now() - this.#answer.atMs > timeouts * tookMs;
+    const fault = natsFaultOf(Object(error).cause);
+    const nowMs = performance.now();
+    this.wasNobodyThere = fault === 'no-responders';
+    this.isInDoubt = this.#connection !== undefined && bytes > LARGE_BYTES && fault === 'timeout';
+    const timeouts = this.isInDoubt ? this.#timeoutsInDoubt(tookMs, bytes) : USUAL_TIMEOUTS;
+    this.isOutage ||= nowMs - this.#answer.atMs > timeouts * tookMs;
+    this.#failingUntilMs = nowMs + tookMs;
   }
 
-  #timeoutsInDoubt(timeoutMs: number): number {
-    if (this.#answer.tookMs > timeoutMs / 2) return BACKLOG_TIMEOUTS;
-    return this.#areReads ? LARGE_READ_TIMEOUTS : USUAL_TIMEOUTS;
+  #timeoutsInDoubt(timeoutMs: number, bytes: number): number {
+    const received = this.#connection?.stats?.().inBytes ?? 0;
+    this.#receivedBytes ??= received;
+    const wasSlow = this.#answer.tookMs > timeoutMs / 2;
+    // The last answer was nearly too late, and values keep arriving that nobody waits for.
+    if (wasSlow && received - this.#receivedBytes > bytes) return BACKLOG_TIMEOUTS;
+    // Members without a majority still answer for the values that they know. They are not frozen.
+    return this.#answer.isAmongFailures && !wasSlow ? USUAL_TIMEOUTS : FREEZE_TIMEOUTS;
   }
 }
 
@@ -49,8 +73,4 @@ export class OutageDetector {
 function isUnavailable(error: unknown): boolean {
   if (RefusedError.is(error)) return error.isRetryable && error.status !== 429;
   return UnknownOutcomeError.is(error) || UnavailableError.is(error);
-}
-
-function isSilence(error: unknown): boolean {
-  return natsFaultOf(Object(error).cause) === 'timeout';
 }

@@ -1,9 +1,12 @@
+import { Pulse } from '../../nats-libraries/pulse.ts';
 import { onAbort } from '../abort.ts';
+import type { Connection } from '../connection.ts';
 
 /*
  * In an outage a loop begins reads whatever their size, so that each is tried and the loop still ends soon. If the
  * members return, all those values would arrive at once, and most too late. So the loop can take these reads back, and
- * begin them again in their order as it has room. A read has no effect, so that costs only a round trip.
+ * begin them again in their order as it has room. It does so only if their requests are gone: those that wait at a frozen
+ * member or on a stalled link are answered anyway.
  */
 
 const TAKEN_BACK = new Error('The read is begun again later.');
@@ -19,9 +22,13 @@ export class OutageReads {
   readonly #loopSignal: AbortSignal;
   /** The oldest first, so those that were taken back come before the others. */
   readonly #reads = new Set<OutageRead>();
+  readonly #pulse: Pulse;
+  /** The number of reconnects before the first of these reads. */
+  #reconnects = 0;
   #controller = new AbortController();
 
-  constructor(loopSignal: AbortSignal) {
+  constructor(loopSignal: AbortSignal, connection: Connection) {
+    this.#pulse = Pulse.of(connection);
     this.#loopSignal = loopSignal;
     onAbort(loopSignal, () => this.#controller.abort(loopSignal.reason));
   }
@@ -38,6 +45,7 @@ export class OutageReads {
 
   add(): OutageRead {
     const read = { signal: this.#loopSignal.aborted ? this.#loopSignal : this.#controller.signal };
+    if (this.#reads.size === 0) this.#reconnects = this.#pulse.reconnects;
     this.#reads.add(read);
     return read;
   }
@@ -47,9 +55,12 @@ export class OutageReads {
     if (read.beginAgain === undefined) this.#reads.delete(read);
   }
 
-  /** Aborts all of them with an error for which `isTakenBack` holds. */
-  takeBack(): void {
-    if (this.areWaiting) return;
+  /**
+   * Aborts all of them with an error for which `isTakenBack` holds, if their requests are gone.
+   * @param wasNobodyThere whether NATS had no member to give them to.
+   */
+  takeBack(wasNobodyThere: boolean): void {
+    if (this.areWaiting || !(wasNobodyThere || this.#pulse.reconnects > this.#reconnects)) return;
     this.#controller.abort(TAKEN_BACK);
     this.#controller = new AbortController();
   }

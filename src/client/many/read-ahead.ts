@@ -1,10 +1,11 @@
 import { RefusedError } from '../../contract/errors.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import type { Connection } from '../connection.ts';
 import type { FailedOutcome } from '../outcomes.ts';
 import type { Many } from '../registers.ts';
 import { ByteWindow, OUTAGE_FACTOR, UNKNOWN_VALUE_BYTES, WINDOW_BYTES_MAX } from '../requests/window.ts';
 import { OutageDetector } from './outage-detector.ts';
-import { isTakenBack, type OutageRead, type OutageReads } from './outage-reads.ts';
+import { isTakenBack, type OutageRead, OutageReads } from './outage-reads.ts';
 
 /*
  * Two limits decide how far operations run ahead of the loop. The number of operations grows by one with each quick
@@ -34,6 +35,12 @@ export type CarryOut<Item, Outcome> = (
   signal?: AbortSignal,
 ) => Promise<Outcome>;
 
+/** The surroundings of a loop of reads. */
+interface Reads {
+  readonly connection: Connection;
+  readonly signal: AbortSignal;
+}
+
 /** Takes items from a source and begins their operations, as far as the limits allow. */
 export class ReadAhead<Item, Outcome> {
   readonly #source: AsyncIterator<Item>;
@@ -52,19 +59,14 @@ export class ReadAhead<Item, Outcome> {
   #wakeLoop: () => void = () => undefined;
   #wakeSource: () => void = () => undefined;
 
-  /** @param outageReads undefined unless the operations are reads. */
-  constructor(
-    items: Many<Item>,
-    nameOf: (item: Item) => string,
-    carryOut: CarryOut<Item, Outcome>,
-    outageReads?: OutageReads,
-  ) {
+  /** @param reads undefined unless the operations are reads. */
+  constructor(items: Many<Item>, nameOf: (item: Item) => string, carryOut: CarryOut<Item, Outcome>, reads?: Reads) {
     this.#source = (Symbol.asyncIterator in items ? items : fromCollection(items))[Symbol.asyncIterator]();
     this.#nameOf = nameOf;
     this.#carryOut = carryOut;
-    this.#detector = new OutageDetector(outageReads !== undefined);
-    this.#outageReads = outageReads;
-    this.#expectedBytes = outageReads === undefined ? 0 : UNKNOWN_VALUE_BYTES;
+    this.#detector = new OutageDetector(reads?.connection);
+    this.#outageReads = reads && new OutageReads(reads.signal, reads.connection);
+    this.#expectedBytes = reads === undefined ? 0 : UNKNOWN_VALUE_BYTES;
   }
 
   /** The oldest operation that the loop has not taken. */
@@ -127,8 +129,9 @@ export class ReadAhead<Item, Outcome> {
     // The source may reuse the item.
     const name = this.#nameOf(item);
     const read = this.#detector.isOutage ? this.#outageReads?.add() : undefined;
-    let [bytes, sentBytes] = [0, 0];
+    let bytes = 0;
     try {
+      let sentBytes = 0;
       const carried = this.#carryOut(item, (sent) => (sentBytes = sent), read?.signal);
       bytes = Math.max(sentBytes, Math.floor(this.#expectedBytes));
       this.#window.add(bytes);
@@ -145,7 +148,7 @@ export class ReadAhead<Item, Outcome> {
       if (natsFaultOf(cause) === 'closed') this.end({ error: new RefusedError(503, CLOSED, cause) });
       return { outcome: 'failed', name, value: undefined, error };
     } finally {
-      if (read?.beginAgain === undefined) this.#adjustLimits(bytes, sentBytes, performance.now() - startedMs);
+      if (read?.beginAgain === undefined) this.#adjustLimits(bytes, performance.now() - startedMs);
       this.#limitOutageReads(read);
       this.#wakeSource();
     }
@@ -155,18 +158,19 @@ export class ReadAhead<Item, Outcome> {
     const reads = this.#outageReads;
     if (reads === undefined || reads.size === 0) return;
     if (ended !== undefined) reads.remove(ended);
-    if (!this.#window.fits(reads.size * this.#expectedBytes)) reads.takeBack();
+    if (!this.#window.fits(reads.size * this.#expectedBytes)) reads.takeBack(this.#detector.wasNobodyThere);
     reads.resume(() => this.#window.hasRoom);
   }
 
-  #adjustLimits(bytes: number, sentBytes: number, tookMs: number): void {
+  #adjustLimits(bytes: number, tookMs: number): void {
     if (this.#detector.isOutage) {
       this.#begunMax = Math.min(BEGUN_MAX, this.#begunMax + OUTAGE_FACTOR - 1);
       this.#expectedBytes = 0;
-      this.#window.removeUnanswered(bytes, sentBytes);
+      this.#window.removeUnanswered(bytes);
     } else {
       this.#begunMax = tookMs > LONG_MS ? Math.max(1, this.#begunMax - 1) : Math.min(BEGUN_MAX, this.#begunMax + 1);
-      this.#window.remove(bytes, tookMs);
+      if (this.#detector.isInDoubt) this.#window.removeInDoubt(bytes);
+      else this.#window.remove(bytes, tookMs);
     }
   }
 

@@ -72,8 +72,8 @@ export class OverdueRequests {
     return cancel;
   }
 
-  /** Records an answer that came in time. So the requests that wait are probably lost. */
-  noteTimelyAnswer(): void {
+  /** Makes all requests overdue that were put off. After an answer in time, they are probably lost. */
+  endWaits(): void {
     if (this.#waiting.size > 0) for (const end of [...this.#waiting]) end();
   }
 
@@ -82,7 +82,11 @@ export class OverdueRequests {
     if (isAnswered) {
       this.#counted.clear();
       this.#size = 0;
-    } else if (this.#counted.delete(request)) this.#size -= sizeOf(request);
+    } else if (this.#counted.delete(request)) {
+      this.#size -= sizeOf(request);
+      // No other call is left whose retries could bring an answer.
+      if (this.#size === 0) this.endWaits();
+    }
   }
 }
 

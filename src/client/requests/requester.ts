@@ -227,7 +227,7 @@ export class Requester {
         unwatch();
         endWait?.();
         if (overdue !== undefined) this.#overdue.remove(overdue, isAnswer(result));
-        else if (endWait === undefined && isAnswer(result)) this.#overdue.noteTimelyAnswer();
+        else if (endWait === undefined && isAnswer(result)) this.#overdue.endWaits();
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);

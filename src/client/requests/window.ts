@@ -50,10 +50,15 @@ export class ByteWindow {
   /**
    * Records that an operation has failed in an outage. Its time says nothing about the link. The limit grows unless the
    * link has shown one, because too many bytes on a thin link would prolong the outage.
-   * @param sentBytes the size of its request. The limit grows only by those, because nothing else crosses the link now.
    */
-  removeUnanswered(bytes: number, sentBytes: number): void {
-    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * sentBytes);
+  removeUnanswered(bytes: number): void {
+    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * bytes);
+    this.#bytes -= bytes;
+  }
+
+  /** Records that an operation has failed, perhaps in an outage. The limit shrinks, but the link has not shown one. */
+  removeInDoubt(bytes: number): void {
+    this.#bytesMax = Math.max(WINDOW_BYTES_MIN, this.#bytesMax - bytes);
     this.#bytes -= bytes;
   }
 

@@ -1,5 +1,6 @@
 import type { NatsConnection } from 'nats';
 import type { Connection } from '../../client/connection.ts';
+import { withPromptStop } from '../../nats-libraries/prompt-stop.ts';
 
 /** Members that the types of the NATS libraries lack. */
 interface Internals {
@@ -28,11 +29,12 @@ export function forTests(nats: NatsConnection, onSend: () => void): Connection &
       void Promise.resolve().then(() => protocol.flushPending());
     };
   }
+  const requestMany = nats.requestMany.bind(nats) as Connection['requestMany'];
   // It lacks the means by which the client drops a connection whose server seems silent.
   return {
     ...(nats.info && { info: nats.info }),
     request: nats.request.bind(nats) as Connection['request'],
-    requestMany: nats.requestMany.bind(nats) as Connection['requestMany'],
+    requestMany: (subject, ...rest) => withPromptStop(nats, subject, requestMany(subject, ...rest)),
     subscribe: nats.subscribe.bind(nats),
     flush: () => nats.flush(),
     stats: () => nats.stats(),

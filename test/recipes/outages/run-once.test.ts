@@ -81,6 +81,18 @@ describe('in memory', () => {
     expect(await runOnce(registers, 'job', 'b', mustNotRun, WAITING)).toBe('done');
   });
 
+  test('a proxy that expects only names for keys does not turn a retry into a failure of the job', async () => {
+    const registers = create();
+    const traced = new Proxy(registers, {
+      get(target, key) {
+        const member = Reflect.get(target, `${key as string}`);
+        return typeof member === 'function' ? member.bind(target) : member;
+      },
+    });
+    const work = async () => registers.failNextWrite({ outcome: 'refused' }) ?? 42;
+    expect(await runOnce(traced, 'job', 'a', work)).toBe(42);
+  });
+
   test('the tries end when the job is retired', async () => {
     const registers = create();
     const work = async () => {

@@ -55,3 +55,20 @@ test('calls that waited through an outage end soon after it, although every answ
   expect(outcomes).toEqual(new Set(['won']));
   expect(tookMs).toBeLessThan(10_000);
 });
+
+test('calls beyond the limit retry at once if the calls within it are aborted', async () => {
+  const tookMs = await inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection, { timeoutMs: 60_000 });
+    const caller = new AbortController();
+    const { signal } = caller;
+    for (let at = 0; at < 500; at += 1) registers.write(`a-${at}`, at, { signal }).catch(() => undefined);
+    const last = registers.write('last', 1);
+    await sleep(1_500);
+    caller.abort();
+    serve(connection, 5);
+    const returnedMs = performance.now();
+    await last;
+    return performance.now() - returnedMs;
+  });
+  expect(tookMs).toBeLessThan(500);
+});

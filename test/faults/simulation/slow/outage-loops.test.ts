@@ -1,4 +1,6 @@
+import { headers } from 'nats';
 import { describe, expect, test } from 'vitest';
+import { OUTCOME_HEADER } from '../../../../src/contract/headers.ts';
 import { createRegisters, type Registers } from '../../../../src/index.ts';
 import { IS_LONG } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';
@@ -56,4 +58,26 @@ test('a loop goes on when the members return, and only what ran out of time has 
     return outcomes;
   });
   expect(outcomes).toEqual([...Array(200).fill('failed'), ...Array(200).fill('won')]);
+});
+
+test.each([
+  { what: 'some are still answered', delayOf: (at: number) => (at % 10 === 0 ? 5 : undefined), timeoutsMax: 5 },
+  { what: 'the last answer was slow', delayOf: (at: number) => [5, 5, 5, 400][at], timeoutsMax: 8 },
+])('reads of large values end within a few timeouts if $what', async ({ delayOf, timeoutsMax }) => {
+  const tookMs = await inOutage('all members are frozen', async (connection) => {
+    const decided = headers();
+    decided.set(OUTCOME_HEADER, 'decided');
+    connection.subscribe('register.read.*', {
+      callback: (_, request) => {
+        const delayMs = delayOf(Number(request.subject.split('-')[1]));
+        if (delayMs !== undefined)
+          setTimeout(() => request.respond(new Uint8Array(8_000), { headers: decided }), delayMs);
+      },
+    });
+    const startedMs = performance.now();
+    const names = Array.from({ length: 600 }, (_, at) => `a-${at}`);
+    for await (const _ of createRegisters(connection, { timeoutMs: 500 }).readMany(names));
+    return performance.now() - startedMs;
+  });
+  expect(tookMs / 500).toBeLessThan(timeoutsMax);
 });
