@@ -3,7 +3,6 @@ import { readdir, rename } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
 import { emptyRestoreDraft, isDirectory, RESTORE_DRAFT, RESTORE_LOCK, removeRestoreDraft } from './drafts.ts';
-import { removeEarlierDraft } from './earlier-draft.ts';
 import { findCause, makeFailure } from './failures.ts';
 import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';
 import { checkNewStore, type InitStoreOptions, initStore } from './init.ts';
@@ -63,7 +62,6 @@ class StoreDraft {
       );
     }
     emptyRestoreDraft(this.#draft);
-    await removeEarlierDraft(this.#directory);
   }
 
   async release(): Promise<void> {

@@ -1,10 +1,9 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writeWhole } from '../../src/admin/files/whole-file.ts';
 import { initStore } from '../../src/store/init.ts';
 import { type NewStore, restoreStores } from '../../src/store/restore.ts';
-import { snapshotOf } from '../support/snapshot.ts';
 import { codeOf } from './code-of.ts';
 import { freshDirectory, freshStore, MEMBERS, withStore } from './world.ts';
 
@@ -33,9 +32,9 @@ const restore = (dataDir: string, registers: NewStore['registers'] = (async func
   restoreStores([{ options: { dataDir, member: 'n1', members: MEMBERS }, registers }]);
 const start = (dataDir: string) => withStore(dataDir, async () => undefined);
 
-test.each(['stele.restoring', 'stele/stele.restoring'])('a restore deletes only its own files in %s', async (draft) => {
+test('a restore deletes only its own files in its draft', async () => {
   const above = await freshDirectory();
-  const expectOnlyForeign = plantDraft(join(above, draft));
+  const expectOnlyForeign = plantDraft(join(above, 'stele/stele.restoring'));
   async function* failing() {
     yield await Promise.reject(new Error('a damaged backup'));
   }
@@ -67,23 +66,17 @@ test('a link with the name of a draft is not followed', async () => {
   const dataDir = join(above, 'stele');
   mkdirSync(dataDir);
   symlinkSync(other, join(dataDir, 'stele.restoring'));
-  symlinkSync(other, join(above, 'next.restoring'));
   expect(await codeOf(restore(dataDir))).toBe('STELE_STORE_EXISTS');
-  await restore(join(above, 'next'));
   await initStore({ dataDir, member: 'n1', members: MEMBERS });
   await start(dataDir);
   expect(readdirSync(other)).toEqual(['stele.sqlite']);
 });
 
-test('a restore keeps the store of a member that has the name of an earlier draft, and deletes a draft', async () => {
+test('a restore keeps a directory beside its own, which earlier releases took for their draft', async () => {
   const above = await freshDirectory();
-  const [ofMember, draft] = [join(above, 'a.restoring'), join(above, 'b.restoring')];
-  for (const dataDir of [ofMember, draft]) await restore(dataDir);
-  await start(ofMember);
-  const before = await snapshotOf(ofMember);
-  for (const name of ['a', 'b']) await restore(join(above, name));
-  expect(await snapshotOf(ofMember)).toEqual(before);
-  expect(existsSync(draft)).toBe(false);
+  const expectKept = plant(join(above, 'a.restoring'), LEFT_BY_A_CRASH);
+  await restore(join(above, 'a'));
+  expectKept();
 });
 
 test('a backup keeps a dated file that looks like the draft of an earlier release', async () => {

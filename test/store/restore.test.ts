@@ -74,10 +74,11 @@ test('a directory with anything in it is left as it is', async () => {
 
 test('what a restore that was killed has left is replaced', async () => {
   const dataDir = join(await freshDirectory(), 'store');
-  await mkdir(`${dataDir}.restoring`);
-  await writeFile(join(`${dataDir}.restoring`, 'stele.sqlite'), 'half');
+  await mkdir(join(dataDir, 'stele.restoring'), { recursive: true });
+  await writeFile(join(dataDir, 'stele.restoring/stele.sqlite'), 'half');
   await restoreStore({ dataDir, member: 'n1', members: MEMBERS }, (async function* () {})());
-  expect(await readdir(join(dataDir, '..'))).toEqual(['store']);
+  expect(await readdir(dataDir)).not.toContain('stele.restoring');
+  expect(await verifyStore(dataDir)).toMatchObject({ registers: 0 });
 });
 
 test('a second restore into the same directory is refused, and leaves the first one whole', async () => {
