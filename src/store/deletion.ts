@@ -6,6 +6,7 @@ import { every } from '../timing/timers.ts';
 import { exists, ifThere, storeFileOf } from './files.ts';
 
 const LOOK_MS = 1_000;
+const STOPS = 'The member stops, because the next start would not find its votes.';
 /** The links to the open files of this process, on Linux only. */
 const OPEN_FILES = '/proc/self/fd';
 
@@ -52,7 +53,11 @@ export function isSameFile(one: BigIntStats | undefined, other: BigIntStats | un
 /** Returns the error for an open file of a store that no longer has its name. */
 export async function lossOfFile(file: string, open: BigIntStats | undefined): Promise<NoStoreError> {
   const isReplaced = await exists(file).catch(() => false);
-  return new NoStoreError(describeLoss(file, await findMoved(open), isReplaced));
+  const now = await findMoved(open);
+  if (now === undefined || now === 'deleted') return new NoStoreError(describeDeletion(file, now, isReplaced));
+  // The system also reports a path for a file that a mount hides, or whose volume was detached.
+  const isThere = isSameFile(await stat(now, { bigint: true }).catch(() => undefined), open);
+  return new NoStoreError(isThere ? describeMove(file, now) : describeMount(file));
 }
 
 /** Finds the present path of an open file: `deleted` if there is none, undefined if the system does not say. */
@@ -66,12 +71,15 @@ async function findMoved(file: BigIntStats | undefined): Promise<string | undefi
   return undefined;
 }
 
-function describeLoss(file: string, now: string | undefined, isReplaced: boolean): string {
-  const stops = 'The member stops, because the next start would not find its votes.';
-  if (now === undefined || now === 'deleted') {
-    const what = isReplaced ? 'replaced' : now === undefined ? 'deleted or moved' : 'deleted';
-    return `${file} was ${what} while its member ran. ${stops} Nothing is lost while a majority of the members keep their disks. ${now === undefined ? 'If it was moved, move it back and start the member. Otherwise give' : 'Give'} it a new store: "stele members replace --help" says how.`;
-  }
-  const directory = dirname(now);
-  return `${file} was moved to ${now} while its member ran. ${stops} Nothing is lost. Move it back, or start the member with --data ${directory}.`;
+function describeDeletion(file: string, now: 'deleted' | undefined, isReplaced: boolean): string {
+  const what = isReplaced ? 'replaced' : now === undefined ? 'deleted or moved' : 'deleted';
+  return `${file} was ${what} while its member ran. ${STOPS} Nothing is lost while a majority of the members keep their disks. ${now === undefined ? 'If it was moved, move it back and start the member. Otherwise give' : 'Give'} it a new store: "stele members replace --help" says how.`;
+}
+
+function describeMove(file: string, now: string): string {
+  return `${file} was moved to ${now} while its member ran. ${STOPS} Nothing is lost. Move it back, or start the member with --data ${dirname(now)}.`;
+}
+
+function describeMount(file: string): string {
+  return `${file} went out of reach while its member ran: a volume was mounted over it, or its own was unmounted. ${STOPS} The store is still on its volume. Restore the mounts, and start the member.`;
 }
