@@ -26,7 +26,7 @@ import { clockOf } from '../timing/timers.ts';
 import { Epochs } from './epochs.ts';
 import { asSteleError } from './member.ts';
 import type { SteleNode } from './stele-node.ts';
-import { reportDamage, reportHungDisk } from './wiring/disk.ts';
+import { reportDamage, reportHungDisk, reportMissingLog } from './wiring/disk.ts';
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { wirePeers } from './wiring/peers.ts';
@@ -60,6 +60,8 @@ export interface Machine {
   readonly reusableBytes?: () => Promise<number>;
   /** Returns the schema version of the store. */
   readonly schema?: () => Promise<number>;
+  /** See `SqliteStore.missingLog`. */
+  readonly missingLog?: string | undefined;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
   readonly watchDeletion: (onDeleted: (error: SteleError) => void) => () => void;
 }
@@ -72,6 +74,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
     isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
     schema: () => store.schema(),
+    missingLog: store.missingLog,
     watchDeletion: (onDeleted) => watchDeletion(dataDir, onDeleted, store),
   };
 }
@@ -149,6 +152,7 @@ export async function assemble(
   reportLongCommits(wiring);
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
+  reportMissingLog(wiring, machine.missingLog);
   const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight });
   const { subscriptions } = service;
   let isOpen = false;

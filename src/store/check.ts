@@ -10,6 +10,7 @@ import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/s
 import { Journal, readJournalEnd } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import { holdsCommit } from './log/log-frames.ts';
+import { findMissingLog } from './log/missing-log.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { type PeerRow, readPeers } from './sqlite/peers.ts';
@@ -31,6 +32,8 @@ export interface Checked {
   readonly isClean: boolean;
   /** Undefined if it has to be rebuilt. */
   readonly index: SavedIndex | undefined;
+  /** See `findMissingLog`. It refuses no start: a crash during a stop leaves the same files. */
+  readonly missingLog: string | undefined;
 }
 
 /**
@@ -62,7 +65,8 @@ export async function checkStore(
       for await (const { commit } of journal.after(after, upTo)) onProgress({ step: 'check', commit, lastCommit });
     }
     const isClean = progress !== undefined && (await areClean(database, file, stored.incarnation));
-    return { schema, stored, peers, lastCommit, progress, zones, isClean, index };
+    const missingLog = await findMissingLog(file, lastCommit > stored.commits);
+    return { schema, stored, peers, lastCommit, progress, zones, isClean, index, missingLog };
   } finally {
     // The file was only read, so a failing close says nothing about the store.
     await database.close().catch(() => undefined);

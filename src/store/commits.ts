@@ -48,6 +48,8 @@ export interface StoreParts {
   readonly zones: readonly SavedZone[];
   /** The part of the journal that the start replayed, because the index file lacked it. */
   readonly replayed: { readonly registers: number; readonly commits: number };
+  /** See `Checked.missingLog`. */
+  readonly missingLog: string | undefined;
 }
 
 /** A register that may have a state, with the commits that may have it, the latest first. */

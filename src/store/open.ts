@@ -190,6 +190,7 @@ export async function begin(
         progress,
         zones,
         replayed,
+        missingLog: checked.missingLog,
       };
     });
   });

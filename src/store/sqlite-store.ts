@@ -141,6 +141,11 @@ export class SqliteStore implements Store {
     return this.#scanner.damage;
   }
 
+  /** The path of its write-ahead log, if that was missing at the start although the store had not been closed. */
+  get missingLog(): string | undefined {
+    return this.#parts.missingLog;
+  }
+
   /** Whether it has more to erase. */
   get isErasing(): boolean {
     return this.#isUsable && this.#eraser.hasWork;

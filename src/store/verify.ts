@@ -9,11 +9,14 @@ import { Journal } from './journal/journal.ts';
 import { holderOf } from './lock/lock-holder.ts';
 import { StoreLock } from './lock/store-lock.ts';
 import { verifyLog } from './log/verify-log.ts';
+import { requireStoreFile } from './nested-store.ts';
 import { findStore, type ReadProgress } from './open.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { readPeers } from './sqlite/peers.ts';
+
+export { describeMissingLog } from './log/missing-log.ts';
 
 /** The memory for blocks that later states refer to. */
 const CACHE_BYTES_MAX = 67_108_864;
@@ -23,6 +26,8 @@ export interface Verified {
   readonly identity: IdentityRow;
   readonly commits: number;
   readonly registers: number;
+  /** See `Checked.missingLog`. */
+  readonly missingLog: string | undefined;
 }
 
 /**
@@ -35,13 +40,14 @@ export async function verifyStore(
   onProgress: (progress: ReadProgress, registers: number) => void = () => undefined,
 ): Promise<Verified> {
   requireDrivers();
+  await requireStoreFile(dataDir);
   const file = await findStore(dataDir);
   let lock: StoreLock | undefined;
   let database: Database | undefined;
   try {
     lock = await StoreLock.take(file);
     await verifyLog(logOf(file), file);
-    const { stored, lastCommit, progress } = await checkStore(file, lock);
+    const { stored, lastCommit, progress, missingLog } = await checkStore(file, lock);
     database = await Database.openToRead(file);
     await prepareToRead(database);
     const journal = await Journal.open(database, file, CACHE_BYTES_MAX);
@@ -55,7 +61,7 @@ export async function verifyStore(
       onProgress({ commit: block.commit, lastCommit }, registers);
     }
     if (progress !== undefined) audit.end(progress, registers);
-    return { identity: stored, commits: lastCommit, registers };
+    return { identity: stored, commits: lastCommit, registers, missingLog };
   } catch (error) {
     throw await openFailure(error, file);
   } finally {

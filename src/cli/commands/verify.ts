@@ -1,12 +1,13 @@
 import { stat } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { action, EXIT } from '../failure.ts';
-import { printLine } from '../output.ts';
+import { printLine, say } from '../output.ts';
 import { Progress } from '../progress.ts';
 
 const MORE = `
 For the directory of a stopped member, this reads every commit with its checksum and checks every
-state. A file is checked as a backup. Nothing is changed.
+state. It warns if the store was not closed and its -wal file is missing. A file is checked as a
+backup. Nothing is changed.
 
 Examples:
   stele verify /var/lib/stele
@@ -38,13 +39,16 @@ async function verify(path: string, { json }: { readonly json?: true }): Promise
 }
 
 async function verifiedStore(path: string) {
-  const { verifyStore } = await import('../../store/verify.ts');
+  const { describeMissingLog, verifyStore } = await import('../../store/verify.ts');
   const progress = new Progress();
   const show = ({ commit, lastCommit }: { commit: number; lastCommit: number }, registers: number) =>
     progress.show(registers, commit / lastCommit);
-  const { identity, registers, commits } = await verifyStore(path, show).finally(() => progress.end());
+  const { identity, registers, commits, missingLog } = await verifyStore(path, show).finally(() => progress.end());
+  if (missingLog !== undefined) {
+    say(`stele: warning: ${describeMissingLog(missingLog)} If this is a copy, copy the whole directory again.`);
+  }
   const { member, cluster } = identity;
-  const found = { member, cluster, commits, registers };
+  const found = { member, cluster, commits, registers, missingLog };
   return { ...found, what: `a store with ${registers} registers ${placeOf(found)}` };
 }
 

@@ -1,5 +1,6 @@
 import { runbookOf } from '../../contract/runbook.ts';
 import { DISK_SILENT_MS } from '../../contract/status.ts';
+import { describeMissingLog } from '../../store/log/missing-log.ts';
 import { every } from '../../timing/timers.ts';
 import type { Wiring } from './wiring.ts';
 
@@ -17,6 +18,13 @@ export function reportDamage({ member, store, endings, onFailure }: Wiring): voi
   };
   const stop = every(LOOK_MS, look, onFailure);
   endings.push(stop);
+}
+
+/** Reports that the store of a member was opened without its write-ahead log. */
+export function reportMissingLog({ member }: Wiring, log: string | undefined): void {
+  if (log === undefined) return;
+  const what = `${describeMissingLog(log)} The member starts, but may have forgotten them. If the log was deleted or left out of a copy, replace this store.`;
+  member.reportLasting(what, 'STELE_STORE_CORRUPT');
 }
 
 /** Reports when the disk of a member stops answering, for as long as it hangs, and when it answers again. */
