@@ -32,6 +32,8 @@ export interface SavedContents {
   readonly registers: AsyncIterable<readonly SavedRegister[]>;
   /** Receives a decision that contradicts an earlier one, which stays. Without it, that is an error. */
   readonly onConflict?: (register: SavedRegister, held: Proposal) => void;
+  /** Receives the number of registers in the store, whenever some more are merged. */
+  readonly onSaved?: (registers: number) => void;
 }
 
 /**
@@ -39,7 +41,7 @@ export interface SavedContents {
  * @throws BadInputError if two registers contradict each other.
  */
 export async function fillStore(store: Store, contents: SavedContents): Promise<void> {
-  const { entries = [], registers, onConflict } = contents;
+  const { entries = [], registers, onConflict, onSaved } = contents;
   const epochs = new Map<string, number>();
   const log = logOf(entries);
   for (let from = 0; from < log.length; from += ENTRIES_AT_ONCE) {
@@ -48,6 +50,7 @@ export async function fillStore(store: Store, contents: SavedContents): Promise<
   for await (const some of registers) {
     const live = some.filter(({ name }) => !store.retired.covers(name));
     await add(store, epochs, live, onConflict);
+    onSaved?.(store.registers);
   }
 }
 

@@ -1,7 +1,7 @@
 import { appendFile, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { progressLine } from '../../src/cli/progress.ts';
+import { progressLine, stepLine } from '../../src/cli/progress.ts';
 import { createRegisters } from '../../src/client/index.ts';
 import { matcherOf } from '../../src/contract/patterns.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
@@ -121,4 +121,6 @@ test('a pattern matches names as NATS matches subjects', () => {
 test('progress has a rate and the time left', () => {
   expect(progressLine(10_000, 0.25, 2_000)).toBe('10,000 registers, 5,000 a second, 6 s left');
   expect(progressLine(10, 0, 1_000)).toBe('10 registers, 10 a second');
+  expect(stepLine('Reading n1, 5 %', 0, 0, 1_000)).toBe('Reading n1, 5 %');
+  expect(stepLine('Writing a1', 10_000, 0.25, 2_000)).toBe('Writing a1: 10,000 registers, 6 s left');
 });

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { salvageMembers } from '../../src/admin/recovery/salvage.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { damageText } from '../admin/salvage/damage.ts';
+import { alter, damageText, flip, without } from '../admin/salvage/damage.ts';
 import { trial } from '../admin/salvage/trial.ts';
 import { run } from '../cli/support.ts';
 import { BALLAST } from '../store/old-damage.ts';
@@ -106,6 +106,45 @@ describe('the stopped members of a cluster with a backup', () => {
   });
 });
 
+describe('the killed members of a cluster', () => {
+  let cluster: Cluster;
+  beforeAll(async () => {
+    cluster = await startCluster();
+    await cluster.ready();
+    await fill(registersOf(cluster), NAMES.slice(0, BACKED_UP), textOf);
+    await stopAll(cluster, BACKED_UP);
+    for (const id of MEMBERS) cpSync(cluster.dataDir(id), `${cluster.dataDir(id)}.old`, { recursive: true });
+    for (const id of MEMBERS) cluster.start(id);
+    await cluster.ready();
+    await fill(registersOf(cluster), NAMES.slice(BACKED_UP), textOf);
+    await Promise.all(MEMBERS.map(cluster.kill));
+  });
+  afterAll(() => cluster.stop());
+
+  test('older copies take nothing from stores with damaged logs', async () => {
+    const { from, to } = await copiesOf(cluster, MEMBERS);
+    for (const dataDir of from) alter(dataDir, 'stele.sqlite-wal', (bytes) => flip(bytes, 17, 1));
+    const older = MEMBERS.map((id) => `${cluster.dataDir(id)}.old`);
+    const { stdout } = await run(['members', 'rewrite', '--salvage', '--from', ...from, ...older, '--to', ...to]);
+    expect(stdout).toMatch(/with 1200 registers.*n1.old proves nothing.*Acknowledged writes may be missing/s);
+  });
+
+  test('each command names a log that a copy lacks, and none refuses the store', async () => {
+    const { from, to, rewrite } = await copiesOf(cluster, MEMBERS);
+    for (const dataDir of from) without(['stele.sqlite-wal'])(dataDir);
+    const named = expect.stringContaining(`${from[0]}/stele.sqlite-wal`);
+    expect(await run(['verify', from[0] ?? ''])).toMatchObject({ code: 0, stderr: named });
+    expect(await run(rewrite)).toMatchObject({ code: 0, stderr: named, stdout: named });
+    rmSync(dirname(to[0] ?? ''), { recursive: true });
+    const salvaged = await run([...rewrite, '--salvage']);
+    expect(salvaged).toMatchObject({ code: 0, stdout: named });
+    expect(salvaged.stdout).toContain('Acknowledged writes may be missing');
+    const members = MEMBERS.map((id, at) => cluster.start(id, from[at]));
+    await cluster.ready();
+    expect(members[0]?.log()).toEqual(named);
+  });
+});
+
 longTest(
   'large stores that serve despite their damage are not to be replaced, and lose nothing',
   async () => {
@@ -160,7 +199,7 @@ longTest(
     for (const id of ['n1', 'n2']) await exitOf(cluster.process(id));
     const stopped = { directory: dirname(cluster.dataDir('n1')), truth };
     for (let seed = 1; seed <= 100; seed += 1) {
-      expect(await trial(stopped, seed, salvageMembers), `seed ${seed}`).toEqual([]);
+      expect((await trial(stopped, seed, salvageMembers)).violations, `seed ${seed}`).toEqual([]);
     }
   },
   600_000,

@@ -3,7 +3,8 @@ import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 
-type Left = Pick<Store, 'identity' | 'commits' | 'peers' | 'followed' | 'enrolled' | 'isSealed'>;
+/** What a remaining store knows about its cluster. */
+export type Left = Pick<Store, 'identity' | 'commits' | 'peers' | 'followed' | 'enrolled' | 'isSealed'>;
 
 /** A member whose journal, or the end of it, is lost. */
 export interface Lost {
@@ -31,9 +32,9 @@ export interface Loss {
 /**
  * Computes what the remaining stores may lack. Registers that were decided without them are in the journals of a
  * majority, all of them lost, and so in the unseen part of each.
- * @param stores at least one.
+ * @param counts whether a store can stand for its member. The others still show a later epoch, a seal or an old copy.
  */
-export function lossOf(stores: readonly Left[]): Loss {
+export function lossOf<One extends Left>(stores: readonly One[], counts: (store: One) => boolean = () => true): Loss {
   const epoch = Math.max(...stores.map(({ identity }) => identity.epoch));
   const latest = stores.filter(({ identity }) => identity.epoch === epoch);
   const voters = latest.filter(({ enrolled }) => enrolled && epoch !== NO_EPOCH);
@@ -52,12 +53,12 @@ export function lossOf(stores: readonly Left[]): Loss {
     const seen = Math.max(0, ...own, ...positions.map(({ commit }) => commit));
     const heard = Math.max(seen, ...records.map(({ commits }) => commits));
     // An old copy of a store lacks its end.
-    return own.includes(heard) ? [] : [{ member, seen, heard }];
+    return copies.some((copy) => copy.commits === heard && counts(copy)) ? [] : [{ member, seen, heard }];
   });
   const needed = majority(members.length);
   const unseen = lost.map(({ seen, heard }) => heard - seen).sort((a, b) => b - a)[needed - 1] ?? 0;
   // An epoch ends when a majority is sealed, as each lost store may have been.
   const sealed = voters.filter(({ isSealed }) => isSealed).map(({ identity }) => identity);
-  const isNone = new Set([...lost, ...sealed].map(({ member }) => member)).size < needed;
+  const isNone = members.length > 0 && new Set([...lost, ...sealed].map(({ member }) => member)).size < needed;
   return { isNone, mayHaveEnded: !isNone && sealed.length > 0, lost, unseen };
 }

@@ -34,8 +34,8 @@ export async function remainsIn(files: readonly string[]): Promise<Remains & { r
 }
 
 export interface MergeListeners {
-  /** Receives each merged page, and the completed part of the work, from 0 to 1. */
-  readonly onPage: (page: Pulled, share: number) => void;
+  /** Receives the number of registers in the new store, and the completed part of the work, from 0 to 1. */
+  readonly onProgress: (registers: number, share: number) => void;
   /** Receives a line for each register that has two decisions. */
   readonly warn: (line: string) => void;
 }
@@ -50,12 +50,13 @@ export function mergedContents({ journals, streams, entries }: Remains, listener
   const copies = [...journals, ...streams];
   let current: Copy | undefined;
   let conflicts = 0;
+  let share = 0;
   async function* registers() {
     for (const [at, copy] of copies.entries()) {
       current = copy;
       for await (const page of copy.pages()) {
+        share = (at + shareOf(page)) / copies.length;
         yield savedIn(page);
-        listeners.onPage(page, (at + Math.min(1, page.next.commit / Math.max(1, page.sender.commits))) / copies.length);
       }
       if (at === journals.length - 1 && conflicts > 0) throw contradiction();
     }
@@ -63,6 +64,7 @@ export function mergedContents({ journals, streams, entries }: Remains, listener
   return {
     entries,
     registers: registers(),
+    onSaved: (count) => listeners.onProgress(count, share),
     onConflict: ({ name, accepted }, held) => {
       conflicts += 1;
       const [first, second] = [held, accepted.proposal].map(({ opId }) => JSON.stringify(opId));
@@ -72,6 +74,11 @@ export function mergedContents({ journals, streams, entries }: Remains, listener
       );
     },
   };
+}
+
+/** Returns the part of its journal that is read after a page, from 0 to 1. */
+export function shareOf({ next, sender }: Pulled): number {
+  return Math.min(1, next.commit / Math.max(1, sender.commits));
 }
 
 function contradiction(): BadInputError {

@@ -1,7 +1,5 @@
-import type { Pulled } from '../../formats/journal.ts';
 import type { InitStoreOptions } from '../../store/init.ts';
 import { type Guard, restoreStores } from '../../store/restore.ts';
-import { statesIn } from '../backup/backup-file.ts';
 import { coveredUpToMs, whyIncomplete } from './coverage.ts';
 import { mergedContents, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
@@ -10,8 +8,8 @@ import { originsOf, requireOneCluster } from './one-cluster.ts';
 export interface RestoreOptions {
   /** The store to create. Its `cluster` is the first part of the name of the new cluster. */
   readonly store: InitStoreOptions & { readonly cluster: string };
-  /** Receives the number of copied states, and the completed part, from 0 to 1. */
-  readonly onProgress: (states: number, share: number) => void;
+  /** Receives the number of saved registers, and the completed part, from 0 to 1. */
+  readonly onProgress: (registers: number, share: number) => void;
   /** Receives a line for each conflict, and if the backups may be incomplete or of several clusters. */
   readonly warn: (line: string) => void;
   readonly guard?: Guard;
@@ -28,17 +26,11 @@ export async function restoreMember(
 ): Promise<{ readonly cluster: string; readonly registers: number; readonly coveredMs: number | undefined }> {
   const { summaries, ...remains } = await remainsIn(files);
   await requireOneCluster(remains.journals, warn);
-  const states = summaries.reduce((sum, summary) => sum + summary.states, 0);
-  let done = 0;
-  const onPage = (page: Pulled) => {
-    done += statesIn(page);
-    onProgress(done, done / Math.max(1, states));
-  };
   const hashes = summaries.map(({ sha256 }) => sha256);
   const cluster = nameOfNewCluster(store.cluster, hashes);
   const origins = await originsOf(remains.journals);
   const why = whyIncomplete(origins);
-  const contents = mergedContents(remains, { onPage, warn });
+  const contents = mergedContents(remains, { onProgress, warn });
   const { registers } = await restoreStores([{ options: { ...store, cluster }, ...contents }], guard);
   if (why !== undefined) {
     warn(

@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
+import { realpath } from 'node:fs/promises';
 import { StoreCorruptError } from '../../contract/errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { type DamagedStore, openDamagedStore } from '../../store/salvage/damaged-store.ts';
-import { statesIn } from '../backup/backup-file.ts';
-import { type Doubt, examine } from './doubt.ts';
-import { type Loss, lossOf } from './loss.ts';
+import { type DamagedStore, identify, openDamagedStore } from '../../store/salvage/damaged-store.ts';
+import { examine, type OnStep } from './examine.ts';
 import { remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
-import { requireOneCluster } from './one-cluster.ts';
+import { originsOf, requireOneCluster } from './one-cluster.ts';
 import { createCluster, type RewriteOptions, type Rewritten } from './rewrite.ts';
-import { salvagedCopyOf } from './salvaged-copy.ts';
-import { Witnesses } from './witnesses.ts';
+import { type SalvageLoss, type Superseded, verdictOnSalvage, Witnesses } from './salvage-verdict.ts';
+import { salvagedCopyOf, withoutLostRules } from './salvaged-copy.ts';
+import { requireSources, whyPerhapsPartial } from './sources.ts';
 
 /** The damage in the journal of one store. */
 export interface Damage {
@@ -22,14 +22,14 @@ export interface Damage {
   readonly isEndCertain: boolean;
 }
 
-/** A cluster that was created from damaged stores. Its `loss.isNone` is true only if the damage has taken nothing. */
+/** A cluster that was created from damaged stores. */
 export interface Salvaged extends Rewritten {
-  readonly loss: Loss & {
-    /** Whether the stores would be no current majority even without their damage. */
-    readonly lacksMajority: boolean;
-    readonly doubt: Doubt;
-  };
+  readonly loss: SalvageLoss;
   readonly damage: readonly Damage[];
+  /** The stores that would count for their members, but for a source that may be later. */
+  readonly superseded: readonly Superseded[];
+  /** The highest number of registers that an old store had. Null unless the last commit of each can be read. */
+  readonly mostRegisters: number | null;
 }
 
 /**
@@ -38,38 +38,52 @@ export interface Salvaged extends Rewritten {
  * @throws as `rewriteMembers` and `openDamagedStore`.
  */
 export async function salvageMembers(options: RewriteOptions): Promise<Salvaged> {
-  const { from, backups = [], onProgress, warn = () => undefined } = options;
+  await requireSources(options.from, options.to);
+  const onStep: OnStep = (step, share) => options.onProgress(0, 0, `${step}, ${Math.floor(100 * share)} %`);
   const stores: DamagedStore[] = [];
-  let read = 0;
-  // The share of the work is not known before the merge begins.
-  const count = (states: number) => {
-    read += states;
-    onProgress(read, 0);
-  };
   try {
-    for (const dataDir of from) stores.push(await openDamagedStore(dataDir, count));
-    if (stores.every(({ facts, commits }) => facts === undefined && commits === 0)) throw nothingIn(from);
-    const saved = await remainsIn(backups);
-    const witnesses = new Witnesses(stores);
-    const journals = [...stores.map((store) => salvagedCopyOf(store, witnesses)), ...saved.journals];
-    const nameless = stores.flatMap(({ facts, dataDir }) => (facts === undefined ? dataDir : []));
-    await requireOneCluster(
-      journals.filter(({ path }) => !nameless.includes(path)),
-      warn,
-    );
-    for (const dataDir of nameless) warn(ofUnknownCluster(dataDir));
-    const remains = { journals, streams: saved.streams };
-    const { entries, doubt, isProven } = await examine(witnesses, remains, (page) => count(statesIn(page)));
-    // Another run may be able to read other parts, so its members must not join these.
-    const cluster = nameOfNewCluster(options.cluster, [randomUUID()]);
-    const onMerged = (states: number, share: number) => onProgress(read + states, share);
-    const made = await createCluster(cluster, { ...remains, entries }, { ...options, onProgress: onMerged });
-    const lacksMajority = !witnesses.areMajority(() => true);
-    const loss = { ...lossOf(stores.flatMap(({ facts }) => facts ?? [])), isNone: isProven, lacksMajority, doubt };
-    return { ...made, loss, damage: stores.flatMap(damageIn) };
+    for (const dataDir of await distinct(options.from)) {
+      stores.push(await openDamagedStore(dataDir, (share) => onStep(`Reading ${dataDir}`, share)));
+    }
+    if (stores.every(({ facts, commits }) => facts === undefined && commits === 0)) throw nothingIn(options.from);
+    return await salvageStores(identify(stores), options, onStep);
   } finally {
     await Promise.all(stores.map((store) => store.close()));
   }
+}
+
+async function salvageStores(stores: DamagedStore[], options: RewriteOptions, onStep: OnStep): Promise<Salvaged> {
+  const { backups = [], warn = () => undefined } = options;
+  const saved = await remainsIn(backups);
+  const witnesses = new Witnesses(stores, await originsOf(saved.journals));
+  const named = stores.flatMap((store) => (store.facts === undefined ? [] : salvagedCopyOf(store, witnesses)));
+  await requireOneCluster([...named, ...saved.journals], warn);
+  for (const { dataDir, facts, isEndCertain } of stores) {
+    if (facts === undefined) warn(ofUnknownCluster(dataDir));
+    const partial = facts?.enrolled && isEndCertain ? await whyPerhapsPartial(dataDir) : undefined;
+    if (partial !== undefined) warn(partial);
+  }
+  const { entries, ...evidence } = await examine(witnesses, saved, onStep);
+  const copies = stores.map((store) => salvagedCopyOf(store, witnesses, evidence.findings));
+  const journals = withoutLostRules([...copies, ...saved.journals], witnesses);
+  // Another run may be able to read other parts, so its members must not join these.
+  const cluster = nameOfNewCluster(options.cluster, [randomUUID()]);
+  const made = await createCluster(cluster, { journals, streams: saved.streams, entries }, options);
+  const counts = stores.map(({ registers }) => registers);
+  return {
+    ...made,
+    loss: verdictOnSalvage(witnesses, evidence),
+    missingLogs: stores.flatMap(({ missingLog }) => missingLog ?? []),
+    damage: stores.flatMap(damageIn),
+    superseded: [...witnesses.superseded].flatMap(([store, superseded]) => (store.isEndCertain ? superseded : [])),
+    mostRegisters: counts.every((count) => count !== undefined) ? Math.max(...counts) : null,
+  };
+}
+
+/** Leaves out the directories that were named before, so that their damage counts once. */
+async function distinct(dataDirs: readonly string[]): Promise<string[]> {
+  const paths = await Promise.all(dataDirs.map((dataDir) => realpath(dataDir).catch(() => dataDir)));
+  return dataDirs.filter((_, at) => paths.indexOf(paths[at] as string) === at);
 }
 
 function damageIn({ dataDir, facts, gaps, isEndCertain }: DamagedStore): Damage[] {

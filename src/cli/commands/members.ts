@@ -215,8 +215,8 @@ Exit codes:
   1  the disk could not be read or written: nothing was created
   2  bad usage or input; or a backup is damaged, or the sources are of different clusters or
      contradict each other: nothing was created
-  4  an old store is in use, or damaged (see --salvage), or a new directory is not empty: nothing
-     was created
+  4  an old store is missing, in use or damaged (see --salvage), or a new directory is not empty:
+     nothing was created
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
 interface RewriteFlags {
@@ -248,17 +248,20 @@ function addRewriteCommand(members: Command): void {
 }
 
 async function rewrite({ json, salvage, ...flags }: RewriteFlags): Promise<number> {
-  const { describeLoss } = await import('../members/loss-report.ts');
+  const { describeRewrite } = await import('../members/loss-report.ts');
   const { describeSalvage } = await import('../members/salvage-report.ts');
   const { rewriteMembers } = await import('../../admin/recovery/rewrite.ts');
   const { salvageMembers } = await import('../../admin/recovery/salvage.ts');
   const progress = new Progress();
-  const onProgress = (registers: number, share: number) => progress.show(registers, share);
-  const warn = (line: string) => say(`stele: ${line}`);
+  const onProgress = (registers: number, share: number, step: string) => progress.showStep(step, registers, share);
+  const warn = (line: string) => {
+    progress.end();
+    say(`stele: ${line}`);
+  };
   const options = { ...flags, onProgress, warn, guard: orNothing };
   const making = salvage
     ? salvageMembers(options).then((made) => ({ made, report: describeSalvage(made) }))
-    : rewriteMembers(options).then((made) => ({ made, report: describeLoss(made.loss) }));
+    : rewriteMembers(options).then((made) => ({ made, report: describeRewrite(made) }));
   const { made, report } = await making.finally(() => progress.end());
   warnOfTwo(made.members);
   if (json) {

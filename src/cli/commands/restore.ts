@@ -66,7 +66,7 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
   const progress = new Progress();
   const { cluster, registers, coveredMs } = await restoreMember(files, {
     store: { dataDir: data, member: id, members, cluster: flags.cluster },
-    onProgress: (states, share) => progress.show(states, share),
+    onProgress: (saved, share) => progress.show(saved, share),
     warn: (line) => say(`stele: ${line}`),
     guard: orNothing,
   }).finally(() => progress.end());

@@ -1,4 +1,16 @@
 import type { Loss } from '../../admin/recovery/loss.ts';
+import type { Rewritten } from '../../admin/recovery/rewrite.ts';
+
+/** Describes what a plain rewrite may lack, for the operator. */
+export function describeRewrite({ loss, missingLogs }: Rewritten): string {
+  if (loss.isNone || missingLogs.length === 0) return describeLoss(loss);
+  return `Acknowledged writes may be missing: the members whose stores have all their files are no majority. ${describeMissingLogs(missingLogs)}`;
+}
+
+/** Names the write-ahead logs that are missing, and says what to do. */
+export function describeMissingLogs(logs: readonly string[]): string {
+  return `The latest votes of a store that was not closed are in its -wal file, and these are missing or empty: ${logs.join(', ')}. If the original directories have them, copy each whole directory again, and repeat this command.`;
+}
 
 /** Describes what may be missing, for the operator. */
 export function describeLoss({ isNone, mayHaveEnded, lost }: Loss): string {

@@ -1,20 +1,22 @@
-import type { Doubt } from '../../admin/recovery/doubt.ts';
 import type { Damage, Salvaged } from '../../admin/recovery/salvage.ts';
-import { describeLoss } from './loss-report.ts';
+import type { Doubt, Superseded } from '../../admin/recovery/salvage-verdict.ts';
+import { describeLoss, describeMissingLogs } from './loss-report.ts';
 
 /** The most names or entries that are printed. `--json` has all. */
 const SHOWN_MAX = 1_000;
 
 /** Describes the damage, and what may be missing, for the operator. */
-export function describeSalvage({ damage, loss }: Salvaged): string {
-  const lines = damage.map(describeDamage);
+export function describeSalvage(made: Salvaged): string {
+  const { damage, loss, missingLogs, superseded } = made;
+  const lines = [...damage.map(describeDamage), ...(missingLogs.length > 0 ? [describeMissingLogs(missingLogs)] : [])];
   if (loss.isNone) {
     return [
       ...lines,
       'Nothing is lost, unless one of these stores is an old copy: a majority accounts for every register.',
     ].join('\n');
   }
-  const doubts = describeDoubt(loss.doubt);
+  lines.push(...superseded.map(describeSuperseded));
+  const doubts = [...describeNames(loss.doubt), ...describeUnnamed(made), ...describeRules(loss.doubt)];
   if (loss.lacksMajority && (loss.lost.length > 0 || loss.mayHaveEnded)) {
     lines.push(`${damage.length === 0 ? '' : 'Apart from the damage: '}${describeLoss(loss)}`);
   } else if (doubts.length === 0) lines.push('These stores cannot prove that the cluster had no other registers.');
@@ -29,20 +31,43 @@ function describeDamage({ data, unreadableCommits, isEndCertain }: Damage): stri
   return `The store in ${data} is damaged: ${findings.join(', and ')}.`;
 }
 
-function describeDoubt({ names, unnamed, mayBeMore, rules }: Doubt): string[] {
+function describeSuperseded({ data, by, isCertain }: Superseded): string {
+  return `The store in ${data} proves nothing about later writes, because ${by} ${isCertain ? 'is' : 'may be'} newer.`;
+}
+
+function describeNames({ names, agreed }: Doubt): string[] {
+  const isAgreed = new Set(agreed);
+  const others = names.filter((name) => !isAgreed.has(name));
+  const lists = [
+    [`In doubt: these ${others.length} registers may be missing, or have a value that did not win:`, others],
+    [
+      `In doubt, but probably safe: a majority of the members has the same vote for each of these ${agreed.length} registers. Such a vote can lose only in a change of members or a restart of the home, which the stores cannot rule out:`,
+      agreed,
+    ],
+  ] as const;
+  return lists.flatMap(([what, some]) => (some.length === 0 ? [] : [what, ...shown(some)].join('\n  ')));
+}
+
+function describeUnnamed({ loss: { doubt, lacksMajority }, registers, mostRegisters }: Salvaged): string[] {
   const lines: string[] = [];
-  if (names.length > 0) {
-    const what = `In doubt: these ${names.length} registers may be missing, or have a value that did not win:`;
-    lines.push([what, ...shown(names)].join('\n  '));
+  if (doubt.unnamed > 0) {
+    const isCovered = !lacksMajority && mostRegisters !== null && registers >= mostRegisters;
+    const comfort = isCovered
+      ? ` They were probably saved from other stores: no store had more than ${mostRegisters}.`
+      : '';
+    lines.push(`In doubt: up to ${doubt.unnamed} registers whose names cannot be read.${comfort}`);
   }
-  if (unnamed > 0) lines.push(`In doubt: up to ${unnamed} registers whose names cannot be read.`);
-  if (mayBeMore) lines.push('In doubt: an unknown number of registers at the end of a journal.');
-  if (rules.length > 0) {
-    lines.push(
-      `In doubt: the rules of retirement in the log entries ${shown(rules).join(', ')}, and perhaps later ones. Their names may be open again, with their old values, or a --keep that was ended may apply again. Compare "stele retired" with your records, and repeat each "stele retire" that is missing.`,
-    );
+  if (doubt.mayBeMore) {
+    lines.push('In doubt: an unknown number of registers at the end of a journal, and any "stele retire" among them.');
   }
   return lines;
+}
+
+function describeRules({ rules }: Doubt): string[] {
+  if (rules.length === 0) return [];
+  return [
+    `In doubt: any rules of retirement in the log entries ${shown(rules).join(', ')}, and in later ones. Their names may be open again, with their old values, or a --keep that was ended may apply again. Compare "stele retired" with your records, and repeat each "stele retire" that is missing.`,
+  ];
 }
 
 function shown(all: readonly (string | number)[]): (string | number)[] {

@@ -270,6 +270,16 @@ export async function readIndex(path: string, storeId: string): Promise<SavedInd
   });
 }
 
+/** Reads the id of the store that an index belongs to, and writes nothing. Undefined if its header is damaged. */
+export async function readOwnerOfIndex(path: string): Promise<string | undefined> {
+  const database = await Database.openToRead(path);
+  try {
+    return (await readState(database))?.storeId;
+  } finally {
+    await database.close().catch(() => undefined);
+  }
+}
+
 /** Reads an index. Returns undefined if SQLite finds it damaged. */
 export async function unlessDamaged<T>(read: () => Promise<T>): Promise<T | undefined> {
   try {

@@ -4,40 +4,53 @@ import type { Store } from '../../ports.ts';
 import { peersIn } from '../../protocol/epochs.ts';
 import { succession } from '../../protocol/succession.ts';
 import { openFailure } from '../failures.ts';
-import { storeFileOf } from '../files.ts';
-import { lastKnownTo } from '../index/saved-index.ts';
+import { exists, indexFileOf, logOf, storeFileOf } from '../files.ts';
+import { lastKnownTo, readOwnerOfIndex } from '../index/saved-index.ts';
+import { wasLeftOpen } from '../log/missing-log.ts';
 import { findStore } from '../open.ts';
 import { requireDrivers } from '../sqlite/driver.ts';
 import type { IdentityRow } from '../sqlite/identity.ts';
 import { applyNotes } from '../sqlite/peers.ts';
 import { IndexEvidence, readIndexIfIntact } from './index-evidence.ts';
-import type { Gap } from './intact-blocks.ts';
+import type { Gap, IntactBlocks } from './intact-blocks.ts';
 import { LatestStates } from './latest-states.ts';
 import { RawPages } from './raw-pages.ts';
 import { lockToRead, type ReadLock } from './read-lock.ts';
 import { Survey } from './survey.ts';
 
 /** What can be read of a store that may be damaged anywhere. */
-export interface DamagedStore extends Pick<Survey, 'appliedEntries' | 'snapshot' | 'mayRetire'> {
+export interface DamagedStore extends Pick<Survey, 'appliedEntries' | 'snapshot' | 'hasRetired' | 'commitsInFile'> {
   readonly dataDir: string;
   /** Undefined if its identity cannot be read. */
   readonly facts: Pick<Store, 'identity' | 'commits' | 'peers' | 'followed' | 'enrolled' | 'isSealed'> | undefined;
+  /** Its id, by its identity or else by its index. See `identify` for a store that has neither. */
+  readonly storeIds: readonly string[];
   /** The last commit that anything in the store knows of. */
   readonly commits: number;
-  /** Whether that is certainly its last commit, and its identity the latest. Otherwise any state may have a later one. */
+  /** The last commit before its identity was written. */
+  readonly commitsAtIdentity: number;
+  /** The number of its registers. Undefined unless its last commit can be read. */
+  readonly registers: number | undefined;
+  /** Whether its identity is certainly the latest. */
+  readonly isIdentityCertain: boolean;
+  /** Whether, in addition, `commits` is certainly its last commit. Otherwise any state may have a later one. */
   readonly isEndCertain: boolean;
+  /** The path of its write-ahead log, if that is missing or was emptied, although the store was not closed. */
+  readonly missingLog: string | undefined;
+  readonly blocks: IntactBlocks;
   readonly gaps: readonly Gap[];
   readonly evidence: IndexEvidence;
   readonly states: LatestStates;
+  isSilentOn(name: string): boolean;
   close(): Promise<void>;
 }
 
 /**
  * Opens the store of a stopped member, whatever its damage, and changes nothing in its directory.
- * @param onProgress receives the number of further registers that were found.
+ * @param onProgress receives the part of its pages that is read, from 0 to 1.
  * @throws DriverMissingError, NoStoreError, StoreLockedError, StoreVersionError, StoreFailedError as `openStore`.
  */
-export async function openDamagedStore(dataDir: string, onProgress: (found: number) => void): Promise<DamagedStore> {
+export async function openDamagedStore(dataDir: string, onProgress: (share: number) => void): Promise<DamagedStore> {
   requireDrivers();
   const file = await realpath(storeFileOf(resolve(dataDir))).catch(() => findStore(dataDir));
   let lock: ReadLock | undefined;
@@ -49,26 +62,57 @@ export async function openDamagedStore(dataDir: string, onProgress: (found: numb
   try {
     lock = await lockToRead(file);
     pages = new RawPages(file);
-    return { dataDir, close, ...(await examine(new Survey(pages, file, onProgress), file)) };
+    return { dataDir, close, ...(await examine(new Survey(pages, file, onProgress), pages, file)) };
   } catch (error) {
     await close().catch(() => undefined);
     throw await openFailure(error, file);
   }
 }
 
-async function examine(survey: Survey, file: string): Promise<Omit<DamagedStore, 'dataDir' | 'close'>> {
-  const { identity, blocks, certainEnd, appliedEntries, snapshot, mayRetire } = survey;
+/** Gives each store without a readable id the ids of the others of which it may be an earlier or a later state. */
+export function identify(stores: readonly DamagedStore[]): DamagedStore[] {
+  return stores.map((store) => {
+    if (store.storeIds.length > 0) return store;
+    const twins = stores.filter(({ facts, blocks }) => facts !== undefined && store.blocks.mayContinue(blocks));
+    return { ...store, storeIds: twins.flatMap(({ storeIds }) => storeIds) };
+  });
+}
+
+async function examine(
+  survey: Survey,
+  pages: RawPages,
+  file: string,
+): Promise<Omit<DamagedStore, 'dataDir' | 'close'>> {
+  const { identity, blocks, certainEnd, appliedEntries, snapshot, hasRetired, commitsInFile } = survey;
   const { index, followed = new Map() } = identity === undefined ? {} : await readIndexIfIntact(file, identity.storeId);
+  const storeId = identity?.storeId ?? (await readOwnerOfIndex(indexFileOf(file)).catch(() => undefined));
   const lastKnown = lastKnownTo(index);
   // An index that knows another block for a commit is newer than the journal, or older, and has another history.
   const isOwnIndex = blocks.find(lastKnown.commit)?.block.wasWrittenAs(lastKnown) !== false;
-  const commits = Math.max(blocks.lastCommit, certainEnd ?? 0, identity?.commits ?? 0, lastKnown.commit);
+  const commitsAtIdentity = identity?.commits ?? 0;
+  const commits = Math.max(blocks.lastCommit, certainEnd ?? 0, commitsAtIdentity, lastKnown.commit);
   const gaps = blocks.gapsUpTo(commits);
   const evidence = new IndexEvidence(isOwnIndex ? index : undefined, gaps);
   const states = new LatestStates(blocks, gaps, evidence, (block) => applyNotes(survey.peers, block));
-  const facts = identity && { ...membershipOf(identity, survey), commits, followed };
-  const isEndCertain = isOwnIndex && certainEnd === commits;
-  return { facts, commits, isEndCertain, gaps, evidence, states, appliedEntries, snapshot, mayRetire };
+  const missingLog = (await lacksLog(survey, pages, file)) ? logOf(file) : undefined;
+  const isSetBack = !isOwnIndex || (certainEnd ?? commits) < commits;
+  const isIdentityCertain = survey.isIdentityLatest && missingLog === undefined && !isSetBack;
+  const isEndCertain = isIdentityCertain && certainEnd !== undefined;
+  const last = isEndCertain ? blocks.find(commits)?.block : undefined;
+  return {
+    facts: identity && { ...membershipOf(identity, survey), commits, followed },
+    storeIds: storeId === undefined ? [] : [storeId],
+    registers: last && last.registers - survey.erasedRegisters,
+    isSilentOn: (name) => states.isSilentOn(name),
+    ...{ commits, commitsAtIdentity, commitsInFile, isIdentityCertain, isEndCertain, missingLog },
+    ...{ blocks, gaps, evidence, states, appliedEntries, snapshot, hasRetired },
+  };
+}
+
+async function lacksLog({ identity, blocks, hasRetired }: Survey, pages: RawPages, file: string): Promise<boolean> {
+  // A store that erases empties its log itself. Any other one does that only for a moment, when it starts.
+  if (!pages.isLogEmpty || (hasRetired && (await exists(logOf(file))))) return false;
+  return await wasLeftOpen(file, identity !== undefined && blocks.lastCommit > identity.commits);
 }
 
 /** Returns the members and peers as an open store shows them. */

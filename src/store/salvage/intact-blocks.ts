@@ -4,7 +4,6 @@ import { StoreFailedError } from '../../contract/errors.ts';
 import type { CommitRange } from '../erase/progress.ts';
 import { Block } from '../journal/block.ts';
 import { Marks, parseBlock } from '../migrations/schema-2.ts';
-import { PAGE_BYTES } from './log-overlay.ts';
 import type { RawPages } from './raw-pages.ts';
 import { cellAt, columnsOf } from './raw-rows.ts';
 
@@ -63,7 +62,7 @@ export class IntactBlocks {
   /** Adds a block, in any order. */
   add({ commit }: Block, slot: number, cellAt: number): void {
     this.#commits.push(commit);
-    this.#places.push(slot * PAGE_BYTES + cellAt);
+    this.#places.push(slot * this.#pages.pageBytes + cellAt);
   }
 
   /**
@@ -113,6 +112,16 @@ export class IntactBlocks {
     return gaps.reverse();
   }
 
+  /**
+   * Returns whether another journal may be an earlier or a later state of this one: this one has a block, and they differ
+   * in no commit that both have.
+   */
+  mayContinue(other: IntactBlocks): boolean {
+    for (const block of this.forwards())
+      if (other.find(block.commit)?.block.wasWrittenAs(block) === false) return false;
+    return this.lastCommit > 0;
+  }
+
   /** Reads the block of a commit with its names. Undefined if it is damaged, or inside a hole. */
   find(commit: number): { readonly block: Block; readonly names: readonly string[] } | undefined {
     const known = this.#recent.get(commit);
@@ -128,8 +137,8 @@ export class IntactBlocks {
   /** @throws StoreFailedError if the block is no longer intact: all new members must get the same registers. */
   #read(at: number): Block {
     const place = this.#places[at] as number;
-    const page = this.#pages.read(Math.floor(place / PAGE_BYTES));
-    const cell = page && cellAt(page, place % PAGE_BYTES);
+    const page = this.#pages.read(Math.floor(place / this.#pages.pageBytes));
+    const cell = page && cellAt(page, place % this.#pages.pageBytes);
     const block = cell && blockIn(cell.id, columnsOf(this.#pages, cell) ?? []);
     if (block !== undefined && block.commit === this.#commits[at]) return block;
     throw new StoreFailedError(

@@ -6,6 +6,7 @@ import { type Gap, type IntactBlocks, isInGap } from './intact-blocks.ts';
 /** The last state of a register that can be read. */
 export interface LastState {
   readonly name: string;
+  readonly commit: number;
   /** Null if it has accepted nothing, or the proposal cannot be read. */
   readonly accepted: Accepted | null;
   readonly decided: boolean;
@@ -57,7 +58,7 @@ export class LatestStates {
       const last = block.names.flatMap((name, at) => (this.#isLast[--slot] ? [{ name, saved: block.saved(at) }] : []));
       const states = last.map(({ name, saved }) => {
         const accepted = this.#acceptedIn(block, name, saved);
-        return { name, accepted, decided: accepted !== null && this.#isDecided(name, commit, saved) };
+        return { name, commit, accepted, decided: accepted !== null && this.#isDecided(name, commit, saved) };
       });
       yield { commit, states };
     }

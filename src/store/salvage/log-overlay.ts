@@ -1,16 +1,6 @@
-import {
-  FRAME_HEADER_BYTES,
-  HEADER_BYTES,
-  type LogHeader,
-  readFrame,
-  readHeader,
-  type Sum,
-} from '../log/log-frames.ts';
+import { HEADER_BYTES, type LogHeader, readFrame, readHeader, type Sum } from '../log/log-frames.ts';
 import type { RawFile } from './raw-file.ts';
 
-/** SQLite's default, which no release changes. The number in the header of a file may be damaged. */
-export const PAGE_BYTES = 4_096;
-export const FRAME_BYTES = FRAME_HEADER_BYTES + PAGE_BYTES;
 /** SQLite adds 1 to the first salt whenever it reuses a log. A frame that is further behind than this is damaged. */
 const REUSES_MAX = 2 ** 24;
 
@@ -27,11 +17,12 @@ export interface Overlay {
   readonly isSound: boolean;
 }
 
-export function overlayOf(log: RawFile | undefined): Overlay {
+export function overlayOf(log: RawFile | undefined, frameBytes: number): Overlay {
   if (log === undefined || log.size <= HEADER_BYTES) return { frames: new Map(), isSound: true };
   const start = log.read(0, HEADER_BYTES);
   const header = start && readHeader(viewOf(start));
-  return (header && committedIn(log, header)) ?? guessedIn(log, header?.salts);
+  const committed = header?.frameBytes === frameBytes ? committedIn(log, header) : undefined;
+  return committed ?? guessedIn(log, frameBytes, header?.salts);
 }
 
 /** Reads the commits of a log. Undefined unless its frames end with the file, or at those of its earlier use. */
@@ -40,8 +31,8 @@ function committedIn(log: RawFile, header: LogHeader): Overlay | undefined {
   const begun: [page: number, frame: number][] = [];
   let pages: number | undefined;
   let sum: Sum | undefined = header.sum;
-  for (const [number, view] of framesIn(log)) {
-    if (view === undefined || header.frameBytes !== FRAME_BYTES) return undefined;
+  for (const [number, view] of framesIn(log, header.frameBytes)) {
+    if (view === undefined) return undefined;
     if (isOfEarlierUse(view, header)) {
       sum = undefined;
       continue;
@@ -64,10 +55,10 @@ function isOfEarlierUse(frame: DataView, { salts }: LogHeader): boolean {
 }
 
 /** Takes every frame that may be of the present use, whatever its checksum: each row has a checksum of its own. */
-function guessedIn(log: RawFile, ofHeader: LogHeader['salts'] | undefined): Overlay {
+function guessedIn(log: RawFile, frameBytes: number, ofHeader: LogHeader['salts'] | undefined): Overlay {
   const frames = new Map<number, number>();
   let salts = ofHeader;
-  for (const [number, view] of framesIn(log)) {
+  for (const [number, view] of framesIn(log, frameBytes)) {
     if (view === undefined || view.getUint32(0) === 0) continue;
     salts ??= [view.getUint32(8), view.getUint32(12)];
     if (view.getUint32(8) === salts[0] || view.getUint32(12) === salts[1]) frames.set(view.getUint32(0), number);
@@ -76,9 +67,9 @@ function guessedIn(log: RawFile, ofHeader: LogHeader['salts'] | undefined): Over
 }
 
 /** Reads each frame with its number. One that is cut off or cannot be read is undefined. */
-function* framesIn(log: RawFile): Generator<[number, DataView | undefined]> {
-  for (let number = 0; HEADER_BYTES + number * FRAME_BYTES < log.size; number += 1) {
-    const bytes = log.read(HEADER_BYTES + number * FRAME_BYTES, FRAME_BYTES);
+function* framesIn(log: RawFile, frameBytes: number): Generator<[number, DataView | undefined]> {
+  for (let number = 0; HEADER_BYTES + number * frameBytes < log.size; number += 1) {
+    const bytes = log.read(HEADER_BYTES + number * frameBytes, frameBytes);
     yield [number, bytes && viewOf(bytes)];
   }
 }

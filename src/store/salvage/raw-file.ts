@@ -8,8 +8,8 @@ const READ_ATTEMPTS = 3;
 export class RawFile {
   readonly size: number;
   readonly #descriptor: number;
-  /** The places that could not be read. Each attempt may take a disk seconds. */
-  readonly #failed = new Set<number>();
+  /** The ranges that could not be read. Each attempt may take a disk seconds. */
+  readonly #failed = new Set<string>();
 
   constructor(path: string) {
     this.#descriptor = openSync(path, 'r');
@@ -18,7 +18,7 @@ export class RawFile {
 
   /** Reads bytes. Undefined if the disk fails, or the file ends before. */
   read(at: number, length: number): Buffer | undefined {
-    if (this.#failed.has(at)) return undefined;
+    if (this.#failed.size > 0 && this.#failed.has(`${at}+${length}`)) return undefined;
     const bytes = Buffer.allocUnsafe(length);
     for (let attempt = 0; attempt < READ_ATTEMPTS; attempt += 1) {
       try {
@@ -27,7 +27,7 @@ export class RawFile {
         if (!isErrno(error)) throw error;
       }
     }
-    this.#failed.add(at);
+    this.#failed.add(`${at}+${length}`);
     return undefined;
   }
 

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { logOf } from '../files.ts';
 import { FRAME_HEADER_BYTES, HEADER_BYTES } from '../log/log-frames.ts';
-import { FRAME_BYTES, type Overlay, overlayOf, PAGE_BYTES } from './log-overlay.ts';
+import { type Overlay, overlayOf } from './log-overlay.ts';
+import { pageBytesOf } from './page-size.ts';
 import { RawFile } from './raw-file.ts';
 
 /**
@@ -11,11 +12,13 @@ import { RawFile } from './raw-file.ts';
  * A slot is a place that holds a version of a page. Those of the file come first, then those of the log.
  */
 export class RawPages {
+  readonly pageBytes: number;
   readonly slotCount: number;
   readonly #file: RawFile;
   readonly #log: RawFile | undefined;
   readonly #overlay: Overlay;
   readonly #filePages: number;
+  readonly #frameBytes: number;
   /** The slot that was read last, because a page can have many rows. */
   #last: { readonly slot: number; readonly page: Buffer | undefined } | undefined;
 
@@ -27,14 +30,21 @@ export class RawPages {
       this.#file.close();
       throw error;
     }
-    this.#overlay = overlayOf(this.#log);
-    this.#filePages = Math.floor(this.#file.size / PAGE_BYTES);
-    this.slotCount = this.#filePages + Math.floor((this.#log?.size ?? 0) / FRAME_BYTES);
+    this.pageBytes = pageBytesOf(this.#file);
+    this.#frameBytes = FRAME_HEADER_BYTES + this.pageBytes;
+    this.#overlay = overlayOf(this.#log, this.#frameBytes);
+    this.#filePages = Math.floor(this.#file.size / this.pageBytes);
+    this.slotCount = this.#filePages + Math.floor((this.#log?.size ?? 0) / this.#frameBytes);
   }
 
   /** See `Overlay.isSound`. */
   get isLogSound(): boolean {
     return this.#overlay.isSound;
+  }
+
+  /** Whether the log is missing, or has no frame. */
+  get isLogEmpty(): boolean {
+    return this.slotCount === this.#filePages;
   }
 
   /** Lists the slot of each page. If the log is not sound, it lists all slots: any version may be the last good one. */
@@ -49,7 +59,11 @@ export class RawPages {
   /** Finds the latest version of a page. Pages are numbered from 1. */
   slotOf(number: number): number | undefined {
     const frame = this.#overlay.frames.get(number);
-    if (frame !== undefined) return this.#filePages + frame;
+    return frame === undefined ? this.slotInFileOf(number) : this.#filePages + frame;
+  }
+
+  /** Finds the version of a page in the file, whatever the log has. */
+  slotInFileOf(number: number): number | undefined {
     return number >= 1 && number <= this.#filePages ? number - 1 : undefined;
   }
 
@@ -60,8 +74,8 @@ export class RawPages {
       const frame = slot - this.#filePages;
       const page =
         frame < 0
-          ? this.#file.read(slot * PAGE_BYTES, PAGE_BYTES)
-          : this.#log?.read(HEADER_BYTES + frame * FRAME_BYTES + FRAME_HEADER_BYTES, PAGE_BYTES);
+          ? this.#file.read(slot * this.pageBytes, this.pageBytes)
+          : this.#log?.read(HEADER_BYTES + frame * this.#frameBytes + FRAME_HEADER_BYTES, this.pageBytes);
       this.#last = { slot, page };
     }
     return this.#last.page;

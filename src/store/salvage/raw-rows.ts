@@ -1,6 +1,3 @@
-import { PAGE_BYTES } from './log-overlay.ts';
-import type { RawPages } from './raw-pages.ts';
-
 /*
  * The rows on SQLite's pages (https://sqlite.org/fileformat2.html#b_tree_pages). Any byte may be wrong, so nothing
  * here is trusted: the caller verifies the checksum of each row.
@@ -14,11 +11,17 @@ export const TABLE_LEAF = 13;
 export const FILE_HEADER_BYTES = 100;
 
 const LINK_BYTES = 4;
-/** The least and the most bytes of a row that its leaf holds. The rest is on a chain of further pages. */
-const LOCAL_BYTES_MIN = Math.floor(((PAGE_BYTES - 12) * 32) / 255) - 23;
-const LOCAL_BYTES_MAX = { table: PAGE_BYTES - 35, index: Math.floor(((PAGE_BYTES - 12) * 64) / 255) - 23 };
+/** The header of a leaf stores this offset as 0. */
+const PAGE_BYTES_MAX = 65_536;
 /** The sizes of the integers with the types 1 to 6. */
 const INTEGER_BYTES = [0, 1, 2, 3, 4, 6, 8];
+
+/** See `RawPages`. */
+interface Pages {
+  readonly pageBytes: number;
+  slotOf(number: number): number | undefined;
+  read(slot: number | undefined): Buffer | undefined;
+}
 
 /** The part of a row that is on its leaf. */
 export interface Cell {
@@ -57,7 +60,7 @@ export class Varints {
 export function cellsOn(page: Buffer | undefined, headerAt = 0): Cell[] {
   if (page === undefined || (page[headerAt] !== TABLE_LEAF && page[headerAt] !== INDEX_LEAF)) return [];
   const cells: Cell[] = [];
-  const end = Math.min(PAGE_BYTES, headerAt + 8 + 2 * page.readUInt16BE(headerAt + 3));
+  const end = Math.min(page.length, headerAt + 8 + 2 * page.readUInt16BE(headerAt + 3));
   for (let pointer = headerAt + 8; pointer < end; pointer += 2) {
     const cell = cellAt(page, page.readUInt16BE(pointer), page[headerAt] === TABLE_LEAF);
     if (cell !== undefined) cells.push(cell);
@@ -69,20 +72,33 @@ export function cellAt(page: Buffer, at: number, hasId = true): Cell | undefined
   const numbers = new Varints(page, at);
   const rowBytes = numbers.next();
   const id = hasId ? numbers.next() : 0;
-  const most = hasId ? LOCAL_BYTES_MAX.table : LOCAL_BYTES_MAX.index;
-  const filling = LOCAL_BYTES_MIN + ((rowBytes - LOCAL_BYTES_MIN) % (PAGE_BYTES - LINK_BYTES));
+  // These are the least and the most bytes of a row that its leaf holds. The rest is on a chain of further pages.
+  const least = Math.floor(((page.length - 12) * 32) / 255) - 23;
+  const most = hasId ? page.length - 35 : Math.floor(((page.length - 12) * 64) / 255) - 23;
+  const filling = least + ((rowBytes - least) % (page.length - LINK_BYTES));
   const isAll = rowBytes <= most;
-  const end = numbers.at + (isAll ? rowBytes : filling <= most ? filling : LOCAL_BYTES_MIN);
+  const end = numbers.at + (isAll ? rowBytes : filling <= most ? filling : least);
   const size = end - at + (isAll ? 0 : LINK_BYTES);
-  if (at + size > PAGE_BYTES) return undefined;
+  if (at + size > page.length) return undefined;
   return { at, size, id, rowBytes, local: page.subarray(numbers.at, end), next: isAll ? 0 : page.readUInt32BE(end) };
 }
 
+/** Returns whether cells and free space add up to a leaf. They do not if its count of cells has changed. */
+export function isFilledBy(page: Buffer, cells: readonly Cell[]): boolean {
+  const contentAt = page.readUInt16BE(5) || PAGE_BYTES_MAX;
+  let bytes = contentAt + page.readUInt8(7) + cells.reduce((sum, { size }) => sum + size, 0);
+  for (let free = page.readUInt16BE(1), before = 0; free !== 0; [before, free] = [free, page.readUInt16BE(free)]) {
+    if (free <= before || free + 4 > page.length) return false;
+    bytes += page.readUInt16BE(free + 2);
+  }
+  return bytes === page.length;
+}
+
 /** Reads the columns of a row. Undefined if a page of it is missing, or it is malformed. */
-export function columnsOf(pages: RawPages, { rowBytes, local, next: first }: Cell): unknown[] | undefined {
+export function columnsOf(pages: Pages, { rowBytes, local, next: first }: Cell): unknown[] | undefined {
   const parts = [local];
   const seen = new Set<number>();
-  for (let left = rowBytes - local.length, next = first; left > 0; left -= PAGE_BYTES - LINK_BYTES) {
+  for (let left = rowBytes - local.length, next = first; left > 0; left -= pages.pageBytes - LINK_BYTES) {
     const page = seen.has(next) ? undefined : pages.read(pages.slotOf(next));
     if (page === undefined) return undefined;
     seen.add(next);

@@ -14,7 +14,7 @@ import { lastIdOf, rootsOf } from './raw-tables.ts';
 const IDENTITY = 'id cluster member members store_id incarnation commits enrolled epoch sealed seats'.split(' ');
 const PEERS = 'member store_id incarnation session enrolled commits noted'.split(' ');
 const RETIREMENT = ['id', 'record'];
-const TABLES_WITHOUT_RETIREMENT = 3;
+const PAGES_PER_REPORT = 256;
 
 /** The intact rows of a store. It looks at every page, because those that lead to a row may be damaged. */
 export class Survey {
@@ -26,40 +26,47 @@ export class Survey {
   appliedEntries = 0;
   /** The latest snapshot of its rules. Only a store with a long log has one. */
   snapshot: Snapshot = { entries: 0, rules: [] };
-  /** False if the store has certainly never saved anything about retirement. */
-  readonly mayRetire: boolean;
-  /** The last commit. Undefined unless both it and the identity are certainly the latest that the store has saved. */
+  /** Whether anything shows that the store has saved an entry of that log, decided or not. */
+  hasRetired: boolean;
+  erasedRegisters = 0;
+  /** Whether the identity is the latest one in the file and in the log. */
+  readonly isIdentityLatest: boolean;
+  /** The commits that the identity in the file counts, whatever the log has; 0 if it cannot be read. */
+  readonly commitsInFile: number;
+  /** The last commit. Undefined unless both it and the identity are certainly the latest in the file and in the log. */
   readonly certainEnd: number | undefined;
 
-  /** @param onBlock receives the number of new registers in each intact block. */
-  constructor(pages: RawPages, file: string, onBlock: (newRegisters: number) => void) {
+  /** @param onProgress receives the part of the pages that is read, from 0 to 1. */
+  constructor(pages: RawPages, file: string, onProgress: (share: number) => void) {
     const roots = rootsOf(pages, file);
-    const identitySlot = pages.slotOf(roots.get('identity') ?? 0);
+    const identityRoot = roots.get('identity') ?? 0;
+    const identitySlot = pages.slotOf(identityRoot);
     let inPlace: IdentityRow | undefined;
+    let read = 0;
     this.blocks = new IntactBlocks(pages, file);
+    this.hasRetired = roots.has('retirement');
     for (const slot of pages.slots()) {
-      const identity = this.#addPage(pages, slot, onBlock);
+      const identity = this.#addPage(pages, slot);
       if (slot === identitySlot) inPlace = identity;
+      if (++read % PAGES_PER_REPORT === 0) onProgress(read / pages.slotCount);
     }
     this.blocks.sort();
     // A free page may have an earlier identity, from before a migration.
-    const isLatest = pages.isLogSound && inPlace !== undefined;
-    if (isLatest) this.identity = inPlace;
-    this.certainEnd = isLatest ? lastIdOf(pages, roots.get('journal')) : undefined;
-    this.mayRetire = !isLatest || roots.size !== TABLES_WITHOUT_RETIREMENT;
+    this.isIdentityLatest = pages.isLogSound && inPlace !== undefined;
+    if (this.isIdentityLatest) this.identity = inPlace;
+    this.certainEnd = this.isIdentityLatest ? lastIdOf(pages, roots.get('journal')) : undefined;
+    const [inFile] = cellsOn(pages.read(pages.slotInFileOf(identityRoot)));
+    this.commitsInFile = identityIn(rowOf(IDENTITY, (inFile && columnsOf(pages, inFile)) ?? []))?.commits ?? 0;
   }
 
   /** Adds the rows of a page. Returns the identity among them. */
-  #addPage(pages: RawPages, slot: number, onBlock: (newRegisters: number) => void): IdentityRow | undefined {
+  #addPage(pages: RawPages, slot: number): IdentityRow | undefined {
     let identity: IdentityRow | undefined;
     for (const cell of cellsOn(pages.read(slot))) {
       const columns = columnsOf(pages, cell) ?? [];
       const block = blockIn(cell.id, columns);
       if (block === undefined || !isWellFormed(block)) identity = this.#addRow(columns);
-      else {
-        this.blocks.add(block, slot, cell.at);
-        onBlock(block.newRegisters);
-      }
+      else this.blocks.add(block, slot, cell.at);
     }
     return identity;
   }
@@ -75,7 +82,10 @@ export class Survey {
   }
 
   #addRecord(row: Row): void {
-    const { usedEntries = 0, erasedEntries = 0 } = recordIn<Progress>(row, RECORD.progress) ?? {};
+    const progress = recordIn<Progress>(row, RECORD.progress);
+    const { usedEntries = 0, erasedEntries = 0, erasedRegisters = 0 } = progress ?? {};
+    this.hasRetired ||= progress !== undefined;
+    this.erasedRegisters = Math.max(this.erasedRegisters, erasedRegisters);
     const snapshot = recordIn<Snapshot>(row, RECORD.table) ?? recordIn<Snapshot>(row, RECORD.rules);
     if (snapshot !== undefined && snapshot.entries > this.snapshot.entries) this.snapshot = snapshot;
     this.appliedEntries = Math.max(this.appliedEntries, usedEntries, erasedEntries, this.snapshot.entries);

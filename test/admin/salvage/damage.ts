@@ -4,8 +4,8 @@ import type { Dice } from '../../faults/simulation/dice.ts';
 import type { Truth } from './judge.ts';
 
 export const PAGE_BYTES = 4_096;
-const JOURNAL = ['stele.sqlite', 'stele.sqlite-wal'];
-const INDEX = ['stele-index.sqlite', 'stele-index.sqlite-wal'];
+const JOURNAL = ['stele.sqlite', 'stele.sqlite-wal'] as const;
+const INDEX = ['stele-index.sqlite', 'stele-index.sqlite-wal'] as const;
 
 /** Changes the bytes of a file, if it has any. */
 export function alter(dataDir: string, name: string, change: (bytes: Buffer) => void): void {
@@ -34,6 +34,13 @@ export function damageText(dataDir: string, text: string): void {
   }
 }
 
+/** Returns a function that removes some files, as a copy may lack them. */
+export function without(names: readonly string[]): (dataDir: string) => void {
+  return (dataDir) => {
+    for (const name of names) rmSync(join(dataDir, name), { force: true });
+  };
+}
+
 /** Each kind damages some stores alike, because chance would seldom hit the same register twice. */
 export function damageOf(dice: Dice, { chosen, written, retired }: Truth): (dataDir: string) => void {
   const names = [...chosen.keys()];
@@ -55,9 +62,9 @@ export function damageOf(dice: Dice, { chosen, written, retired }: Truth): (data
     lastPage: inFile(JOURNAL, (bytes) => zeroPage(bytes, bytes.length - 1)),
     indexByte: inFile(INDEX, (bytes) => flip(bytes, dice.below(bytes.length), mask())),
     indexPage: inFile(INDEX, (bytes) => zeroPage(bytes, dice.below(bytes.length))),
-    noIndex: (dataDir) => {
-      for (const file of INDEX) rmSync(join(dataDir, file), { force: true });
-    },
+    noIndex: without(INDEX),
+    noLogs: without([JOURNAL[1], INDEX[1]]),
+    someFiles: without([JOURNAL[1], ...INDEX, 'stele.lock'].filter(() => dice.chance(0.5))),
     allStates: (dataDir) => damageText(dataDir, name),
     lastState: inFile(JOURNAL, (bytes) => flip(bytes, bytes.lastIndexOf(name))),
     proposal: (dataDir) => damageText(dataDir, chosen.get(name)?.split('.')[0] ?? ''),

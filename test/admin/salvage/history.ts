@@ -1,9 +1,12 @@
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeBackup } from '../../../src/admin/backup/backup-file.ts';
+import { copyOfStore } from '../../../src/admin/recovery/rewrite.ts';
 import { onRequest } from '../../../src/protocol/acceptor.ts';
-import { compareBallots } from '../../../src/protocol/ballot.ts';
+import { compareBallots, sameBallot } from '../../../src/protocol/ballot.ts';
 import { adopted } from '../../../src/protocol/epochs.ts';
 import type { Request } from '../../../src/protocol/messages.ts';
+import { isQuorum } from '../../../src/protocol/quorum.ts';
 import {
   type Accepted,
   type Proposal,
@@ -12,13 +15,17 @@ import {
   UNTOUCHED,
 } from '../../../src/protocol/register.ts';
 import { encodeEntry } from '../../../src/protocol/retirement-log.ts';
+import { mayOpen, openingBallot } from '../../../src/protocol/round-zero.ts';
 import { initStore } from '../../../src/store/init.ts';
 import { openStore } from '../../../src/store/open.ts';
 import type { SqliteStore } from '../../../src/store/sqlite-store.ts';
 import { Dice } from '../../faults/simulation/dice.ts';
 import { erased, whole } from '../../store/retiring.ts';
-import { MEMBERS, type Truth } from './judge.ts';
+import { MEMBERS } from './judge.ts';
+import type { Stopped } from './trial.ts';
 
+/** A trial has the seed of its history times this, plus its number. */
+export const SEEDS_PER_HISTORY = 1_000;
 const STEPS = 36;
 const SCOPES = 8;
 /** Most values share a page with other blocks. Some need pages of their own. */
@@ -26,9 +33,10 @@ const PADDINGS = [0, 0, 0, 40, 300, 5_000];
 
 /**
  * Runs Paxos on three real stores, with the acceptor that ships, so that a seed gives the same journals every time.
- * Writers race and give up, members miss messages and are killed, scopes are retired, and epochs end.
+ * Writers race and give up, members miss messages and are killed, scopes are retired, and epochs end. Now and then an
+ * operator copies a directory, and makes a backup.
  */
-export async function makeHistory(directory: string, seed: number): Promise<Truth> {
+export async function makeHistory(directory: string, seed: number): Promise<Stopped> {
   const dataDirs = MEMBERS.map((member) => join(directory, member));
   for (const [at, member] of MEMBERS.entries())
     await initStore({ dataDir: dataDirs[at] ?? '', member, members: MEMBERS });
@@ -42,6 +50,9 @@ class History {
   readonly #written = new Map<string, string[]>();
   readonly #chosen = new Map<string, Accepted>();
   readonly #retired: string[] = [];
+  readonly #earlier: NonNullable<Stopped['earlier']>[number][] = [];
+  /** The incarnation in which the home last opened each register. */
+  readonly #openedIn = new Map<string, number>();
   #round = 0;
   #writes = 0;
 
@@ -50,7 +61,7 @@ class History {
     this.#stores = stores;
   }
 
-  async run(directory: string): Promise<Truth> {
+  async run(directory: string): Promise<Stopped> {
     const dice = this.#dice;
     const retires = dice.chance(0.7);
     for (let step = 0; step < STEPS; step += 1) {
@@ -58,12 +69,14 @@ class History {
       if (retires && step % 12 === 8) await this.#retire(`s${this.#retired.length}`);
       if (dice.chance(0.06)) await this.#changeMembers();
       if (dice.chance(0.08)) await this.#restart(directory, dice.below(MEMBERS.length));
+      if (step % 6 === 5) await this.#keepCopy(directory, dice.below(MEMBERS.length));
     }
     const killChance = dice.pick([0, 0, 0.5, 1]);
     for (const store of this.#stores) await this.#stop(directory, store, dice.chance(killChance));
     const chosen = [...this.#chosen].filter(([name]) => this.#written.has(name));
     const values = chosen.map(([name, { proposal }]) => [name, Buffer.from(proposal.value).toString()] as const);
-    return { written: this.#written, chosen: new Map(values), retired: this.#retired };
+    const truth = { written: this.#written, chosen: new Map(values), retired: this.#retired };
+    return { directory, truth, earlier: this.#earlier };
   }
 
   /** Writes some new registers, and some that others have tried before. */
@@ -79,13 +92,38 @@ class History {
     });
     const stores = dice.shuffle(this.#stores);
     const voters = stores.slice(0, dice.pick([1, 2, 2, 3]));
-    const decisions = await this.#propose(new Map(proposals), stores.slice(0, 2), voters);
-    if (voters.length < 2) return;
+    const votes = dice.chance(0.5)
+      ? await this.#open(new Map(proposals), voters)
+      : await this.#propose(new Map(proposals), stores.slice(0, 2), voters);
+    const decisions = new Map([...votes].filter(([name, vote]) => this.#chosen.get(name) === vote));
     for (const store of voters) {
       const way = dice.pick(['saves', 'marks', 'never hears']);
       if (way === 'saves') await decide(store, decisions);
-      if (way === 'marks') store.markDecided(names);
+      if (way === 'marks') store.markDecided(await acceptedAmong(store, decisions));
     }
+  }
+
+  /** Opens in round 0 the registers that the home may open. Without its own vote they are not chosen. */
+  async #open(own: Map<string, Proposal>, voters: SqliteStore[]): Promise<Map<string, Accepted>> {
+    const home = this.#stores[0] as SqliteStore;
+    const ballot = openingBallot(home.identity.member, home.identity.incarnation);
+    const states = await home.load([...own.keys()]);
+    const open = [...own].filter(([name]) =>
+      mayOpen(states.get(name), this.#openedIn.get(name) === ballot.incarnation),
+    );
+    const votes = new Map(open.map(([name, proposal]) => [name, { ballot, proposal }]));
+    const acceptors = new Map<string, string[]>();
+    for (const store of voters) {
+      await ask(store, [...votes.keys()], (name) => ({ type: 'accept', name, ...(votes.get(name) as Accepted) }));
+      for (const name of await acceptedAmong(store, votes)) {
+        acceptors.set(name, [...(acceptors.get(name) ?? []), store.identity.member]);
+      }
+    }
+    for (const [name, vote] of votes) {
+      this.#openedIn.set(name, ballot.incarnation);
+      if (isQuorum(ballot, acceptors.get(name) ?? [], MEMBERS.length)) this.#chosen.set(name, vote);
+    }
+    return votes;
   }
 
   /** Runs both phases at a new ballot. */
@@ -135,6 +173,20 @@ class History {
     this.#round = 0;
   }
 
+  /** Backs a member up, and copies its directory: while it runs, or while it is stopped. */
+  async #keepCopy(directory: string, at: number): Promise<void> {
+    const store = this.#stores[at] as SqliteStore;
+    const { member } = store.identity;
+    const [dataDir, copy] = [join(directory, member), join(directory, `copy-${this.#earlier.length}`)];
+    await store.enrol();
+    await writeBackup(`${copy}.backup`, copyOfStore(dataDir, store).pages(), () => undefined);
+    const isStopped = this.#dice.chance(0.3);
+    if (isStopped) await store.close();
+    cpSync(dataDir, copy, { recursive: true });
+    if (isStopped) this.#stores[at] = await openStore({ dataDir });
+    this.#earlier.push({ member, copy, backup: `${copy}.backup` });
+  }
+
   async #restart(directory: string, at: number): Promise<void> {
     const dataDir = await this.#stop(directory, this.#stores[at] as SqliteStore, this.#dice.chance(0.5));
     this.#stores[at] = await openStore({ dataDir });
@@ -164,6 +216,15 @@ async function highestIn(stores: readonly SqliteStore[], names: readonly string[
     }
   }
   return new Map([...highest, ...decisions]);
+}
+
+/** Lists the registers for which a store holds the given vote. */
+async function acceptedAmong(store: SqliteStore, votes: ReadonlyMap<string, Accepted>): Promise<string[]> {
+  const states = await store.load([...votes.keys()]);
+  return [...votes].flatMap(([name, { ballot }]) => {
+    const held = states.get(name)?.accepted;
+    return held && sameBallot(held.ballot, ballot) ? name : [];
+  });
 }
 
 function decide(store: SqliteStore, decisions: ReadonlyMap<string, Accepted>): Promise<void> {

@@ -6,62 +6,101 @@ interface Mistake extends Edit {
   readonly found: readonly [history: number, trial: number];
 }
 
-const DOUBT = 'admin/recovery/doubt.ts';
-const WITNESSES = 'admin/recovery/witnesses.ts';
+const EXAMINE = 'admin/recovery/examine.ts';
+const VERDICT = 'admin/recovery/salvage-verdict.ts';
 
 /** At least one for each condition of the proof in docs/internals/PROTOCOL.md. */
 export const MISTAKES: readonly Mistake[] = [
-  { name: 'a minority counts as a majority', file: WITNESSES, from: ' && lossOf(left).isNone', to: '', found: [1, 1] },
+  {
+    name: 'a minority counts as a majority',
+    file: VERDICT,
+    from: 'this.#lossOf(fits).isNone',
+    to: 'this.stores.some(fits)',
+    found: [1, 12],
+  },
   {
     name: 'entries of the index need no name',
-    file: DOUBT,
-    from: ' && evidence.unexplained === 0',
+    file: VERDICT,
+    from: ' && counts.every((count) => count === 0)',
     to: '',
-    found: [2, 20],
+    found: [1, 1],
   },
-  { name: 'the index need not cover the gaps', file: DOUBT, from: ' && evidence.coversGaps', to: '', found: [1, 18] },
+  {
+    name: 'the index need not cover the gaps',
+    file: EXAMINE,
+    from: '= evidence.coversGaps',
+    to: '= true',
+    found: [7, 12],
+  },
   {
     name: 'a journal ends at its last intact block',
     file: 'store/salvage/damaged-store.ts',
-    from: 'isOwnIndex && certainEnd === commits',
+    from: 'isIdentityCertain && certainEnd !== undefined',
     to: 'true',
-    found: [1, 24],
+    found: [8, 29],
   },
   {
     name: 'a log ends at its first bad frame',
     file: 'store/salvage/log-overlay.ts',
     from: 'if (!frame?.follows) return undefined;',
     to: 'if (!frame?.follows) break;',
-    found: [3, 4],
+    found: [5, 11],
   },
-  { name: 'silence means empty', file: WITNESSES, from: ' || states.isSilentOn(name)', to: '', found: [1, 1] },
+  { name: 'silence means empty', file: VERDICT, from: ' || store.isSilentOn(name)', to: '', found: [1, 27] },
   {
     name: 'an earlier state counts as the latest',
     file: 'store/salvage/latest-states.ts',
     from: 'isProposalLost || this.#evidence.mayBeLostAfter(name, commit)',
     to: 'isProposalLost',
-    found: [1, 1],
+    found: [4, 26],
   },
   {
     name: 'a lost proposal counts as no vote',
     file: 'store/salvage/latest-states.ts',
     from: 'isProposalLost || this',
     to: 'this',
-    found: [1, 45],
+    found: [1, 27],
   },
   {
     name: 'names in doubt do not spoil the proof',
-    file: DOUBT,
-    from: ' && names.length === 0',
+    file: VERDICT,
+    from: ' && doubt.names.length === 0',
     to: '',
-    found: [1, 45],
+    found: [1, 27],
   },
-  { name: 'rules in doubt do not spoil the proof', file: DOUBT, from: ' && rules.length === 0', to: '', found: [1, 3] },
+  {
+    name: 'rules in doubt do not spoil the proof',
+    file: VERDICT,
+    from: ' && rules.length === 0',
+    to: '',
+    found: [1, 3],
+  },
   {
     name: 'a gap in the log of retirement is filled in silence',
-    file: DOUBT,
+    file: EXAMINE,
     from: 'isGap(number) || ',
     to: '',
     found: [8, 1],
+  },
+  {
+    name: 'an old copy counts for its member',
+    file: VERDICT,
+    from: 'fits(store) && !this.superseded.has(store)',
+    to: 'fits(store)',
+    found: [1, 24],
+  },
+  {
+    name: 'a missing log had no commits',
+    file: 'store/salvage/damaged-store.ts',
+    from: ' && missingLog === undefined',
+    to: '',
+    found: [5, 18],
+  },
+  {
+    name: 'one vote settles a register',
+    file: VERDICT,
+    from: 'isQuorum(ballot, members, size)',
+    to: 'members.length > 0',
+    found: [7, 6],
   },
 ];

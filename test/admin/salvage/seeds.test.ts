@@ -6,22 +6,19 @@ import { compiled } from '../../support/compiled.ts';
 import { editedSource } from '../../support/edited-source.ts';
 import { temporaryDirectory } from '../../support/host.ts';
 import { IS_LONG, sample } from '../../support/long.ts';
-import { makeHistory } from './history.ts';
+import { makeHistory, SEEDS_PER_HISTORY } from './history.ts';
 import { MISTAKES } from './mistakes.ts';
 import { type Stopped, trial } from './trial.ts';
 
 const HISTORIES = Array.from({ length: 20 }, (_, at) => at + 1);
 const TRIALS = IS_LONG ? 100 : 20;
-/** A trial has the seed of its history times this, plus its number. */
-const SEEDS_PER_HISTORY = 1_000;
 
 const histories = new Map<number, Stopped>();
 
 async function historyOf(seed: number): Promise<Stopped> {
   const known = histories.get(seed);
   if (known !== undefined) return known;
-  const directory = await temporaryDirectory();
-  const stopped = { directory, truth: await makeHistory(directory, seed) };
+  const stopped = await makeHistory(await temporaryDirectory(), seed);
   histories.set(seed, stopped);
   return stopped;
 }
@@ -29,7 +26,7 @@ async function historyOf(seed: number): Promise<Stopped> {
 test.each(sample(HISTORIES, 1))('a salvage of damaged stores tells the truth: history %i', async (history) => {
   const stopped = await historyOf(history);
   for (let number = 1; number <= TRIALS; number += 1) {
-    const violations = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
+    const { violations } = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
     expect(violations, `trial ${number}`).toEqual([]);
   }
 });
@@ -43,7 +40,7 @@ test.each(sample(MISTAKES, 4))('the judge finds the mistake: $name', async (mist
   const [history, first] = mistake.found;
   const stopped = await historyOf(history);
   const isFound = async (number: number, salvage: typeof salvageMembers) =>
-    (await trial(stopped, SEEDS_PER_HISTORY * history + number, salvage)).length > 0;
+    (await trial(stopped, SEEDS_PER_HISTORY * history + number, salvage)).violations.length > 0;
   // Background work can move the pages of a store, so that only a later trial hits the same place.
   let number = first;
   while (number < SEEDS_PER_HISTORY && !(await isFound(number, mistaken.salvageMembers))) number += 1;

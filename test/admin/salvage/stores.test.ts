@@ -8,43 +8,13 @@ import { describeSalvage } from '../../../src/cli/members/salvage-report.ts';
 import { NameHash } from '../../../src/store/index/name-hash.ts';
 import { initStore } from '../../../src/store/init.ts';
 import { openStore } from '../../../src/store/open.ts';
-import type { SqliteStore } from '../../../src/store/sqlite-store.ts';
 import { entryOf, retire, whole } from '../../store/retiring.ts';
 import { accepted, change, edit, fileOf, freshDirectory, killedCopyOf, peek, withStore } from '../../store/world.ts';
 import { sample } from '../../support/long.ts';
-import { snapshotOf } from '../../support/snapshot.ts';
 import { alter, damageText, flip, PAGE_BYTES, zeroPage } from './damage.ts';
+import { JOURNAL, NAMES, onlyStore, optionsFor, salvage, saveEach } from './world.ts';
 
-const NAMES = Array.from({ length: 40 }, (_, at) => `a.${at}x`);
-const JOURNAL = 'stele.sqlite';
 const ROOT_AT = 2 * PAGE_BYTES;
-
-/** Saves each register in a commit of its own. About ten fit on a page. */
-async function saveEach(store: SqliteStore, names: readonly string[]): Promise<void> {
-  for (const name of names) await store.save([change(name, accepted(`<${name}>`.padEnd(350)))]);
-  store.markDecided(names);
-}
-
-/** Makes the store of a cluster of one, which is a majority by itself. Returns its directory, or what `use` returns. */
-async function onlyStore(
-  use: (store: SqliteStore, dataDir: string) => Promise<unknown> = (store) => saveEach(store, NAMES),
-) {
-  const dataDir = await freshDirectory();
-  await initStore({ dataDir, member: 'n1', members: ['n1'] });
-  const other = await withStore(dataDir, (store) => store.enrol().then(() => use(store, dataDir)));
-  return typeof other === 'string' ? other : dataDir;
-}
-
-async function optionsFor(from: readonly string[]) {
-  return { from, to: [join(await freshDirectory(), 'a1')], cluster: 'new', onProgress: () => undefined };
-}
-
-async function salvage(...from: string[]) {
-  const before = await Promise.all(from.map(snapshotOf));
-  const made = await salvageMembers(await optionsFor(from));
-  expect(await Promise.all(from.map(snapshotOf))).toEqual(before);
-  return made;
-}
 
 test.each([
   ['the header and the list of tables', 0],
@@ -55,14 +25,18 @@ test.each([
   alter(dataDir, JOURNAL, (bytes) => zeroPage(bytes, at));
   await expect(rewriteMembers(await optionsFor([dataDir]))).rejects.toThrow(/repeat this command with --salvage/);
   const made = await salvage(dataDir);
-  expect(made).toMatchObject({ registers: NAMES.length, loss: { isNone: false, doubt: { mayBeMore: true } } });
+  expect(made).toMatchObject({
+    registers: NAMES.length,
+    loss: { isNone: false, doubt: { mayBeMore: true, rules: [] } },
+  });
   expect(describeSalvage(made)).toMatch(/last commits may be missing.*unknown number of registers/s);
 });
 
 test('a register that is lost with its name is counted, and one whose name is left is named', async () => {
   const dataDir = await onlyStore(async (store) => {
-    await store.save([change('voted', accepted('first'))]);
-    await store.save([change('voted', accepted('second', 'other', 2), accepted('first'))]);
+    const promised = { ...accepted('none'), accepted: null };
+    await store.save([change('voted', promised)]);
+    await store.save([change('voted', accepted('second', 'other', 2), promised)]);
     await saveEach(store, NAMES);
   });
   for (const text of ['second', '<a.7x>']) damageText(dataDir, text);
@@ -110,8 +84,9 @@ test('a last page that counts a cell too few is not taken for the end of the jou
     await saveEach(store, NAMES);
     return await killedCopyOf(directory);
   });
-  // This copies the log into the file. Neither the identity nor the index knows the last commit.
+  // These are the files of a store that was closed after a failure. Neither the identity nor the index knows the last commit.
   await peek(dataDir, 'SELECT count(*) FROM journal');
+  for (const name of ['stele.lock', 'stele-index.sqlite-wal']) truncateSync(join(dataDir, name));
   expect((await salvage(dataDir)).loss.isNone).toBe(true);
   alter(dataDir, JOURNAL, (bytes) => {
     const countAt = (bytes.readUInt32BE(ROOT_AT + 8) - 1) * PAGE_BYTES + 3;
@@ -137,6 +112,31 @@ test('a log that was reused, and has frames of its earlier use, is sound', async
     return await killedCopyOf(directory);
   });
   expect(await salvage(dataDir)).toMatchObject({ registers: 80, loss: { isNone: true }, damage: [] });
+});
+
+test.each([512, 8_192, 65_536])('a store with pages of %i bytes is read, also without its header', async (bytes) => {
+  const dataDir = await onlyStore();
+  await edit(dataDir, `PRAGMA journal_mode = delete; PRAGMA page_size = ${bytes}; VACUUM; PRAGMA journal_mode = wal`);
+  const killed = await withStore(dataDir, async (store) => {
+    await store.save([change('large', accepted(Buffer.alloc(65_536, 'v')))]);
+    return await killedCopyOf(dataDir);
+  });
+  const registers = NAMES.length + 1;
+  for (const from of [dataDir, killed]) {
+    expect(await salvage(from)).toMatchObject({ registers, damage: [], loss: { isNone: true } });
+  }
+  alter(dataDir, JOURNAL, (file) => file.fill(0, 0, 512));
+  expect(await salvage(dataDir)).toMatchObject({ registers, loss: { isNone: false } });
+});
+
+test('the progress counts each register once, and has a share only while the new stores are written', async () => {
+  const [dataDir, above] = [await onlyStore(), await freshDirectory()];
+  const to = ['a1', 'a2'].map((member) => join(above, member));
+  const shown = new Map<string, readonly number[]>();
+  const onProgress = (registers: number, share: number, step: string) => shown.set(step, [registers, share]);
+  await salvageMembers({ from: [dataDir, await killedCopyOf(dataDir)], to, cluster: 'new', onProgress });
+  expect(shown.get(`Comparing ${dataDir}, 100 %`)).toEqual([0, 0]);
+  expect(to.map((one) => shown.get(`Writing ${one}`))).toEqual([0.5, 1].map((share) => [NAMES.length, share]));
 });
 
 test('a file that was cut off gives the registers that are left', async () => {

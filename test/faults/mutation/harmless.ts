@@ -27,10 +27,7 @@ export const HARMLESS: Reasons = {
     canChange: [['Any text that is no id of a member stands for a new store.', `'' ⟶ "Stryker was here!"`]],
   },
   'admin/recovery/loss.ts': {
-    lossOf: [
-      [UNMATCHED, ...Array<string>(4).fill('[] ⟶ ["Stryker was here"]')],
-      [TYPE_ERROR, 'latest[0]?.identity ⟶ latest[0].identity'],
-    ],
+    lossOf: [[UNMATCHED, ...Array<string>(4).fill('[] ⟶ ["Stryker was here"]')]],
   },
   'admin/stream/erasure-verdict.ts': {
     streamProgressIn: [

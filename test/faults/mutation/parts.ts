@@ -15,7 +15,7 @@ export interface Part {
 export const PARTS: Readonly<Record<string, Part>> = {
   protocol: { tests: ['protocol/*', 'contract/retirement'] },
   admin: {
-    tests: ['admin/{checks,completeness,erasure-verdict,kinship,loss,verdict}'],
+    tests: ['admin/{checks,completeness,erasure-verdict,kinship,loss,salvage-verdict,verdict}'],
     files: {
       'change/checks.ts': ['mayChange', 'canChange', 'haveDisks'],
       'export/completeness.ts': ['holdAllDecisions'],
@@ -30,6 +30,21 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'storesOf',
       ],
       'recovery/loss.ts': ['lossOf'],
+      'recovery/salvage-verdict.ts': [
+        'supersede',
+        'Witnesses.constructor',
+        'Witnesses.areMajority',
+        'Witnesses.loss',
+        'Witnesses.#lossOf',
+        'isSilent',
+        'isOfPresentEpoch',
+        'findingOn',
+        'equalTo',
+        'isSettledBy',
+        'areMostMembers',
+        'isLastResort',
+        'verdictOnSalvage',
+      ],
       'stream/erasure-verdict.ts': ['streamProgressIn', 'doubtAboutAbsence', 'erasureVerdict'],
       'verify/verdict.ts': ['verdictOn', 'isKept', 'outcomeOf', 'findingIn', 'versionsIn', 'isChosen'],
     },
