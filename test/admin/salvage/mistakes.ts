@@ -80,7 +80,7 @@ export const MISTAKES: readonly Mistake[] = [
     file: EXAMINE,
     from: 'isGap(number) || ',
     to: '',
-    found: [8, 1],
+    found: [7, 10],
   },
   {
     name: 'an old copy counts for its member',
