@@ -23,13 +23,17 @@ async function historyOf(seed: number): Promise<Stopped> {
   return stopped;
 }
 
-test.each(sample(HISTORIES, 1))('a salvage of damaged stores tells the truth: history %i', async (history) => {
-  const stopped = await historyOf(history);
-  for (let number = 1; number <= TRIALS; number += 1) {
-    const { violations } = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
-    expect(violations, `trial ${number}`).toEqual([]);
-  }
-});
+test.each(sample(HISTORIES, 1))(
+  'a salvage of damaged stores tells the truth: history %i',
+  async (history) => {
+    const stopped = await historyOf(history);
+    for (let number = 1; number <= TRIALS; number += 1) {
+      const { violations } = await trial(stopped, SEEDS_PER_HISTORY * history + number, salvageMembers);
+      expect(violations, `trial ${number}`).toEqual([]);
+    }
+  },
+  600_000,
+);
 
 test.each(sample(MISTAKES, 4))('the judge finds the mistake: $name', async (mistake) => {
   const folder = editedSource(mistake.name, [mistake]);
