@@ -14,6 +14,8 @@ export type Unanswered<Reply> =
       readonly failure: Failure;
       /** The final result, if the attempt is only overdue. Never rejects. */
       readonly late?: Promise<Reply | Unanswered<Reply>>;
+      /** Whether the next attempt has to wait for that result: see `OverdueRequests`. */
+      readonly isPutOff?: boolean;
     }
   /** The caller aborted it. */
   | { readonly type: 'aborted'; readonly isSent: boolean };

@@ -8,9 +8,9 @@ import { after } from '../../timing/timers.ts';
  * A request beyond the limit is given up, and its call depends on a retry. Old requests make room for new ones, so that
  * the first late answer after the outage is heard.
  *
- * On a slow link, all first requests are overdue before any answer can show that. So a first request beyond the limit
- * stays open, and its retry waits instead, which takes no more memory. The retries of the other calls go on, and the
- * first answer in time ends the wait.
+ * On a slow link, all first requests of a burst are overdue before any answer can show that. So those beyond the limit
+ * stay open for a while, and their retries are put off, which takes no more memory. The retries of the other calls go on,
+ * and the first answer in time ends the wait.
  */
 
 const REQUESTS_MAX = 500;
@@ -18,8 +18,8 @@ const REQUESTS_MAX = 500;
 const CALLS_PER_REQUEST = 4;
 /** A request gives way after this time. One that ends sooner anyway is exempt, as are all with the default timeout. */
 const BRIEF_MS = 5_000;
-/** The longest wait of a first request. It leaves each call time for a retry. */
-const PUT_OFF_MS = 4_000;
+/** The longest time for which a retry is put off. */
+export const PUT_OFF_MS = 4_000;
 
 export interface OverdueRequest {
   /** The time for which the connection waits for the reply. */
@@ -35,8 +35,8 @@ export class OverdueRequests {
   /** The time at which each became overdue, the oldest first. */
   readonly #counted = new Map<OverdueRequest, number>();
   #size = 0;
-  /** Each ends the wait of a first request. */
-  readonly #waiting = new Set<() => void>();
+  /** The requests beyond the limit whose retries are put off, each with the function that stops its timer. */
+  readonly #putOff = new Map<OverdueRequest, () => void>();
 
   /** Returns whether a request may stay open. */
   admit(request: OverdueRequest): boolean {
@@ -53,32 +53,29 @@ export class OverdueRequests {
   }
 
   /**
-   * Puts off the moment at which a first request is overdue, if there is no room for it.
-   * @param waitMaxMs the time that its calls can spare.
-   * @returns a function that cancels the wait; undefined if there is none.
+   * Returns whether a first request that was not admitted stays open even so, in place of its retry.
+   * @param deadlineMs the soonest deadline of its calls.
    */
-  putOff(waitMaxMs: number, onOverdue: () => void): (() => void) | undefined {
-    if (this.#size < REQUESTS_MAX || waitMaxMs <= BRIEF_MS) return undefined;
-    const cancel = () => {
-      stopTimer();
-      this.#waiting.delete(end);
-    };
-    const end = () => {
-      cancel();
-      onOverdue();
-    };
-    const stopTimer = after(PUT_OFF_MS, end, () => undefined);
-    this.#waiting.add(end);
-    return cancel;
+  putOff(request: OverdueRequest, sentMs: number, deadlineMs: number): boolean {
+    const [sinceMs = 0] = this.#counted.values();
+    // One that was sent after the first was overdue is no part of that burst, and its retry may well be answered.
+    if (sentMs > sinceMs || deadlineMs - performance.now() <= BRIEF_MS) return false;
+    this.#putOff.set(
+      request,
+      after(PUT_OFF_MS, request.giveUp, () => undefined),
+    );
+    return true;
   }
 
-  /** Makes all requests overdue that were put off. After an answer in time, they are probably lost. */
+  /** Gives up the requests whose retries are put off. After an answer in time, they are probably lost. */
   endWaits(): void {
-    if (this.#waiting.size > 0) for (const end of [...this.#waiting]) end();
+    if (this.#putOff.size > 0) for (const { giveUp } of [...this.#putOff.keys()]) giveUp();
   }
 
   /** Records that an overdue request has ended. */
   remove(request: OverdueRequest, isAnswered: boolean): void {
+    this.#putOff.get(request)?.();
+    this.#putOff.delete(request);
     if (isAnswered) {
       this.#counted.clear();
       this.#size = 0;

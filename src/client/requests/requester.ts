@@ -120,6 +120,7 @@ interface SentRequest extends Omit<RequestOptions, 'headers'> {
   readonly pending: PendingRequest | undefined;
   /** The number of messages that the connection had sent before. */
   readonly sentBefore: number | undefined;
+  readonly sentMs: number;
   /** The time for which the connection waits for the reply. */
   readonly listenMs: number;
   readonly calls: number;
@@ -172,12 +173,13 @@ export class Requester {
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
     if (lack !== undefined) return Promise.resolve(notStarted(503, lack, false));
-    const listenMs = Math.max(timeoutMs, interest === undefined ? 0 : interest.deadlineMs - performance.now());
+    const sentMs = performance.now();
+    const listenMs = Math.max(timeoutMs, interest === undefined ? 0 : interest.deadlineMs - sentMs);
     const sentBefore = this.#sent;
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
     return this.#follow(
-      { subject, reply, pending, sentBefore, timeoutMs, listenMs, interest, calls, firstUntilMs },
+      { subject, reply, pending, sentBefore, sentMs, timeoutMs, listenMs, interest, calls, firstUntilMs },
       form,
     );
   }
@@ -206,28 +208,23 @@ export class Requester {
         spell = undefined;
         const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
         overdue = { listenMs, calls: sent.calls, giveUp: () => cancel({ type: 'in-doubt', failure }) };
-        if (!this.#overdue.admit(overdue)) return overdue.giveUp();
+        const isPutOff = !this.#overdue.admit(overdue);
+        if (isPutOff && !this.#overdue.putOff(overdue, sent.sentMs, sent.firstUntilMs ?? 0)) return overdue.giveUp();
         if (pending !== undefined) pending.requestSubject = '';
         const late = new Promise<Read | Unanswered<Read>>((onLate) => {
           report = onLate;
         });
-        resolve({ type: 'in-doubt', failure, late });
+        resolve({ type: 'in-doubt', failure, late, isPutOff });
       };
-      let endWait: (() => void) | undefined;
-      const onTimeUp = () => {
-        endWait = this.#overdue.putOff((sent.firstUntilMs ?? 0) - performance.now(), onOverdue);
-        if (endWait === undefined) onOverdue();
-      };
-      const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onTimeUp, ignore) : undefined;
+      const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
         isOver = true;
         clearTimeout(timer);
         unwatch();
-        endWait?.();
         if (overdue !== undefined) this.#overdue.remove(overdue, isAnswer(result));
-        else if (endWait === undefined && isAnswer(result)) this.#overdue.endWaits();
+        else if (isAnswer(result)) this.#overdue.endWaits();
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);

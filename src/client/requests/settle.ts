@@ -5,6 +5,7 @@ import { abortReasonOf } from '../abort.ts';
 import { type Answer, type Attempt, type Failure, Interest } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';
+import { PUT_OFF_MS } from './overdue-requests.ts';
 
 export interface SettleOptions {
   readonly timeoutMs: number;
@@ -96,6 +97,7 @@ export async function settle(tryOnce: (time: TryTime) => Promise<Attempt>, optio
  */
 async function afterFailure(earlier: EarlierAttempts, pauseMs: number, deadlineMs: number, options: SettleOptions) {
   const { signal, hasEffects, tryTimeoutMs } = options;
+  if (earlier.isPutOff) await earlier.wait(PUT_OFF_MS, signal, () => !earlier.hasOverdue);
   if (!earlier.isFinal && performance.now() + pauseMs + TRY_MIN_MS < deadlineMs) {
     await earlier.wait(pauseMs, signal, () => earlier.isFinal);
     if (!earlier.isFinal) return earlier.answer;

@@ -72,3 +72,17 @@ test('calls beyond the limit retry at once if the calls within it are aborted', 
   });
   expect(tookMs).toBeLessThan(500);
 });
+
+test('a call with a short timeout ends in time, behind patient calls beyond the limit', async () => {
+  const { error, tookMs } = await inOutage('all members are frozen', async (connection) => {
+    const registers = createRegisters(connection, { timeoutMs: 30_000 });
+    const write = (name: string) => void registers.write(name, 1).catch(() => undefined);
+    for (let at = 0; at < 2_100; at += 1) write(`a.${at}`);
+    for (let at = 0; at < 25; at += 1) await sleep(100).then(() => write(`a.later-${at}`));
+    const startedMs = performance.now();
+    const error = await registers.write('a.hasty', 1, { timeoutMs: 1_000 }).catch(({ code }) => code);
+    return { error, tookMs: performance.now() - startedMs };
+  });
+  expect(error).toBe('STELE_UNKNOWN');
+  expect(tookMs).toBeLessThan(1_100);
+});
