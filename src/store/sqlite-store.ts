@@ -408,6 +408,7 @@ export class SqliteStore implements Store {
       // A program may delete the directory just before it stops its member.
       if (!(error instanceof NoStoreError)) throw error;
     } finally {
+      guard.close();
       // Each part is closed even if another fails. The lock comes last, when nothing of the store is open.
       await indexFile
         .close()

@@ -60,7 +60,7 @@ export class WriteQueue {
       const result = await write();
       const checkpoint = this.#scrubber?.afterWrite(bytes);
       if (checkpoint !== undefined) await checkpoint;
-      if (this.#guard?.hasChanged()) await this.#inspect(this.#guard);
+      if (this.#guard?.hasChangedInWrite()) await this.#inspect(this.#guard);
       return result;
     } catch (error) {
       throw this.fail(saveFailure(error, this.#file));

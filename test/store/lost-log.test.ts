@@ -1,4 +1,4 @@
-import {
+import fs, {
   cpSync,
   linkSync,
   readFileSync,
@@ -9,8 +9,10 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import type { SqliteStore } from '../../src/store/sqlite-store.ts';
 import { codeOf } from './code-of.ts';
@@ -119,6 +121,45 @@ test.each<[string, Harm]>([
   expect(await codeOf(save(world.store, 'c'))).toBe('STELE_NO_STORE');
   await world.store.close();
   if (what.includes('copy')) expect(await namesIn(world.dataDir)).toEqual(expect.arrayContaining(['a', 'b']));
+});
+
+describe('a busy store that reuses its log', () => {
+  /** No time passes between its commits, however slow the machine is. */
+  async function busy() {
+    const world = await running();
+    const large = accepted(new Uint8Array(65_536).fill(1));
+    for (let at = 0; at < 80; at += 1) await world.store.save([change(`large.${at}`, large)]);
+    await sleep(60);
+    const [now, lstat] = [vi.spyOn(performance, 'now').mockReturnValue(performance.now()), vi.spyOn(fs, 'lstatSync')];
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      for (const spy of [now, lstat]) spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+    for (let at = 0; at < 20; at += 1) await save(world.store, `small.${at}`);
+    return { ...world, looks: lstat.mock.calls.filter(([path]) => path === world.log).length };
+  }
+
+  test('asks for the status of its log in few of 20 commits', async () => {
+    expect((await busy()).looks).toBeLessThan(20);
+  });
+
+  test('loses no commit to a kill after the next one, if its log is deleted', async () => {
+    const { store, log, dataDir } = await busy();
+    rmSync(log);
+    await save(store, 'c');
+    expect(await namesIn(await killedCopyOf(dataDir))).toEqual(['a', 'b', 'c']);
+  });
+
+  test.each<[string, Harm, string]>([
+    ['its log is emptied', ({ log }) => truncateSync(log), 'STELE_STORE_CORRUPT'],
+    ['its file is deleted', ({ file }) => rmSync(file), 'STELE_NO_STORE'],
+    ['its directory is moved', ({ dataDir, moved }) => renameSync(dataDir, moved), 'STELE_NO_STORE'],
+  ])('fails the next commit if %s', async (_, harm, code) => {
+    const world = await busy();
+    harm(world);
+    expect(await codeOf(save(world.store, 'c'))).toBe(code);
+  });
 });
 
 test('a store whose directory was deleted closes without an error', async () => {

@@ -8,6 +8,7 @@ import { logOf, PRIVATE_FILE, syncToDisk } from '../files.ts';
 import { isErrno } from '../sqlite/codes.ts';
 import type { Database } from '../sqlite/database.ts';
 import type { Scrubber } from '../sqlite/scrubber.ts';
+import { QuickLook } from './quick-look.ts';
 import { beginFreshLog, copyLog, verifyLog } from './verify-log.ts';
 
 /*
@@ -34,6 +35,7 @@ export class FileGuard {
   readonly #scrubber: Scrubber;
   readonly #file: string;
   readonly #log: string;
+  readonly #quick: QuickLook;
   readonly #openFile: BigIntStats | undefined;
   /** The open log, with the size that it was last seen to have. */
   #openLog: BigIntStats | undefined;
@@ -45,6 +47,7 @@ export class FileGuard {
     this.#scrubber = scrubber;
     this.#file = file;
     this.#log = logOf(file);
+    this.#quick = new QuickLook(this.#log);
     this.#openFile = lstatSync(file, { bigint: true, throwIfNoEntry: false });
     this.#openLog = lstatSync(this.#log, { bigint: true, throwIfNoEntry: false });
   }
@@ -56,8 +59,14 @@ export class FileGuard {
 
   /** Returns whether the log has become shorter. Ask before a write, which would hide that behind a gap. */
   isLogCut(): boolean {
+    if (this.#hasSameSize()) return false;
     const [log, open] = [lookAt(this.#log, this.#openLog), this.#openLog];
     return isSameFile(log, open) && (log?.size ?? 0) < (open?.size ?? 0);
+  }
+
+  /** Like `hasChanged`, and cheaper while the store is busy. */
+  hasChangedInWrite(): boolean {
+    return !(this.#quick.hasSameNames() && this.#hasSameSize()) && this.hasChanged();
   }
 
   /** Returns whether `inspect` is due. */
@@ -97,6 +106,14 @@ export class FileGuard {
       );
     }
     return true;
+  }
+
+  close(): void {
+    this.#quick.close();
+  }
+
+  #hasSameSize(): boolean {
+    return this.#quick.hasSize(Number(this.#openLog?.size ?? 0));
   }
 
   /** Copies the open log, which has lost its name, into the file. */
