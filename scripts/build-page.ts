@@ -9,11 +9,14 @@ const ROOT = join(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'page');
 const GZIPPED_BYTES_MAX = 150_000;
 
-/** Leaves out zod's conversion to JSON Schema. The page never calls it, but each schema refers to it. */
-const withoutJsonSchema: Plugin = {
-  name: 'without-json-schema',
+/**
+ * Leaves out code that the page refers to, but never calls: zod's conversion to JSON Schema, and the weight that a member
+ * takes in NATS.
+ */
+const withoutUnused: Plugin = {
+  name: 'without-unused',
   setup: ({ onLoad }) =>
-    onLoad({ filter: /zod.v4.core.(to-json-schema|json-schema-processors)\.js$/ }, () => ({
+    onLoad({ filter: /(zod.v4.core.(to-json-schema|json-schema-processors)\.js|src.members.weight\.ts)$/ }, () => ({
       contents: '',
       loader: 'empty',
     })),
@@ -59,7 +62,7 @@ export async function bundle(entry: string): Promise<string> {
     tsconfig: join(PAGE, 'tsconfig.json'),
     bundle: true,
     minify: true,
-    plugins: [withoutJsonSchema],
+    plugins: [withoutUnused],
     write: false,
     logLevel: 'silent',
   });

@@ -88,7 +88,7 @@ export class Admission {
     }
     this.#peers.heard(member, peer);
     if (!isNew) return undefined;
-    this.#peers.clearDoubt(peer);
+    this.#peers.clearDoubt(member, peer);
     this.#onMet();
     return undefined;
   }

@@ -86,18 +86,18 @@ export class KnownPeers {
     peer.heardMs = this.#context.clock.now();
     if (peer.up) return;
     peer.up = true;
-    this.clearDoubt(peer);
+    this.clearDoubt(member, peer);
     this.#context.emit({ type: 'peer-up', member, incarnation: peer.record?.incarnation ?? 0 });
   }
 
   /** Records that a peer hears this member, because its admitted process has answered a hello. */
   noteAnswer(sender: Credentials): void {
     const peer = this.#peerAdmittedAs(sender);
-    if (peer !== undefined) this.clearDoubt(peer);
+    if (peer !== undefined) this.clearDoubt(sender.member, peer);
   }
 
   /** Assumes that a peer hears this member, until it leaves further hellos unanswered. */
-  clearDoubt(peer: Peer): void {
+  clearDoubt(_: MemberId, peer: Peer): void {
     peer.askedMs = undefined;
     peer.isOneWay = false;
   }
@@ -135,15 +135,19 @@ export class KnownPeers {
     return this.count((peer) => isHeard(peer) && !peer.isOneWay);
   }
 
-  /** Returns how many other members are heard, and have left no hello unanswered for a given time. */
-  countAnswering(withinMs: number): number {
+  /** Lists the other members that are heard, and have left no hello unanswered for a given time. */
+  answering(withinMs: number): MemberId[] {
     const sinceMs = this.#context.clock.now() - withinMs;
-    return this.count((peer) => isHeard(peer) && (peer.askedMs ?? Number.POSITIVE_INFINITY) > sinceMs);
+    return this.#list((peer) => isHeard(peer) && (peer.askedMs ?? Number.POSITIVE_INFINITY) > sinceMs);
   }
 
-  /** Returns how many other members have said goodbye, and have not come back. */
-  countLeft(): number {
-    return this.count(({ left, record }) => left !== undefined && left === record?.session);
+  /** Lists the other members, except those that have said goodbye and have not come back. */
+  staying(): MemberId[] {
+    return this.#list(({ left, record }) => left === undefined || left !== record?.session);
+  }
+
+  #list(holds: (peer: Peer) => boolean): MemberId[] {
+    return [...this.#peers].flatMap(([member, peer]) => (holds(peer) ? [member] : []));
   }
 
   /** Returns whether another member is heard at present. */
@@ -172,7 +176,7 @@ export class KnownPeers {
 
   /** Lists the members that have not welcomed this one. */
   strangers(): MemberId[] {
-    return [...this.#peers].filter(([, { welcomed }]) => !welcomed).map(([member]) => member);
+    return this.#list(({ welcomed }) => !welcomed);
   }
 
   /** Lists the stores by which this member knows its peers. */

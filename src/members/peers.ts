@@ -11,6 +11,7 @@ import type { Cancel, Lifetime } from '../timing/lifetime.ts';
 import { Admission } from './admission.ts';
 import { KnownPeers, type Peer } from './known-peers.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';
+import { Weight } from './weight.ts';
 
 /** Refusals that are based on the refuser's own records, not on its configuration. One of them is enough. */
 const REMEMBERED: ReadonlySet<Refusal> = new Set<Refusal>(['lost-disk', 'old-copy', 'second-process']);
@@ -26,6 +27,8 @@ export class Peers extends KnownPeers {
   overtakenMs = Number.NEGATIVE_INFINITY;
   readonly #context: MemberContext;
   readonly #admission: Admission;
+  /** Undefined if this member serves no clients. */
+  readonly #weight: Weight | undefined;
   readonly #onMoved: (epoch: Epoch, by: Credentials) => void;
   readonly #openedCommits: number;
   readonly #startedMs: number;
@@ -46,6 +49,7 @@ export class Peers extends KnownPeers {
     // A process that this member has just met may have started after the last hello. Say hello again, rather
     // than wait for the next heartbeat.
     this.#admission = new Admission(context, this, this.#lifetime, () => this.#admitted || this.beat());
+    this.#weight = context.takeWeight && new Weight(context, this);
     this.#openedCommits = context.store.commits;
     this.#startedMs = context.clock.now();
   }
@@ -163,36 +167,23 @@ export class Peers extends KnownPeers {
       listening.after(settings.peerSilentMs - settings.heartbeatMs, () => listening.end());
     });
     this.noticeSilence();
+    this.#weight?.onBeat(listening);
     this.noteHello();
-    this.#reviewWeight({ mayTake: true });
     this.#explainWaiting();
     this.#flush();
     this.#cancelNextBeat = this.#lifetime.after(settings.heartbeatMs, () => this.beat());
   }
 
-  /**
-   * Also gives the weight back at once, because a member that falls silent with it keeps a full share of the requests.
-   * It takes none: the answers of the other peers may be on their way.
-   */
-  override clearDoubt(peer: Peer): void {
-    super.clearDoubt(peer);
-    if (!this.#lifetime.hasEnded) this.#reviewWeight({ mayTake: false });
+  override clearDoubt(member: MemberId, peer: Peer): void {
+    super.clearDoubt(member, peer);
+    if (!this.#lifetime.hasEnded) this.#weight?.noteAnswer(member);
   }
 
-  /**
-   * Takes weight while a majority answers this member, and a peer that has not said goodbye does not. A hello goes to all
-   * peers at once, so a member that is cut off misses them all at once. It waits only half as long as for reporting a
-   * peer as down: the calls that wait meanwhile still have attempts left, and a mistake ends with the peer's answer.
-   */
-  #reviewWeight({ mayTake }: { readonly mayTake: boolean }): void {
-    const { clock, settings, store, rules, members, takeWeight } = this.#context;
-    const withinMs = settings.peerSilentMs / 2;
-    // Until the peers have had that time, the weight of the last epoch stays.
-    if (clock.now() - this.#startedMs < withinMs) return;
-    const answering = 1 + this.countAnswering(withinMs);
-    const isMissingOne = answering + this.countLeft() < members;
-    const isWanted = store.identity.epoch !== NO_EPOCH && isMissingOne && rules.mayTakeWrites(answering, members);
-    if (mayTake || !isWanted) takeWeight?.(isWanted);
+  /** Records that a peer has missed its probes, and finds out at once whether the others still answer. */
+  suspect(member: MemberId): void {
+    if (this.#weight === undefined) return;
+    this.#weight.suspect(member);
+    this.beat();
   }
 
   /**
@@ -251,7 +242,7 @@ export class Peers extends KnownPeers {
     const isNonVoter = this.#context.store.identity.epoch === NO_EPOCH;
     if (answer.type === 'moved' && isNonVoter && peer.record?.storeId === answer.sender.storeId) {
       this.heard(answer.sender.member, peer);
-      this.clearDoubt(peer);
+      this.clearDoubt(answer.sender.member, peer);
       // A store without a vote admits nobody, so its record still names the process that said goodbye.
       if (peer.left !== answer.sender.session) peer.left = undefined;
       this.#noteFollowed(answer.epoch);

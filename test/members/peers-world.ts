@@ -67,6 +67,10 @@ export function world({
     store.peers.set(member, { ...processOf(member), enrolled: true, ...over });
   }
   store.identity = { ...store.identity, epoch };
+  // Probes go to silent peers, and are no part of the hellos.
+  const { askOne } = context.transport;
+  context.transport.askOne = (to, message, ...rest) =>
+    message.type === 'probe' ? () => undefined : askOne(to, message, ...rest);
   const peers = new Peers(context, () => undefined);
   /** The refusals that the member stopped for, each with the member that its sentence names. */
   const refused = () =>

@@ -122,6 +122,23 @@ test.each(sample(FAULTS, 1))('if $name, no call fails, and it gets few requests'
   await expectToOutlast(await startRoutedCluster(), fault);
 });
 
+longTest('no call fails from the moment at which the home freezes', async () => {
+  const { site, client } = await startRoutedCluster();
+  const failures = failedCalls(client, 12);
+  await sleep(2_000);
+  freeze(site('n1').member.pid);
+  expect(await failures).toEqual([]);
+});
+
+test('the others give their weight back once NATS has dropped a silent member', async () => {
+  const cluster = await startRoutedCluster();
+  const { pid } = cluster.site('n3').member;
+  freeze(pid);
+  await untilWeighted(cluster, ['n1', 'n2']);
+  process.kill(pid, 'SIGKILL');
+  await untilWeighted(cluster, ['n1', 'n2'], false);
+});
+
 longTest('a hub prefers the leaf nodes of the healthy members', async ({ skip }) => {
   const cluster = await startRoutedCluster({ hasHub: true });
   skip(cluster.client.info?.version.startsWith('2.9.') === true, 'This hub ignores weights: see SERVICE.md.');

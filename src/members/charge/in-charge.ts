@@ -8,6 +8,11 @@ import { OpenRequests } from '../../timing/open-requests.ts';
 import { RecentPeak } from '../../timing/recent-peak.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
+interface Peers extends Hearing {
+  /** Called when a member ahead begins to count as gone because it is silent. */
+  suspect?(member: MemberId): void;
+}
+
 interface Readiness {
   readonly canServe: boolean;
   readonly isStranded?: boolean;
@@ -45,7 +50,7 @@ const PATIENCE_HALF_LIFE_MS = 10_000;
 export class InCharge {
   readonly child: Child<InChargeEvent>;
   readonly #context: MemberContext;
-  readonly #peers: Hearing;
+  readonly #peers: Peers;
   readonly #readiness: Readiness;
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
@@ -72,7 +77,7 @@ export class InCharge {
   constructor(
     context: MemberContext,
     succession: readonly MemberId[],
-    peers: Hearing,
+    peers: Peers,
     readiness: Readiness,
     onChange?: () => void,
   ) {
@@ -260,7 +265,10 @@ export class InCharge {
   #isGone(ahead: Ahead): boolean {
     const { settings } = this.#context;
     const longestMs = this.#silentMsMax(ahead.patience);
-    if (this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) ahead.state = 'gone';
+    if (ahead.state !== 'gone' && this.#silentMs(ahead) >= longestMs - settings.probeDelayMs) {
+      ahead.state = 'gone';
+      this.#peers.suspect?.(ahead.member);
+    }
     return ahead.state === 'gone';
   }
 

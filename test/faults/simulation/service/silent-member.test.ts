@@ -1,10 +1,19 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { KnownPeers } from '../../../../src/members/known-peers.ts';
+import { Weight } from '../../../../src/members/weight.ts';
 import { QueueWeight } from '../../../../src/nats/queue-weight.ts';
 import { sample } from '../../../support/long.ts';
 import { explainService } from './command.ts';
 import { simulateService } from './run.ts';
-import { GETS_FEW, IS_GIVEN_BACK, NEEDS_MAJORITY, SILENCES, silentMember } from './silent-member.ts';
+import {
+  crashedMember,
+  GETS_FEW,
+  IS_GIVEN_BACK,
+  NEEDS_MAJORITY,
+  NOT_FOR_GONE,
+  SILENCES,
+  silentMember,
+} from './silent-member.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -20,7 +29,18 @@ test.each(sample(CASES, 2))('if $who is $how, it gets few requests, and the othe
   expect([...explainService(await simulateService(1, { scene: one.scene }))]).toEqual([]);
 });
 
-const { countAnswering } = KnownPeers.prototype;
+const CRASHES = [0, 1, 2].flatMap((place) => [false, true].map((wasFrozen) => ({ place, wasFrozen })));
+
+test.each(sample(CRASHES, 2))(
+  'nobody keeps weight for crashed member $place (frozen first: $wasFrozen)',
+  async (one) => {
+    const scene = crashedMember(one.place, one.wasFrozen);
+    expect([...explainService(await simulateService(1, { scene }))]).toEqual([]);
+  },
+);
+
+const { answering } = KnownPeers.prototype;
+const { suspect } = Weight.prototype;
 const { set } = QueueWeight.prototype;
 
 const CONTROLS = [
@@ -32,10 +52,27 @@ const CONTROLS = [
   {
     mistake: 'a member that takes weight without a majority',
     plant: () =>
-      vi.spyOn(KnownPeers.prototype, 'countAnswering').mockImplementation(function (this: KnownPeers, withinMs) {
-        return Math.max(this.count(() => true) / 2, countAnswering.call(this, withinMs));
+      vi.spyOn(KnownPeers.prototype, 'answering').mockImplementation(function (this: KnownPeers, withinMs) {
+        const [really, all] = [answering.call(this, withinMs), this.staying()];
+        return really.length < all.length / 2 ? all.slice(0, all.length / 2) : really;
       }),
     property: NEEDS_MAJORITY,
+  },
+  {
+    mistake: 'a stand-in that takes weight before a majority has answered',
+    plant: () =>
+      vi.spyOn(Weight.prototype, 'suspect').mockImplementation(function (this: Weight, member) {
+        suspect.call(this, member);
+        for (const other of ['n3', 'n4']) this.noteAnswer(other);
+      }),
+    property: NEEDS_MAJORITY,
+    scene: silentMember(SILENCES['cut off'], 1),
+  },
+  {
+    mistake: 'members that take weight for a peer that is gone',
+    plant: () => vi.spyOn(Weight.prototype, 'noteGone').mockReturnValue(),
+    property: NOT_FOR_GONE,
+    scene: crashedMember(2, false),
   },
   {
     mistake: 'members that keep their weight',
@@ -47,8 +84,8 @@ const CONTROLS = [
   },
 ];
 
-test.each(sample(CONTROLS, 1))('the judge finds $mistake', async ({ plant, property }) => {
+test.each(sample(CONTROLS, 1))('the judge finds $mistake', async ({ plant, property, scene }) => {
   plant();
-  const { violations } = await simulateService(1, { scene: silentMember(SILENCES['cut off'], 2) });
+  const { violations } = await simulateService(1, { scene: scene ?? silentMember(SILENCES['cut off'], 2) });
   expect(violations.map((violation) => violation.property)).toContain(property);
 });

@@ -7,6 +7,7 @@ import type { ClientHost, ServiceWorld } from './service-world.ts';
 
 export const GETS_FEW = 'a silent member gets few requests';
 export const IS_GIVEN_BACK = 'a healthy cluster has no extra subscriptions';
+export const NOT_FOR_GONE = 'no member has extra subscriptions for a peer that NATS has dropped';
 export const NEEDS_MAJORITY = 'a member without a majority has no extra subscriptions';
 
 const REQUESTS = 200;
@@ -37,10 +38,11 @@ export function silentMember(silence?: Silence, place?: number): Scene {
     const victim = members[place ?? dice.below(members.length)] as MemberHost;
     await sleep(settings.peerSilentMs);
     (silence ?? dice.pick(Object.values(SILENCES)))(world, victim);
-    await sleep(settings.peerSilentMs + settings.heartbeatMs);
+    const checkVictim = () => checkNoWeight(world, NEEDS_MAJORITY, victim);
+    await whileChecking(settings.peerSilentMs + settings.heartbeatMs, checkVictim);
     // NATS prefers the member of a client's region, whatever the weights.
     if (world.regions === undefined) await checkShares(world, client, victim);
-    checkNoWeight(world, NEEDS_MAJORITY, victim);
+    checkVictim();
     for (const { name } of members) {
       const count = nats.subscriptionsOf(name).length;
       if (count > SUBSCRIPTIONS_MAX) recorder.flag('a member has at most 100 subscriptions', `${name} has ${count}`);
@@ -49,6 +51,28 @@ export function silentMember(silence?: Silence, place?: number): Scene {
     await sleep(settings.peerSilentMs);
     for (const member of members) checkNoWeight(world, IS_GIVEN_BACK, member);
   };
+}
+
+/** Returns the scene in which a member crashes, at once or after it was frozen for a while. */
+export function crashedMember(place: number, wasFrozen: boolean): Scene {
+  return async (world) => {
+    const { members, settings } = world;
+    const victim = members[place] as MemberHost;
+    await sleep(settings.peerSilentMs);
+    if (wasFrozen) {
+      victim.freeze();
+      await sleep(settings.peerSilentMs);
+    }
+    victim.kill();
+    if (wasFrozen) await sleep(2 * settings.heartbeatMs);
+    await whileChecking(3 * settings.peerSilentMs, () => members.map((one) => checkNoWeight(world, NOT_FOR_GONE, one)));
+  };
+}
+
+async function whileChecking(durationMs: number, check: () => unknown): Promise<void> {
+  const checking = setInterval(check, 50);
+  await sleep(durationMs);
+  clearInterval(checking);
 }
 
 async function checkShares(world: ServiceWorld, client: ClientHost, victim: MemberHost): Promise<void> {
