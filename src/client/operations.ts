@@ -12,6 +12,7 @@ import type { RetireOutcome, RetirePreview } from './outcomes.ts';
 import type { Answer } from './requests/attempt.ts';
 import type { FirstTry } from './requests/first-try.ts';
 import { Outbox } from './requests/outbox.ts';
+import { Overtaking } from './requests/overtaking.ts';
 import type { Requester } from './requests/requester.ts';
 import { settle } from './requests/settle.ts';
 import { settleWrite } from './requests/settle-write.ts';
@@ -47,17 +48,27 @@ export class ClientOperations {
   constructor(options: ClientOperationsOptions) {
     const { subjects, requester } = options;
     this.#options = options;
+    const newOvertaking = () =>
+      options.firstTry === undefined || requester.losesNothing ? undefined : new Overtaking();
     this.#writes = new Outbox({
       ...options,
+      overtaking: newOvertaking(),
       subjectOf: subjects.batchWriteOf,
-      sendAlone: ({ name, opId, value }, { timeoutMs, interest, firstUntilMs }) => {
+      sendAlone: ({ name, opId, value }, { timeoutMs, interest, firstUntilMs, overtaking }) => {
         // The id is printable, so it contains no line break.
         const headers = readyHeaders(`${OP_ID_HEADER}: ${opId}\r\n`);
-        return requester.attempt(subjects.writeOf(name), value, { timeoutMs, interest, firstUntilMs, headers });
+        return requester.attempt(subjects.writeOf(name), value, {
+          timeoutMs,
+          interest,
+          firstUntilMs,
+          overtaking,
+          headers,
+        });
       },
     });
     this.#reads = new Outbox({
       ...options,
+      overtaking: newOvertaking(),
       subjectOf: subjects.batchReadOf,
       sendAlone: ({ name }, request) => requester.attempt(subjects.readOf(name), NOTHING, request),
     });

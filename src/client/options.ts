@@ -67,7 +67,8 @@ export interface RegistersOptions {
   readonly timeoutMs?: number;
   /**
    * The time after which a request is sent again. A later answer to it still counts. By default 1,000 ms, and 800 ms
-   * for the first attempt while answers are quick. Under overload it can double.
+   * for the first attempt while answers are quick. Under overload it can double. Unless it is set, a request is
+   * also sent again as soon as a much quicker, later one has overtaken it.
    */
   readonly tryTimeoutMs?: number;
   /** The size of the cache of decided registers, in bytes. No cache by default. */

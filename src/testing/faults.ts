@@ -23,6 +23,8 @@ const SUBJECTS = subjectsOf();
 export class FaultyRequester extends PatientRequester {
   /** Test registers have a cluster of their own, so the writes of an earlier test say nothing about theirs. */
   override readonly realm = randomUUID();
+  /** A needless repeat would take the fault that a test has planned for another write. */
+  override readonly losesNothing = true;
   readonly deadlines = new Deadlines();
   readonly #untilReady: () => Promise<unknown>;
   readonly #planned: { readonly fault: WriteFault; readonly matches: (name: string) => boolean }[] = [];

@@ -5,11 +5,12 @@ import { untilAborted } from '../abort.ts';
 import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
 import { Overload } from './overload.ts';
+import { neededMajority, type Overtaking } from './overtaking.ts';
 import { Refetches } from './refetches.ts';
 import type { BatchAttempt, Requester, RequestOptions } from './requester.ts';
 import type { TryTime } from './settle.ts';
 
-/** The time after which more messages may be sent, so that one slow register does not block the others. */
+/** The longest time after which more messages may be sent, so that one slow register does not block the others. */
 const PATIENCE_MS = 100;
 /** The number of messages that may exceed the window after `PATIENCE_MS`. More would only slow the members down. */
 const IMPATIENT_MAX = 6;
@@ -38,6 +39,8 @@ interface OutboxOptions {
   /** Sends one operation as a request of its own. */
   readonly sendAlone: (entry: FrameEntry, options: RequestOptions) => Promise<Attempt>;
   readonly tryTimeoutMs: number;
+  /** Undefined if requests are repeated only after their time. */
+  readonly overtaking?: Overtaking | undefined;
   /** Returns the subject for batches of a scope. */
   readonly subjectOf: (scope: string) => string;
   /** Returns the scope of a name. Calls of one scope travel together; calls without one travel alone. */
@@ -59,10 +62,11 @@ export class Outbox {
   /** Scopes whose batches NATS does not permit. */
   readonly #denied = new Set<string>();
   readonly #shared: Shared = {
-    refetches: new Refetches((call) => this.#sendAlone(call)),
+    // A large value is overtaken honestly, and its repeat would be costly.
+    refetches: new Refetches((call) => this.#sendAlone(call, undefined)),
     window: new MessageWindow(),
     overload: new Overload(),
-    sendAlone: (call) => this.#sendAlone(call),
+    sendAlone: (call) => this.#sendAlone(call, this.#options.overtaking),
   };
   /** See `Overload`. */
   readonly onTimeUp = this.#shared.overload.onTimeUp;
@@ -77,17 +81,18 @@ export class Outbox {
     const call = new Call(entry, time);
     if (this.#shared.overload.sheds(call, call.queuedMs)) call.settle(TOO_LATE);
     else if (scope !== undefined) this.#gatheringOf(scope, call.doubts).add(call);
-    else if (call.send()) call.settle(this.#sendAlone(call));
+    else if (call.send()) call.settle(this.#shared.sendAlone(call));
     return signal === undefined ? call.attempt : untilAborted(signal, call.attempt, call);
   }
 
-  async #sendAlone(call: Call): Promise<Attempt> {
+  async #sendAlone(call: Call, overtaking: Overtaking | undefined): Promise<Attempt> {
     const { overload } = this.#shared;
     const sentMs = performance.now();
     const result = await this.#options.sendAlone(call, {
       timeoutMs: tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
       interest: call.interest,
       firstUntilMs: call.doubts > 0 ? undefined : call.deadlineMs,
+      overtaking,
     });
     overload.note(result, sentMs, call.doubts > 0);
     return result;
@@ -174,7 +179,9 @@ class Gathering {
     if (restMs <= 0) void this.#sendAfterTurn();
     else if (restMs < PATIENCE_MS) this.#pause ??= setTimeout(attempt, Math.ceil(restMs), this.#endPause, ignore);
     else if (this.#underWay < this.#window.size + IMPATIENT_MAX) {
-      this.#patience ??= setTimeout(attempt, PATIENCE_MS, this.#sendAnother, ignore);
+      // If all messages in flight are lost, only a further one can show that.
+      const patienceMs = Math.min(PATIENCE_MS, this.#options.overtaking?.suspectAfterMs ?? PATIENCE_MS);
+      this.#patience ??= setTimeout(attempt, patienceMs, this.#sendAnother, ignore);
     }
   }
 
@@ -278,6 +285,7 @@ class Gathering {
       interest,
       calls: calls.length,
       firstUntilMs: wasStarted ? undefined : endsMs,
+      overtaking: this.#options.overtaking,
     });
     overload.note(results, sentMs, wasStarted);
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));
@@ -320,7 +328,7 @@ class Gathering {
 }
 
 function endingOf(results: readonly Pick<Answer | FrameResult, 'outcome'>[]): Ending {
-  if (results.some(({ outcome }) => outcome === 'won' || outcome === 'empty')) return 'majority';
+  if (results.some(neededMajority)) return 'majority';
   return results.some(({ outcome }) => outcome === 'lost' || outcome === 'decided') ? 'known' : 'failed';
 }
 

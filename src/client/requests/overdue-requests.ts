@@ -26,7 +26,7 @@ export interface OverdueRequest {
   readonly listenMs: number;
   /** The number of calls in the message. */
   readonly calls: number;
-  /** Ends the request, and calls `remove`. */
+  /** Ends the request, and calls `noteEnd`. */
   readonly giveUp: () => void;
 }
 
@@ -37,6 +37,11 @@ export class OverdueRequests {
   #size = 0;
   /** The requests beyond the limit whose retries are put off, each with the function that stops its timer. */
   readonly #putOff = new Map<OverdueRequest, () => void>();
+
+  /** Returns whether a request would stay open, without another one giving way. */
+  hasRoom(listenMs: number): boolean {
+    return listenMs <= BRIEF_MS || this.#size < REQUESTS_MAX;
+  }
 
   /** Returns whether a request may stay open. */
   admit(request: OverdueRequest): boolean {
@@ -68,12 +73,19 @@ export class OverdueRequests {
   }
 
   /** Gives up the requests whose retries are put off. After an answer in time, they are probably lost. */
-  endWaits(): void {
+  #endWaits(): void {
     if (this.#putOff.size > 0) for (const { giveUp } of [...this.#putOff.keys()]) giveUp();
   }
 
-  /** Records that an overdue request has ended. */
-  remove(request: OverdueRequest, isAnswered: boolean): void {
+  /**
+   * Records that a request has ended.
+   * @param request undefined if it was not overdue.
+   */
+  noteEnd(request: OverdueRequest | undefined, isAnswered: boolean): void {
+    if (request === undefined) {
+      if (isAnswered) this.#endWaits();
+      return;
+    }
     this.#putOff.get(request)?.();
     this.#putOff.delete(request);
     if (isAnswered) {
@@ -82,7 +94,7 @@ export class OverdueRequests {
     } else if (this.#counted.delete(request)) {
       this.#size -= sizeOf(request);
       // No other call is left whose retries could bring an answer.
-      if (this.#size === 0) this.endWaits();
+      if (this.#size === 0) this.#endWaits();
     }
   }
 }

@@ -28,6 +28,7 @@ import {
   type Unanswered,
 } from './attempt.ts';
 import { type OverdueRequest, OverdueRequests } from './overdue-requests.ts';
+import type { Overtaking } from './overtaking.ts';
 import { Spell, spellsOf } from './spell.ts';
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
@@ -112,6 +113,8 @@ export interface RequestOptions {
   readonly calls?: number;
   /** The soonest deadline of those calls, if none of them has an earlier request in doubt. */
   readonly firstUntilMs?: number | undefined;
+  /** Makes it overdue before its time, if later requests show that it is lost. */
+  readonly overtaking?: Overtaking | undefined;
 }
 
 interface SentRequest extends Omit<RequestOptions, 'headers'> {
@@ -130,6 +133,8 @@ interface SentRequest extends Omit<RequestOptions, 'headers'> {
 export class Requester {
   /** Calls in different realms are never the same write. Empty, because any two connections may reach one cluster. */
   readonly realm: string = '';
+  /** Whether an overtaken request is never lost, and so needs no repeat. */
+  readonly losesNothing: boolean = false;
   readonly #connection: Connection;
   readonly #spells: Map<string, Spell>;
   readonly #overdue = new OverdueRequests();
@@ -168,7 +173,7 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, interest, headers, calls = 1, firstUntilMs }: RequestOptions,
+    { timeoutMs, interest, headers, calls = 1, firstUntilMs, overtaking }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
@@ -179,7 +184,7 @@ export class Requester {
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
     return this.#follow(
-      { subject, reply, pending, sentBefore, sentMs, timeoutMs, listenMs, interest, calls, firstUntilMs },
+      { subject, reply, pending, sentBefore, sentMs, timeoutMs, listenMs, interest, calls, firstUntilMs, overtaking },
       form,
     );
   }
@@ -204,6 +209,8 @@ export class Requester {
       let report = resolve;
       let overdue: OverdueRequest | undefined;
       const onOverdue = () => {
+        clearTimeout(timer);
+        tracked?.stop();
         spell?.end(false);
         spell = undefined;
         const failure = { reason: pulse.isSilent ? SILENT : NO_ANSWER, isTransient: true, cause: OVERDUE };
@@ -217,14 +224,18 @@ export class Requester {
         resolve({ type: 'in-doubt', failure, late, isPutOff });
       };
       const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
+      // A repeat needs time, and must not cost this request its place.
+      const onLost = () => timer !== undefined && this.#overdue.hasRoom(listenMs) && onOverdue();
+      const tracked = sent.overtaking?.track(sent.sentMs, sent.calls, onLost);
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
         isOver = true;
         clearTimeout(timer);
         unwatch();
-        if (overdue !== undefined) this.#overdue.remove(overdue, isAnswer(result));
-        else if (isAnswer(result)) this.#overdue.endWaits();
+        const answer = outcomesIn(result);
+        this.#overdue.noteEnd(overdue, answer !== undefined);
+        tracked?.end(answer, sent.firstUntilMs !== undefined);
         // The denial of a cancelled request may be on its way, and must not pass for that of a later one.
         if (result === CANCELLED) after(timeoutMs, () => spell?.end(false), ignore);
         else spell?.end(isDenied);
@@ -266,9 +277,10 @@ export class Requester {
   }
 }
 
-/** Returns whether a result is an answer, or the results of a frame. */
-function isAnswer(result: unknown): boolean {
-  return Array.isArray(result) || Object(result).type === 'answered';
+/** Returns the outcomes in an answer, or in the results of a frame; undefined for any other result. */
+function outcomesIn(result: unknown): readonly (Answer | FrameResult)[] | undefined {
+  if (Array.isArray(result)) return result;
+  return Object(result).type === 'answered' ? [result as Answer] : undefined;
 }
 
 async function replyAmong(replies: Promise<AsyncIterable<Message>>, isOfService: ReplyForm['isOfService']) {
