@@ -12,8 +12,9 @@ import { RecentPeak } from '../../timing/recent-peak.ts';
 const LOST_MS_MIN = 20;
 const LOST_FACTOR = 4;
 const HALF_LIFE_MS = 5_000;
-/** The further time for each call in a message. A repeat of a large one is costly, and its answer takes longer. */
+/** The further time for the calls and bytes of a message. A large one takes longer, and its repeat is costly. */
 const CALL_MS = 1;
+const BYTES_PER_MS = 1_024;
 
 interface Outcome {
   readonly outcome: string;
@@ -32,7 +33,7 @@ export interface Tracked {
 
 interface Request {
   readonly sentMs: number;
-  readonly calls: number;
+  readonly slackMs: number;
   readonly onLost: () => void;
 }
 
@@ -62,8 +63,8 @@ export class Overtaking {
     return Math.max(LOST_MS_MIN, LOST_FACTOR * this.#overtakerTookMs, this.#honest.timeoutMs);
   }
 
-  track(sentMs: number, calls: number, onLost: () => void): Tracked {
-    const request = { sentMs, calls, onLost };
+  track({ sentMs, calls, bytes }: Record<'sentMs' | 'calls' | 'bytes', number>, onLost: () => void): Tracked {
+    const request = { sentMs, slackMs: calls * CALL_MS + bytes / BYTES_PER_MS, onLost };
     this.#requests.add(request);
     const stop = () => void this.#requests.delete(request);
     return {
@@ -89,7 +90,7 @@ export class Overtaking {
   #findLost(lostBeforeMs: number): void {
     for (const request of this.#requests) {
       if (request.sentMs >= lostBeforeMs) return;
-      if (request.sentMs + request.calls * CALL_MS >= lostBeforeMs) continue;
+      if (request.sentMs + request.slackMs >= lostBeforeMs) continue;
       this.#requests.delete(request);
       this.#lossMs = performance.now();
       request.onLost();

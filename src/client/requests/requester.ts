@@ -124,6 +124,7 @@ interface SentRequest extends Omit<RequestOptions, 'headers'> {
   /** The number of messages that the connection had sent before. */
   readonly sentBefore: number | undefined;
   readonly sentMs: number;
+  readonly bytes: number;
   /** The time for which the connection waits for the reply. */
   readonly listenMs: number;
   readonly calls: number;
@@ -184,7 +185,20 @@ export class Requester {
     const send = () => this.#request(subject, payload, listenMs, headers, form.isOfService);
     const [reply, pending] = track(this.#connection, subject, send);
     return this.#follow(
-      { subject, reply, pending, sentBefore, sentMs, timeoutMs, listenMs, interest, calls, firstUntilMs, overtaking },
+      {
+        subject,
+        reply,
+        pending,
+        sentBefore,
+        sentMs,
+        bytes: payload.length,
+        timeoutMs,
+        listenMs,
+        interest,
+        calls,
+        firstUntilMs,
+        overtaking,
+      },
       form,
     );
   }
@@ -226,7 +240,7 @@ export class Requester {
       const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
       // A repeat needs time, and must not cost this request its place.
       const onLost = () => timer !== undefined && this.#overdue.hasRoom(listenMs) && onOverdue();
-      const tracked = sent.overtaking?.track(sent.sentMs, sent.calls, onLost);
+      const tracked = sent.overtaking?.track(sent, onLost);
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;
