@@ -36,9 +36,11 @@ export class Weight {
 
   /** Probes each peer that owes an answer to a hello. A hello goes to all, so NATS cannot report that one is gone. */
   onBeat(listening: Lifetime): void {
-    const { transport, credentials } = this.#context;
+    const { transport, credentials, clock, settings } = this.#context;
+    // Members that meet say hello more often, and those answers are still on their way.
+    const overdueMs = clock.now() - settings.heartbeatMs / 2;
     for (const member of this.#peers.staying()) {
-      if (this.#peers.get(member)?.askedMs === undefined) continue;
+      if ((this.#peers.get(member)?.askedMs ?? overdueMs) >= overdueMs) continue;
       const onNobody = () => this.noteGone(member);
       const probe = { type: 'probe', sender: credentials() } as const;
       listening.onEnd(askPeer(transport, this.#peers, member, probe, () => undefined, onNobody));
