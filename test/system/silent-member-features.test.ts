@@ -45,6 +45,11 @@ longTest(
       { member: 'observer', dataDir },
     );
     const observer = await embed('observer', await secured.connect('observer'), { dataDir, observer: true });
+    // NATS keeps the subscriptions of a silent member.
+    const ghost = await secured.connect('n3');
+    for (const { subject, queue } of Object(n3.nats).protocol.subscriptions.all()) {
+      if (!queue) ghost.subscribe(subject, { callback: () => undefined });
+    }
     await n3.nats.close();
     await expect.poll(() => [n1.hasWeight(), n2.hasWeight()]).toEqual([true, true]);
 
