@@ -3,8 +3,8 @@ import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 
 /*
- * In an outage a loop begins reads whatever their size, so that each is tried and the loop still ends soon. If the
- * members return, all those values would arrive at once, and most too late. So the loop can take these reads back, and
+ * In an outage, a loop that has seen no value yet takes its values for small, so that it ends soon. If they are large and
+ * the members return, all would arrive at once, and most too late. So the loop can take these reads back, and
  * begin them again in their order as it has room. It does so only if their requests are gone: those that wait at a frozen
  * member or on a stalled link are answered anyway.
  */

@@ -13,7 +13,7 @@ import { isTakenBack, type OutageRead, OutageReads } from './outage-reads.ts';
  * link. The size of a reply is not known in advance, so an operation counts with the size of recent values.
  *
  * In an outage each operation takes its whole timeout, however few there are. Then the limits grow, so that the loop does
- * not wait for one timeout after the other. `OutageReads` keeps the reads among them from flooding the link afterwards.
+ * not wait for one timeout after the other. `OutageReads` looks after those reads whose size is still unknown.
  */
 
 /** The most operations in flight, or finished and not yet taken by the loop. */
@@ -128,7 +128,7 @@ export class ReadAhead<Item, Outcome> {
     const startedMs = performance.now();
     // The source may reuse the item.
     const name = this.#nameOf(item);
-    const read = this.#detector.isOutage ? this.#outageReads?.add() : undefined;
+    const read = this.#detector.isOutage && !this.#hasSeenValue ? this.#outageReads?.add() : undefined;
     let bytes = 0;
     try {
       let sentBytes = 0;
@@ -165,8 +165,10 @@ export class ReadAhead<Item, Outcome> {
   #adjustLimits(bytes: number, tookMs: number): void {
     if (this.#detector.isOutage) {
       this.#begunMax = Math.min(BEGUN_MAX, this.#begunMax + OUTAGE_FACTOR - 1);
-      this.#expectedBytes = 0;
-      this.#window.removeUnanswered(bytes);
+      // Reads keep the size of the values that they have seen, because all their replies arrive once the members return.
+      const isSized = this.#outageReads !== undefined && this.#hasSeenValue;
+      if (!isSized) this.#expectedBytes = 0;
+      this.#window.removeUnanswered(bytes, isSized);
     } else {
       this.#begunMax = tookMs > LONG_MS ? Math.max(1, this.#begunMax - 1) : Math.min(BEGUN_MAX, this.#begunMax + 1);
       if (this.#detector.isInDoubt) this.#window.removeInDoubt(bytes);

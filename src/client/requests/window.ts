@@ -50,9 +50,10 @@ export class ByteWindow {
   /**
    * Records that an operation has failed in an outage. Its time says nothing about the link. The limit grows unless the
    * link has shown one, because too many bytes on a thin link would prolong the outage.
+   * @param isRead whether its bytes are those of a reply. They do not cross the link meanwhile, so the limit always grows.
    */
-  removeUnanswered(bytes: number): void {
-    if (!this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * bytes);
+  removeUnanswered(bytes: number, isRead: boolean): void {
+    if (isRead || !this.#hasShrunk) this.#grow((OUTAGE_FACTOR - 1) * bytes);
     this.#bytes -= bytes;
   }
 

@@ -10,11 +10,7 @@ interface Intended {
 }
 
 const WITH_WORK: readonly Program['workload'][] = ['runOnce', 'withIdempotencyKey', 'runIdempotent', 'SharedLog'];
-
-function meetsSilence({ fault, timeoutMs = 5_000 }: Program): boolean {
-  if (fault === 'a round trip takes 1.5 s') return timeoutMs < 1_500;
-  return ['the members are frozen', 'NATS is down', 'loseMajority'].includes(fault);
-}
+const LEAVE_READS_UNANSWERED = /^(the members|NATS|loseMajority|the connection stalls|the link|a round trip)/;
 
 /** Empty this list after a release. */
 export const INTENDED: readonly Intended[] = [
@@ -33,11 +29,11 @@ export const INTENDED: readonly Intended[] = [
   },
   {
     reason:
-      'Silence is an outage only after a few timeouts, because frozen members would flood the link with large values.',
-    changelog: 'a loop over large values ends a few timeouts later',
-    figures: /^ms of the first round/,
-    concerns: (program) =>
-      ['readMany', 'list'].includes(program.workload) && program.valueBytes > 2_048 && meetsSilence(program),
+      'Large reads keep to 16 MiB at a time instead of failing at once. So the loop ends later, and may meet the end of the fault.',
+    changelog: 'such a loop ends later in a lasting outage',
+    figures: /^(ms of the first round|failures after the fault)/,
+    concerns: ({ workload, calls, valueBytes, fault }) =>
+      ['readMany', 'list'].includes(workload) && calls * valueBytes > 4_000_000 && LEAVE_READS_UNANSWERED.test(fault),
   },
 ];
 

@@ -65,6 +65,10 @@ const KNOWN: Readonly<Record<string, Known>> = {
     program: { ...LARGE_READS, fault: 'the members are down', faultMs: 12_000 },
     ...AFTERWARDS,
   },
+  'the members are down during large reads': {
+    program: { ...LARGE_READS, calls: 5_000, fault: 'the members are down', faultMs: 12_000, faultAfter: 20 },
+    ...AFTERWARDS,
+  },
   'NATS is down when large reads begin': {
     program: { ...LARGE_READS, fault: 'NATS is down', faultMs: 12_000 },
     ...AFTERWARDS,
