@@ -3,24 +3,11 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { build, type Plugin } from 'esbuild';
+import { build } from 'esbuild';
 
 const ROOT = join(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'page');
 const GZIPPED_BYTES_MAX = 150_000;
-
-/**
- * Leaves out code that the page refers to, but never calls: zod's conversion to JSON Schema, and the weight that a member
- * takes in NATS.
- */
-const withoutUnused: Plugin = {
-  name: 'without-unused',
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /(zod.v4.core.(to-json-schema|json-schema-processors)\.js|src.members.weight\.ts)$/ }, () => ({
-      contents: '',
-      loader: 'empty',
-    })),
-};
 
 /**
  * Builds the page into one HTML file that needs no other, and allows nothing else by its policy.
@@ -62,7 +49,6 @@ export async function bundle(entry: string): Promise<string> {
     tsconfig: join(PAGE, 'tsconfig.json'),
     bundle: true,
     minify: true,
-    plugins: [withoutUnused],
     write: false,
     logLevel: 'silent',
   });

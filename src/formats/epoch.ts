@@ -1,32 +1,32 @@
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { problemWithMemberId } from '../contract/names.ts';
 import type { Choice } from '../protocol/epochs.ts';
 
-const TOKEN = z.string().regex(/^[\x20-\x7e]{1,128}$/);
-const MEMBER = z.string().refine((member) => problemWithMemberId(member) === undefined);
+const TOKEN = z.string().check(z.regex(/^[\x20-\x7e]{1,128}$/));
+const MEMBER = z.string().check(z.refine((member) => problemWithMemberId(member) === undefined));
 const REPLICA = z.object({ member: MEMBER, storeId: TOKEN });
 
 /** The value of the register of an epoch. Old registers have these field names, so they cannot change. */
 const CHOICE = z.object({
-  number: z.int().positive(),
-  seats: z.array(REPLICA).min(1),
+  number: z.int().check(z.positive()),
+  seats: z.array(REPLICA).check(z.minLength(1)),
   seals: z.array(TOKEN),
   estate: z.array(z.string()),
-  journals: z.array(REPLICA.extend({ commit: z.int().nonnegative() })),
+  journals: z.array(z.extend(REPLICA, { commit: z.int().check(z.nonnegative()) })),
 });
 
 /** A request to choose the members of the next epoch. See `MembershipChange`. */
 export const CHANGE = z.object({
   /** The epoch to end, so that a late request changes nothing. */
-  epoch: z.int().nonnegative(),
-  remove: z.array(MEMBER).default([]),
-  add: z.array(REPLICA).default([]),
-  home: MEMBER.optional(),
+  epoch: z.int().check(z.nonnegative()),
+  remove: z._default(z.array(MEMBER), []),
+  add: z._default(z.array(REPLICA), []),
+  home: z.optional(MEMBER),
 });
 export type ChangeRequest = z.infer<typeof CHANGE>;
 
 /** The answer: the reason for a refusal, or null once the change is in progress. */
-export const CHANGE_ANSWER = z.object({ problem: z.string().nullable() });
+export const CHANGE_ANSWER = z.object({ problem: z.nullable(z.string()) });
 
 export function encodeChoice({ number, replicas, seals, carryover, journals }: Choice): Uint8Array {
   const value: z.infer<typeof CHOICE> = {

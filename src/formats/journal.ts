@@ -1,4 +1,4 @@
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import { putAscii } from '../contract/ascii.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { assertFrameVersion, FRAME, FrameReader } from '../contract/frame.ts';
@@ -133,46 +133,46 @@ export const PULLED_REGISTERS_MAX = 4_096;
 /** An upper bound for the bytes around the registers of a page. */
 export const PULLED_AROUND_BYTES = 1_024;
 
-const WHOLE = z.int().nonnegative();
-const TOKEN = z.string().regex(/^[\x20-\x7e]{1,128}$/);
-const POSITION = z.object({ commit: WHOLE, skip: WHOLE.default(0), skipped: WHOLE.optional() });
-const NAMES = z.array(z.string().max(NAME_BYTES_MAX)).max(PULLED_REGISTERS_MAX);
-const PULL = POSITION.extend({
-  proposals: z.boolean().default(true),
-  names: NAMES.optional(),
-  bytes: WHOLE.optional(),
-  followed: TOKEN.optional(),
-  time: z.boolean().optional(),
-  retirements: z.boolean().optional(),
-  table: WHOLE.optional(),
-  replicas: z.boolean().optional(),
+const WHOLE = z.int().check(z.nonnegative());
+const TOKEN = z.string().check(z.regex(/^[\x20-\x7e]{1,128}$/));
+const POSITION = z.object({ commit: WHOLE, skip: z._default(WHOLE, 0), skipped: z.optional(WHOLE) });
+const NAMES = z.array(z.string().check(z.maxLength(NAME_BYTES_MAX))).check(z.maxLength(PULLED_REGISTERS_MAX));
+const PULL = z.extend(POSITION, {
+  proposals: z._default(z.boolean(), true),
+  names: z.optional(NAMES),
+  bytes: z.optional(WHOLE),
+  followed: z.optional(TOKEN),
+  time: z.optional(z.boolean()),
+  retirements: z.optional(z.boolean()),
+  table: z.optional(WHOLE),
+  replicas: z.optional(z.boolean()),
 });
 const HEAD = z.object({
   sender: z.object({
     cluster: TOKEN,
-    member: z.string().refine((member) => problemWithMemberId(member) === undefined),
+    member: z.string().check(z.refine((member) => problemWithMemberId(member) === undefined)),
     storeId: TOKEN,
     // Absent in a backup from before there were epochs.
-    epoch: z.int().min(NO_EPOCH).default(0),
-    incarnation: z.int().positive(),
+    epoch: z._default(z.int().check(z.gte(NO_EPOCH)), 0),
+    incarnation: z.int().check(z.positive()),
     session: TOKEN,
     commits: WHOLE,
   }),
   next: POSITION,
-  end: z
-    .object({
+  end: z.optional(
+    z.object({
       commit: WHOLE,
       openingsAfter: WHOLE,
       incarnation: WHOLE,
       opening: WHOLE,
       registers: WHOLE,
-      followed: WHOLE.optional(),
-      timeMs: z.number().optional(),
-    })
-    .optional(),
-  retirements: WHOLE.optional(),
-  table: z.object({ rules: z.string(), next: WHOLE.optional() }).optional(),
-  replicas: z.array(z.object({ member: TOKEN, storeId: TOKEN })).optional(),
+      followed: z.optional(WHOLE),
+      timeMs: z.optional(z.number()),
+    }),
+  ),
+  retirements: z.optional(WHOLE),
+  table: z.optional(z.object({ rules: z.string(), next: z.optional(WHOLE) })),
+  replicas: z.optional(z.array(z.object({ member: TOKEN, storeId: TOKEN }))),
 });
 
 /** The first byte, and the checksum of everything after it. */
@@ -291,7 +291,7 @@ function readRegister(from: FrameReader): PulledRegister {
   return { name, accepted: { ballot, proposal: { opId, value: value.slice() } }, decided };
 }
 
-function parsed<T>(schema: z.ZodType<T>, json: Uint8Array, what: string): T {
+function parsed<T>(schema: z.ZodMiniType<T>, json: Uint8Array, what: string): T {
   try {
     return schema.parse(JSON.parse(new TextDecoder().decode(json)));
   } catch (cause) {

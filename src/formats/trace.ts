@@ -1,4 +1,4 @@
-import * as z from 'zod';
+import * as z from 'zod/mini';
 import type { MemberState } from '../events.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { RecordedEvent, RecordedMessage } from './recording.ts';
@@ -28,7 +28,7 @@ export const WATCH = z.object({
    * One of this number of registers is reported. It is a power of two, so that a smaller sample is part of a larger
    * one.
    */
-  oneIn: z.int().positive(),
+  oneIn: z.int().check(z.positive()),
 });
 export type TraceRequest = z.infer<typeof WATCH>;
 
