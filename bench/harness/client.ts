@@ -12,6 +12,8 @@ const FIGURE = z.object({
   retries: z.number(),
   clientCpu: z.number(),
   timeline: z.array(BIN).optional(),
+  /** The answers in each whole second of a flood, warm-up included. `refused` counts stele's refusals for overload. */
+  bySecond: z.array(z.object({ won: z.number(), refused: z.number(), failed: z.number() })).optional(),
   /** The most memory that the client's process had, where it says so. */
   memoryPeakBytes: z.number().optional(),
 });

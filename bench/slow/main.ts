@@ -18,8 +18,8 @@ The rows:
 ${NAMES.map((name) => `  ${name.padEnd(10)} ${ROWS[name]?.title}`).join('\n')}
 
 A row with slow syncs has 20 writes a second through each system's library, unless its callers wait, and needs strace.
-The rows "twice" send plain
-requests at twice the capacity of a system, and the rows "calls" do so through its library. docs/PERFORMANCE.md explains the
+The rows "twice" and "endless" send plain requests at twice the capacity of a system, the rows "thrice" at three times,
+and the rows "calls" at twice through its library. docs/PERFORMANCE.md explains the
 figures, and bench/peers/README.md says how to get the servers.
 
 Examples:

@@ -15,6 +15,10 @@ export interface Flood {
   readonly valueBytes: number;
   /** The writes in flight while the capacity is measured. */
   readonly inFlight: number;
+  /** The rate of the flood, as a multiple of the capacity. Twice by default. */
+  readonly times?: 3;
+  /** The most requests that the client leaves unanswered, if that differs from the usual. */
+  readonly unansweredMax?: number;
 }
 
 /** A flood through each system's library. */
@@ -55,12 +59,29 @@ export const FLOODS: Record<string, Flood> = {
   'twice-60k': { title: '60 KiB', valueBytes: 61_440, inFlight: 64 },
 };
 
+/** Heavier floods, which a release does not measure. */
+const HEAVY_FLOODS: Record<string, Flood> = {
+  'thrice-64': { title: '64 bytes', valueBytes: 64, inFlight: 1_024, times: 3 },
+  'thrice-4k': { title: '4 KiB', valueBytes: 4_096, inFlight: 256, times: 3 },
+  'endless-64': {
+    title: '64 bytes, however many are unanswered',
+    valueBytes: 64,
+    inFlight: 1_024,
+    unansweredMax: 500_000,
+  },
+};
+
 export const LIBRARY_FLOODS: Record<string, LibraryFlood> = {
   'calls-2': { title: 'syncs of 2 ms, 4 KiB', syncMs: 2, valueBytes: 4_096, inFlight: 512, isWithoutJetStream: true },
   'calls-300': { title: 'syncs of 300 ms, 16 KiB', syncMs: 300, valueBytes: 16_384, inFlight: 128 },
 };
 
-export const ROWS: Record<string, Disks | Flood | LibraryFlood> = { ...DISKS, ...FLOODS, ...LIBRARY_FLOODS };
+export const ROWS: Record<string, Disks | Flood | LibraryFlood> = {
+  ...DISKS,
+  ...FLOODS,
+  ...HEAVY_FLOODS,
+  ...LIBRARY_FLOODS,
+};
 
 /** Returns the words for each figure of some rows, by its name. */
 export function linesOf(rows: typeof ROWS): Record<string, string> {
@@ -84,7 +105,8 @@ function wordsOf(row: Disks | Flood): Record<string, string> {
   if ('valueBytes' in row) {
     return {
       capacity: `**${row.title}**: capacity, writes per second`,
-      keptPercent: 'writes won at twice that rate, % of the capacity',
+      keptPercent: `writes won at ${row.times === undefined ? 'twice' : 'three times'} that rate, % of the capacity`,
+      worstPercent: 'in the worst second after the first, %',
       memoryMib: 'peak memory of one server, MiB',
     };
   }

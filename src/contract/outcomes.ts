@@ -78,6 +78,10 @@ export interface MemberApi {
   /** Rejects only if the member cannot go on. */
   list(request: ListRequest): Promise<ListResult>;
   status(): MemberStatus;
+  /** Returns whether a write of this register adds no work: it seems to be decided, or is under way. */
+  knows?(name: string): boolean;
+  /** Returns how many times more writes than usual must be under way to keep the member busy. */
+  windowScale?(): number;
 }
 
 export function refused(code: number, error: string): Refused {

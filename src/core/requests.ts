@@ -33,6 +33,9 @@ const RETRY_ALLOWANCE = 2;
 const OVERLOADED_MS = 5_000;
 /** The reads for one write. On a slow disk, a commit with a checkpoint can outlast the first. */
 const LOOK_UPS_MAX = 2;
+/** The usual window of writes is enough up to this round trip, and up to this time of a commit, which load inflates. */
+const WINDOW_ROUND_TRIP_MS = 40;
+const WINDOW_COMMIT_MS = 125;
 
 /**
  * Handles the requests of clients. Answers those with a known decision, refuses those that may not start,
@@ -54,6 +57,7 @@ export class Requests {
   #refusedMs: number | undefined;
   /** How often a request was answered from memory, and how often not. */
   readonly recalls = { hit: 0, miss: 0 };
+  #takenBytes = 0;
 
   constructor(
     context: MemberContext,
@@ -76,7 +80,13 @@ export class Requests {
    * @param done called once, immediately if the outcome is known. Gets undefined if the epoch ends first.
    */
   write(name: string, proposal: Proposal, done: OnWritten): void {
+    this.#takenBytes += proposal.value.length;
     this.#write(name, proposal, done, this.#writes);
+  }
+
+  /** The operations so far, and the size of the values that clients have sent. */
+  get taken(): { readonly operations: number; readonly bytes: number } {
+    return { operations: this.recalls.hit + this.recalls.miss, bytes: this.#takenBytes };
   }
 
   /** Like `write`, for a write that another member has passed on. That member has checked that it can finish in time. */
@@ -164,6 +174,23 @@ export class Requests {
         result?.outcome === 'unavailable' && result.heldBytes === undefined && this.#around.peers.hearsMajority;
       done(isSlow ? SLOW_READ : result);
     });
+  }
+
+  /** Returns whether a write of this register adds no work: it seems to be decided, or is under way. */
+  knows(name: string): boolean {
+    const { store } = this.#context;
+    if (this.#tasks.has(name) || this.#decisions.get(name) !== undefined) return true;
+    return store.seemsDecided?.(name) ?? store.recall(name) !== undefined;
+  }
+
+  /**
+   * Returns how many times more writes than usual must be under way to keep this member busy: they take longer between
+   * regions and on a slow disk. In an outage nothing is gained by waiting, and a refusal would name the wrong cause.
+   */
+  windowScale(): number {
+    const { life, distance, disk } = this.#context;
+    if (life.state !== 'serving' || !this.#around.peers.hearsMajority) return Number.POSITIVE_INFINITY;
+    return Math.max(1, distance.far.toMajorityMs / WINDOW_ROUND_TRIP_MS, disk.speed.slowMs / WINDOW_COMMIT_MS);
   }
 
   /** Returns why no read may start now; undefined if it may. */

@@ -8,6 +8,7 @@ import { hasAllRules } from '../follow/all-rules.ts';
 import { sharedNow } from '../formats/trace.ts';
 import { connectionClosed, problemWithEcho, problemWithLasting } from '../nats/connection.ts';
 import { createPassOn } from '../nats/pass-on.ts';
+import { HeldWrites } from '../nats/service/held-writes.ts';
 import type { Garbage } from '../nats/transport.ts';
 import { followClosed } from '../nats-libraries/connection-status.ts';
 import type { MemberMetrics } from '../observe/metrics.ts';
@@ -130,7 +131,9 @@ export async function assemble(
   const withdraw = (isWithdrawn: boolean): void => subscriptions.set('isWithdrawn', isWithdrawn);
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
   const isStreamMissing = (): boolean => stream.isMissing();
-  const member: Epochs = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, isStreamMissing, ...ports });
+  const forStatus = { isStreamMissing, heldWrites: () => heldWrites.waiting };
+  const member: Epochs = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, ...forStatus, ...ports });
+  const heldWrites: HeldWrites = new HeldWrites({ member, settings, onFailure });
   const wiring = { member, nats, store, clock, settings, isObserver, endings, onFailure, onBroken };
   const erasedInStream = () => stream.erasedEntries();
   const { reusableBytes, schema } = machine;
@@ -153,7 +156,7 @@ export async function assemble(
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   reportMissingLog(wiring, machine.missingLog);
-  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight });
+  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight, heldWrites });
   const { subscriptions } = service;
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {

@@ -20,6 +20,8 @@ export interface LastingPorts extends Omit<Ports, 'transport'> {
   readonly newTransport: () => Transport;
   /** Returns whether the stream of decisions is missing, for the status. */
   readonly isStreamMissing?: () => boolean;
+  /** Returns the writes that wait to be begun, which count as pending. */
+  readonly heldWrites?: () => { readonly count: number; readonly bytes: number };
 }
 
 const BETWEEN_EPOCHS: Refused = {
@@ -85,6 +87,16 @@ export class Epochs {
     });
   }
 
+  /** See `MemberApi`. */
+  knows(name: string): boolean {
+    return this.#waiting === undefined && this.#member.requests.knows(name);
+  }
+
+  /** See `MemberApi`. */
+  windowScale(): number {
+    return this.#waiting === undefined ? this.#member.requests.windowScale() : 1;
+  }
+
   /** Reads a register: see `Requests.read`. */
   read(name: string, done: (result: ReadResult) => void): void {
     const settle = (result?: ReadResult) => {
@@ -121,12 +133,14 @@ export class Epochs {
   }
 
   status(): MemberStatus {
-    const status = this.#member.status();
+    const own = this.#member.status();
+    const status = { ...own, pending: own.pending + (this.#ports.heldWrites?.().count ?? 0) };
     return this.#ports.isStreamMissing?.() ? { ...status, streamMissing: true } : status;
   }
 
   load(): Load {
-    return this.#member.load();
+    const load = this.#member.load();
+    return { ...load, pendingBytes: load.pendingBytes + (this.#ports.heldWrites?.().bytes ?? 0) };
   }
 
   /**
@@ -195,7 +209,7 @@ export class Epochs {
   }
 
   #newMember(before?: Member): Member {
-    const { newTransport, isStreamMissing: _, ...lasting } = this.#ports;
+    const { newTransport, isStreamMissing: _, heldWrites: __, ...lasting } = this.#ports;
     const ports = { ...lasting, transport: newTransport() };
     return new Member(this.#settings, ports, this.#rules, this.listeners, before);
   }

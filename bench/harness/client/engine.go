@@ -22,6 +22,8 @@ type engine struct {
 	config
 	next     atomic.Int64
 	finished atomic.Int64
+	refused  atomic.Int64 // in a flood: for overload
+	wrong    atomic.Int64 // in a flood: any other answer but the right one
 	retries  atomic.Int64
 	live     atomic.Int64
 	begun    []atomic.Int64 // by slot, in nanoseconds since origin
@@ -134,6 +136,10 @@ func (e *engine) done(slot int, err error) {
 	} else if !e.flood {
 		e.fail(err)
 		return
+	} else if err == errOverloaded {
+		e.refused.Add(1)
+	} else {
+		e.wrong.Add(1)
 	}
 	e.start(slot)
 }
@@ -177,7 +183,10 @@ func (e *engine) watch(stop chan struct{}) {
 	}
 }
 
-var errWrongAnswer = errors.New("a wrong answer")
+var (
+	errWrongAnswer = errors.New("a wrong answer")
+	errOverloaded  = errors.New("a refusal for overload")
+)
 
 func wrong(what string, header, payload []byte) error {
 	if len(payload) > 400 {

@@ -15,15 +15,34 @@ func (e *engine) sendInTicks() {
 	}
 }
 
+// second counts the answers in one second of a flood.
+type second struct {
+	Won     int64 `json:"won"`
+	Refused int64 `json:"refused"`
+	Failed  int64 `json:"failed"`
+}
+
 // countRightAnswers measures a flood. It does not wait for the last answers, because an overloaded system may drop requests.
 func (e *engine) countRightAnswers() (*result, error) {
-	time.Sleep(time.Duration(e.from - e.now()))
-	before, from := e.finished.Load(), e.now()
-	select {
-	case err := <-e.failed:
-		return nil, err
-	case <-time.After(time.Duration(e.to.Load() - from)):
+	r := &result{}
+	begins, ends := time.After(time.Duration(e.from-e.now())), time.After(time.Duration(e.to.Load()-e.now()))
+	ticks := time.Tick(time.Second)
+	var before, from int64
+	var last second
+	for {
+		select {
+		case err := <-e.failed:
+			return nil, err
+		case <-begins:
+			before, from = e.finished.Load(), e.now()
+		case <-ticks:
+			all := second{e.finished.Load(), e.refused.Load(), e.wrong.Load()}
+			r.BySecond = append(r.BySecond, second{all.Won - last.Won, all.Refused - last.Refused, all.Failed - last.Failed})
+			last = all
+		case <-ends:
+			r.Operations, r.Seconds = int(e.finished.Load()-before), float64(e.now()-from)/1e9
+			r.PerSecond = float64(r.Operations) / r.Seconds
+			return r, nil
+		}
 	}
-	operations, seconds := e.finished.Load()-before, float64(e.now()-from)/1e9
-	return &result{Operations: int(operations), Seconds: seconds, PerSecond: float64(operations) / seconds}, nil
 }

@@ -21,6 +21,8 @@ type result struct {
 	ClientCpu float64 `json:"clientCpu"`
 	// What ended in each tenth of a second, and the slowest of it.
 	Timeline []bin `json:"timeline,omitempty"`
+	// The whole seconds of a flood, warm-up included.
+	BySecond []second `json:"bySecond,omitempty"`
 }
 
 type bin struct {

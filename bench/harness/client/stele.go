@@ -54,6 +54,8 @@ func (s *stele) written(slot int, header, payload []byte) {
 		s.engine.done(slot, nil)
 	} else if s.retrier != nil {
 		s.retrier.unsettled(slot)
+	} else if bytes.Contains(header, []byte(overloadHeader)) {
+		s.engine.done(slot, errOverloaded)
 	} else {
 		s.engine.done(slot, wrong("the write of "+name, header, payload))
 	}
@@ -81,7 +83,10 @@ func (s *stele) read(slot int, header, payload []byte) {
 
 func (s *stele) close() { s.requests.close() }
 
-const outcomeHeader = "\r\nRegister-Outcome:"
+const (
+	outcomeHeader  = "\r\nRegister-Outcome:"
+	overloadHeader = "\r\nNats-Service-Error-Code: 429\r\n"
+)
 
 func outcomeOf(header []byte) string {
 	at := bytes.Index(header, []byte(outcomeHeader))

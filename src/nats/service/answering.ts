@@ -1,7 +1,7 @@
 import type { Msg, MsgHdrs } from 'nats';
 import { copyOf } from '../../contract/headers.ts';
 import { type Answered, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
-import type { Intake } from './intake.ts';
+import type { Handler, Intake } from './intake.ts';
 import type { LostWrites } from './lost-writes.ts';
 import type { PublishedWrites } from './published-writes.ts';
 import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
@@ -17,6 +17,8 @@ export interface AnsweringOptions {
   readonly intake: Intake;
   /** For writes: what handles those without a reply subject, and what reports their failures. */
   readonly published?: { readonly writes: PublishedWrites; readonly lost: LostWrites };
+  /** For single writes: makes those with a reply subject wait their turn. See `HeldWrites`. */
+  readonly hold?: ((handler: Handler) => Handler) | undefined;
   /** Receives the headers of each reply that may have an error. */
   readonly onProblem: (headers: MsgHdrs) => void;
   /** Builds the reply that refuses a whole request. */
@@ -87,9 +89,10 @@ export function answering(options: AnsweringOptions, ifBroken: WriteResult | Rea
     }
   };
   const handler = { handle, refuse, drop: (refusal: Answered) => end([refusal], performance.now()), onFailure };
+  const ofRequests = options.hold?.(handler) ?? handler;
   return (message: Msg): void => {
     underWay.begin();
-    if (published === undefined || replies.isWanted(message)) intake.take(handler, message);
+    if (published === undefined || replies.isWanted(message)) intake.take(ofRequests, message);
     else published.writes.take(handler, message);
   };
 }

@@ -5,7 +5,7 @@ import { type Item, Portions } from './portions.ts';
 const REQUESTS = { portionMs: 10, itemsMax: 32_768, bytesMax: 33_554_432 };
 const REFUSALS = { portionMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
 /** The longest wait. Older requests are refused, because their clients may have given up. */
-const WAIT_MAX_MS = 1_000;
+export const WAIT_MAX_MS = 1_000;
 
 const NO_MESSAGE = { data: new Uint8Array(0) } as Msg;
 
@@ -29,13 +29,13 @@ interface Request extends Item {
  * they would delay the votes and commits that all earlier requests wait for.
  */
 export class Intake {
-  readonly #now: () => number;
+  readonly now: () => number;
   readonly #requests: Portions<Request>;
   readonly #refusals: Portions<Item & { readonly send: () => void }>;
   #lastRefused: ArrayBufferLike | undefined;
 
   constructor(now = () => performance.now()) {
-    this.#now = now;
+    this.now = now;
     this.#requests = new Portions(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
       if (nowMs - receivedMs <= WAIT_MAX_MS) return void handler.handle(message, receivedMs);
       handler.refuse(message, receivedMs);
@@ -47,7 +47,7 @@ export class Intake {
 
   /** Handles a request at once, or after those that wait. Refuses it if too many do. */
   take(handler: Handler, message: Msg): void {
-    const receivedMs = this.#now();
+    const receivedMs = this.now();
     const request = { handler, message, receivedMs, bytes: message.data.length, onFailure: handler.onFailure };
     if (!this.#requests.offer(request, receivedMs)) handler.refuse(message, receivedMs);
   }
@@ -65,7 +65,7 @@ export class Intake {
   sendRefusal({ data: { buffer } }: Msg, send: () => void, onFailure: OnFailure): void {
     // The payload is a view of everything that arrived with it, and keeps all that in memory.
     const bytes = buffer === this.#lastRefused ? 0 : buffer.byteLength;
-    if (this.#refusals.offer({ send, bytes, onFailure }, this.#now())) this.#lastRefused = buffer;
+    if (this.#refusals.offer({ send, bytes, onFailure }, this.now())) this.#lastRefused = buffer;
     else send();
   }
 }

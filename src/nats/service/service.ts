@@ -5,14 +5,17 @@ import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import type { Tracing } from '../../ports.ts';
+import type { Settings } from '../../settings.ts';
 import { watchPayloadLimit } from '../connection.ts';
 import { type QueueWeight, WEIGHTS } from '../queue-weight.ts';
 import { answering, type CarryOut, type OnAnswered } from './answering.ts';
 import { wholeReply } from './batch-reply.ts';
-import { Intake } from './intake.ts';
+import { isArrayIn, registerIn } from './envelope.ts';
+import { HeldWrites } from './held-writes.ts';
+import { type Handler, Intake } from './intake.ts';
 import { LostWrites } from './lost-writes.ts';
 import { Operations } from './operations.ts';
-import { PublishedWrites, type PublishedWritesOptions } from './published-writes.ts';
+import { PublishedWrites } from './published-writes.ts';
 import { bareReply, Replies, type ServiceReply, statusReply } from './reply.ts';
 import { readByBatch, readByEnvelope, writeByBatch, writeByEnvelope } from './request-batch.ts';
 import { readBySubject, writeBySubject } from './request-subject.ts';
@@ -24,7 +27,7 @@ export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
   readonly member: MemberApi;
-  readonly settings: { readonly valueBytesMax: number } & PublishedWritesOptions['settings'];
+  readonly settings: { readonly valueBytesMax: number } & Partial<Settings>;
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
   readonly newOpId: () => string;
   readonly tracer?: Tracing;
@@ -33,6 +36,8 @@ export interface RegisterServiceOptions {
   readonly queueWeight?: QueueWeight;
   /** Paces the requests. By default by the clock of this process. */
   readonly intake?: Intake;
+  /** Given by a caller that reports how many writes wait. */
+  readonly heldWrites?: HeldWrites;
   /** Whether the member is an observer: then it only takes reads. */
   readonly isObserver?: boolean;
   /** The version of stele: three numbers with dots, as NATS services require. */
@@ -51,6 +56,8 @@ export interface RegisterServiceOptions {
  * observer.
  */
 type Form = 'subject' | 'envelope' | 'batch' | 'observer';
+
+type NameIn = Parameters<HeldWrites['before']>[1];
 
 type EndpointKind = 'status' | 'write' | 'read';
 
@@ -119,6 +126,8 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   void service.stopped.then(stopWatching, stopWatching);
   const underWay = new UnderWay();
   const { intake = new Intake() } = options;
+  const { heldWrites = new HeldWrites({ member, settings, onFailure, now: intake.now }) } = options;
+  const ofHeld = operations.writingWith(heldWrites.write);
   const lost = new LostWrites(onFailure);
   const published = { lost, writes: new PublishedWrites({ member, settings, intake, lost, onFailure }) };
   const ofPublished = operations.writingWith(published.writes.write);
@@ -126,7 +135,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
   /** Returns the present limit. If nobody wants the reply, there is no limit. */
   const room = (message: Msg) => (replies.isWanted(message) ? payloadBytesMax : () => Number.POSITIVE_INFINITY);
-  const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut) => {
+  const endpoint = (op: 'write' | 'read', form: Form, subject: string, carryOut: CarryOut, nameIn?: NameIn) => {
     const name = form === 'subject' ? op : `${op}-${form}`;
     const onAnswered = counterOf(op, form);
     const refuse = form === 'envelope' ? wholeReply : refuseBare;
@@ -138,6 +147,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
       onFailure,
       onAnswered,
       onProblem: (headers: MsgHdrs) => service.countError(name, headers),
+      hold: nameIn && ((handler: Handler) => heldWrites.before(handler, nameIn)),
       ...(op === 'write' && { hasDuplicates, published }),
     };
     const handle = answering(parts, IF_BROKEN[op], op === 'write' ? atInbox(refuse, carryOut) : carryOut);
@@ -152,17 +162,20 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
     handle: (message) => replies.send(message, statusReply(status())),
   });
   const openWrites = () => {
-    const operationsOf = (message: Msg) =>
-      (replies.isWanted(message) ? operations : ofPublished).tracedBy(traceIn(message));
-    endpoint('write', 'subject', subjects.writes, (message, answer) =>
-      writeBySubject(operationsOf(message), subjects.nameIn(message.subject), message, answer),
-    );
-    endpoint('write', 'envelope', subjects.write, (message, answer) =>
-      writeByEnvelope(operationsOf(message), message.data, room(message), answer),
-    );
+    const operationsOf = (message: Msg, isSingle: boolean) => {
+      const ofRequest = isSingle ? ofHeld : operations;
+      return (replies.isWanted(message) ? ofRequest : ofPublished).tracedBy(traceIn(message));
+    };
+    const nameIn = ({ subject }: Msg) => subjects.nameIn(subject);
+    const bySubject: CarryOut = (message, answer) =>
+      writeBySubject(operationsOf(message, true), nameIn(message), message, answer);
+    const byEnvelope: CarryOut = (message, answer) =>
+      writeByEnvelope(operationsOf(message, !isArrayIn(message.data)), message.data, room(message), answer);
+    endpoint('write', 'subject', subjects.writes, bySubject, nameIn);
+    endpoint('write', 'envelope', subjects.write, byEnvelope, ({ data }) => registerIn(data));
     endpoint('write', 'batch', subjects.batchWrites, (message, answer) =>
       writeByBatch(
-        operationsOf(message).within(subjects.scopeIn(message.subject)),
+        operationsOf(message, false).within(subjects.scopeIn(message.subject)),
         message.data,
         room(message),
         answer,

@@ -4,6 +4,7 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import { sharedNow } from '../../formats/trace.ts';
 import type { QueueCheck } from '../../nats/queue-check.ts';
 import type { QueueWeight } from '../../nats/queue-weight.ts';
+import type { HeldWrites } from '../../nats/service/held-writes.ts';
 import { KeptService } from '../../nats/service/kept-service.ts';
 import { doubtingRefusals } from '../../nats/service/refusal-in-doubt.ts';
 import { serveChanges, serveRetiring, serveTrace } from '../../nats/tools.ts';
@@ -18,6 +19,7 @@ interface ServiceParts {
   readonly metrics: MemberMetrics;
   readonly queueCheck: QueueCheck;
   readonly queueWeight: QueueWeight;
+  readonly heldWrites: HeldWrites;
 }
 
 /** The parts that answer the clients and the tools of a member. */
@@ -31,7 +33,7 @@ export interface WiredService {
 
 export async function wireService(
   { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
-  { tracer, metrics, queueCheck, queueWeight }: ServiceParts,
+  { tracer, metrics, queueCheck, queueWeight, heldWrites }: ServiceParts,
 ): Promise<WiredService> {
   const { connection, prefix } = nats;
   const tools = { connection, subjects: subjectsOf(prefix), queueWeight, onFailure };
@@ -44,6 +46,7 @@ export async function wireService(
     isObserver,
     settings,
     queueWeight,
+    heldWrites,
     hasDuplicates: () => queueCheck.hasDuplicates,
     newOpId: createOpIds(),
     version: VERSION,

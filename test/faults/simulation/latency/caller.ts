@@ -18,16 +18,25 @@ export interface Period {
   readonly messages: number;
 }
 
-/** Runs three members and a client of the library, with all defaults, on virtual time. */
+export interface Cluster {
+  readonly members?: number;
+  readonly hasRegions?: boolean;
+  /** Runs before the members start. */
+  readonly prepare?: (world: ServiceWorld) => unknown;
+}
+
+/** Runs the members, by default three, and a client of the library, with all defaults, on virtual time. */
 export function withCaller<Result>(
   seed: number,
   scene: (world: ServiceWorld, call: (load: Load, durationMs: number) => Promise<Period>) => Promise<Result>,
+  { members = 3, hasRegions = false, prepare }: Cluster = {},
 ): Promise<Result> {
-  const world = new ServiceWorld(seed, {}, false, true, {
-    members: 3,
+  const world = new ServiceWorld(seed, {}, hasRegions, true, {
+    members,
     nats: { payloadBytesMax: 1_048_576, delayMaxMs: 1 },
   });
   const play = async () => {
+    prepare?.(world);
     await world.heal();
     await sleep(world.settings.peerSilentMs);
     const connection = await world.nats.connect();

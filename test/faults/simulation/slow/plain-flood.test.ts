@@ -1,0 +1,164 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { offer, quantile } from '../../../../bench/arrivals.ts';
+import { Requests } from '../../../../src/core/requests.ts';
+import { HeldWrites } from '../../../../src/nats/service/held-writes.ts';
+import { longTest, sample } from '../../../support/long.ts';
+import { withCaller } from '../latency/caller.ts';
+import { sleep } from '../service/clients/sleep.ts';
+import type { ServiceWorld } from '../service/service-world.ts';
+
+/*
+ * Floods of plain writes, on simulated time. Simulated processors are infinitely fast, so small batches and a commit of
+ * 20 ms limit the members. With values of this size, their window is 256 writes.
+ */
+
+afterEach(() => void vi.restoreAllMocks());
+
+const VALUE = JSON.stringify('v'.repeat(8_190));
+const SETTINGS = { batchRegistersMax: 16 };
+
+interface Answer {
+  readonly outcome: string;
+  readonly tookMs: number;
+  readonly endedMs: number;
+}
+
+type Ask = (subject: string, body?: string) => Promise<Answer>;
+
+function withPlainClient<Result>(scene: (ask: Ask, world: ServiceWorld) => Promise<Result>) {
+  const prepare = ({ members }: ServiceWorld) => {
+    for (const member of members) member.start(SETTINGS);
+  };
+  const play = async (world: ServiceWorld) => {
+    for (const member of world.members) member.slowDown(20);
+    const connection = await world.nats.connect();
+    return await scene(async (subject, body) => {
+      const startedMs = performance.now();
+      const { headers } = await connection.request(`register.${subject}`, body, { timeout: 10_000 });
+      const outcome = headers?.get('Nats-Service-Error-Code') || (headers?.get('Register-Outcome') ?? '');
+      return { outcome: outcome || 'won', tookMs: performance.now() - startedMs, endedMs: performance.now() };
+    }, world);
+  };
+  return withCaller(1, play, { prepare });
+}
+
+let written = 0;
+const FORMS = {
+  subject: (ask: Ask) => ask(`write.flood.${written++}`, VALUE),
+  envelope: (ask: Ask) => ask('write', `{"register":"flood.${written++}","value":${VALUE}}`),
+};
+
+/** Keeps some writes unanswered, and returns the answers. */
+async function keepUnanswered(count: number, durationMs: number, write: () => Promise<Answer>): Promise<Answer[]> {
+  const [answers, endMs]: [Answer[], number] = [[], performance.now() + durationMs];
+  const keepWriting = async () => {
+    while (performance.now() < endMs) answers.push(await write());
+  };
+  await Promise.all(Array.from({ length: count }, keepWriting));
+  return answers;
+}
+
+/** Returns the writes that win in a second. */
+async function capacityOf(ask: Ask): Promise<number> {
+  const endMs = performance.now() + 1_000;
+  return (await keepUnanswered(64, 1_000, () => FORMS.subject(ask))).filter(({ endedMs }) => endedMs <= endMs).length;
+}
+
+const outcomesOf = (answers: readonly Answer[]) => [...new Set(answers.map(({ outcome }) => outcome))].sort();
+const slowestOf = (answers: readonly Answer[]) => Math.max(...answers.map(({ tookMs }) => tookMs));
+
+/** Keeps two seconds of work unanswered, which is more than an operation may take. */
+const longQueue = (form: keyof typeof FORMS) =>
+  withPlainClient(async (ask) =>
+    outcomesOf(await keepUnanswered(2 * (await capacityOf(ask)), 2_500, () => FORMS[form](ask))),
+  );
+
+test.each(sample(['subject', 'envelope'] as const, 1))(
+  'a long queue of plain writes wins whole: by %s',
+  async (form) => {
+    expect(await longQueue(form)).toEqual(['won']);
+  },
+);
+
+test('the judge finds a member that begins every write', async () => {
+  vi.spyOn(HeldWrites.prototype, 'before').mockImplementation((handler) => handler);
+  expect(await longQueue('subject')).toContain('429');
+});
+
+test('a flood without end keeps the rate, with wins in time and refusals soon', () =>
+  withPlainClient(async (ask) => {
+    const capacity = await capacityOf(ask);
+    const [answers, startedMs]: [Answer[], number] = [[], performance.now()];
+    await offer({ perSecond: 3 * capacity, warmupMs: 0, durationMs: 7_000 }, async () =>
+      answers.push(await FORMS.subject(ask)),
+    );
+    const ofSecond = (second: number) =>
+      answers.filter(({ endedMs }) => Math.floor((endedMs - startedMs) / 1_000) === second);
+    const shares = [1, 2, 3, 4, 5, 6].map(
+      (at) => ofSecond(at).filter(({ outcome }) => outcome === 'won').length / capacity,
+    );
+    expect(Math.min(...shares)).toBeGreaterThan(0.8);
+    expect(outcomesOf(answers)).toEqual(['429', 'won']);
+    expect(slowestOf([...ofSecond(5), ...ofSecond(6)])).toBeLessThan(2_000);
+  }));
+
+test.each(sample([false, true], 1))('reads and retries do not wait behind held writes (outage: %s)', (isOutage) =>
+  withPlainClient(async (ask, { members }) => {
+    // The second write puts the decision into the cache.
+    for (const value of ['1', '2']) await ask('write.old', value);
+    if (isOutage) for (const member of members.slice(1)) member.freeze();
+    const first = ask('write.first', '1');
+    const burst = Promise.all(Array.from({ length: 1_500 }, () => FORMS.subject(ask)));
+    const retry = ask('write.first', '1');
+    await sleep(100);
+    expect(members[0]?.status?.pending).toBeGreaterThan(1_000);
+    const others = [await ask('write.old', '2'), ...(isOutage ? [] : [await ask('read.old'), await ask('read.never')])];
+    expect(slowestOf(others)).toBeLessThan(100);
+    expect((await retry).tookMs).toBeLessThan((await first).tookMs + 100);
+    await burst;
+  }),
+);
+
+longTest('without a majority, no write is refused as if the member were overloaded', () =>
+  withPlainClient(async (ask, { members, settings }) => {
+    for (const member of members.slice(1)) member.kill();
+    await sleep(settings.peerSilentMs + settings.heartbeatMs);
+    const answers = await Promise.all(Array.from({ length: 1_000 }, () => FORMS.subject(ask)));
+    expect(outcomesOf(answers)).toEqual(['504']);
+    expect(slowestOf(answers)).toBeLessThan(settings.operationTimeoutMs + 100);
+  }),
+);
+
+longTest('a member that drains finishes the writes that it holds', () =>
+  withPlainClient(async (ask, { members }) => {
+    const burst = Promise.all(Array.from({ length: 1_200 }, () => FORMS.subject(ask)));
+    await sleep(100);
+    members[0]?.drain();
+    expect(outcomesOf(await burst)).toEqual(['won']);
+  }),
+);
+
+longTest('between far members the window is larger', async () => {
+  const burstMs = () =>
+    withCaller(
+      1,
+      async ({ nats }) => {
+        const connection = await nats.connect();
+        const write = async () => {
+          const startedMs = performance.now();
+          await connection.request(`register.write.far.${written++}`, VALUE, { timeout: 10_000 });
+          return performance.now() - startedMs;
+        };
+        await write();
+        const timesMs = await Promise.all(Array.from({ length: 1_000 }, write));
+        return quantile(
+          timesMs.sort((a, b) => a - b),
+          1,
+        );
+      },
+      { prepare: ({ nats }) => ['n2', 'n3'].map((member) => Object.assign(nats.linkOf(member), { delayMs: 80 })) },
+    );
+  const scaledMs = await burstMs();
+  vi.spyOn(Requests.prototype, 'windowScale').mockReturnValue(1);
+  expect(scaledMs).toBeLessThan(0.75 * (await burstMs()));
+});
