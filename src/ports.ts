@@ -1,5 +1,5 @@
 import type { ReadResult, WriteResult } from './contract/outcomes.ts';
-import type { Erasure } from './contract/status.ts';
+import type { Erasure, HomeLag } from './contract/status.ts';
 import type { Pull, Pulled } from './formats/journal.ts';
 import type { Point } from './points.ts';
 import type { Ballot, MemberId } from './protocol/ballot.ts';
@@ -39,8 +39,8 @@ export type PeerMessage =
   /** Asks the members to raise their floors to a ballot. A `floor` answers it. */
   | { readonly type: 'raise'; readonly sender: Credentials; readonly ballot: Ballot }
   | { readonly type: 'floor'; readonly sender: Credentials; readonly report: FloorReport }
-  /** Asks one member whether the clients' writes are taken. A `charge` answers it. */
-  | { readonly type: 'probe'; readonly sender: Credentials }
+  /** Asks one member whether the clients' writes are taken. A `charge` answers it. See `HomeWatch` for the lag. */
+  | { readonly type: 'probe'; readonly sender: Credentials; readonly homeLag?: HomeLag | undefined }
   /**
    * Reports whether the sender, or a member ahead of it, takes the writes. When a member stops taking
    * them, its successor answers.

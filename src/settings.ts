@@ -23,7 +23,8 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   /** How long the members before this one in the list may be silent until it takes the writes. */
   readonly chargeSilentMs: number;
   /**
-   * The time that the home may be away before its stand-in raises the floor, to write in one round trip. 0 for never.
+   * The time that the home may be away before its stand-in raises the floor, to write in one round trip. 0 for never;
+   * a home with a slow CPU or link then keeps the writes too.
    */
   readonly homeAwayMs: number;
   /** The time that the home holds back the notice that openings were chosen, if no later opening carries it. */

@@ -30,6 +30,8 @@ export interface Network extends Hosts {
    * @returns that time as measured, in milliseconds.
    */
   readonly setRoundTrip: (ms: number) => Promise<number>;
+  /** Adds whole milliseconds to each way between a host, given by its place from 0, and all others. */
+  readonly delay: (place: number, oneWayMs: number) => void;
   /** Holds back all packets between two hosts, given by their places from 0. No connection is closed. */
   readonly cut: (one: number, other: number) => void;
   /** Ends all cuts, and delivers the packets that were held back. */
@@ -57,6 +59,7 @@ export async function layNetwork(site: Site): Promise<Network> {
     ...plan,
     wirePid: wire.pid,
     setRoundTrip,
+    delay: (place, oneWayMs) => wire.send(`${place + 1}+${oneWayMs}ms`),
     cut: (one, other) => wire.send(`${one + 1}-${other + 1}`),
     mend: () => wire.send('mend'),
   };

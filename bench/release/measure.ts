@@ -17,6 +17,7 @@ import { measureRegions } from './parts/regions.ts';
 import { measureMachine, measureNetwork } from './parts/requests.ts';
 import { type Run, type RunOptions, runOf } from './parts/run.ts';
 import { measureSize } from './parts/size.ts';
+import { measureSlowLeader } from './parts/slow-leader.ts';
 import { measureSyncs } from './parts/syncs.ts';
 import { measureValues } from './parts/values.ts';
 import { type Figures, figuresIn, isFinished, readResult } from './results.ts';
@@ -30,6 +31,7 @@ const MEASURE = {
   syncs: measureSyncs,
   failover: measureFailover,
   freeze: measureFreeze,
+  'slow-leader': measureSlowLeader,
   slow: (run: Run) => measureSlow(run, { ...DISKS, ...FLOODS }),
   calls: (run: Run) => measureSlow(run, LIBRARY_FLOODS),
   lead: measureLead,
@@ -41,7 +43,7 @@ const MEASURE = {
 type Part = keyof typeof MEASURE;
 export const PARTS = Object.keys(MEASURE) as Part[];
 /** The parts whose rounds follow an event, and not `--seconds`. */
-const UNTIMED: readonly Part[] = ['failover', 'freeze', 'lead'];
+const UNTIMED: readonly Part[] = ['failover', 'freeze', 'slow-leader', 'lead'];
 
 export type Options = RunOptions & { readonly parts?: readonly Part[] };
 

@@ -7,6 +7,7 @@ import { DISKS, FLOODS, LIBRARY_FLOODS, linesOf } from '../slow/rows.ts';
 import { FAILOVER_IN_FLIGHT } from './parts/failover.ts';
 import { FREEZE } from './parts/freeze.ts';
 import { NETWORK_MS } from './parts/requests.ts';
+import { LEADER_FAULTS, SLOW_LEADER } from './parts/slow-leader.ts';
 import { MIXED, SYNC_DELAY_MS } from './parts/syncs.ts';
 import { COLUMNS, COLUMNS_WITH_BEFORE, type Figures, figuresIn, hasFailed, type PartResult } from './results.ts';
 
@@ -107,15 +108,28 @@ const LAYOUTS: Record<string, Layout> = {
   freeze: [
     `${FREEZE.perSecond} writes and ${FREEZE.perSecond} reads a second; lower is better`,
     {
+      'freeze.write.calm.p90Ms': 'before the freeze: p90 of writes (ms)',
       'freeze.write.early.failed': 'the first 10 seconds: failed writes, of 500',
       'freeze.read.early.failed': 'the first 10 seconds: failed reads, of 500',
       'freeze.write.early.p90Ms': 'the first 10 seconds: p90 of writes (ms)',
       'freeze.read.early.p90Ms': 'the first 10 seconds: p90 of reads (ms)',
+      'freeze.write.early.maxMs': 'the first 10 seconds: the slowest write (ms)',
       'freeze.write.late.failed': 'the next 15 seconds: failed writes, of 750',
       'freeze.read.late.failed': 'the next 15 seconds: failed reads, of 750',
       'freeze.write.late.p90Ms': 'the next 15 seconds: p90 of writes (ms)',
       'freeze.read.late.p90Ms': 'the next 15 seconds: p90 of reads (ms)',
+      'freeze.write.late.p99Ms': 'the next 15 seconds: p99 of writes (ms)',
     },
+  ],
+  'slow-leader': [
+    `${SLOW_LEADER.perSecond} writes and ${SLOW_LEADER.perSecond} reads a second; lower is better`,
+    Object.fromEntries([
+      ['leader.calmMs', 'before the fault: p50 of writes (ms)'],
+      ...Object.entries(LEADER_FAULTS).flatMap(([name, { title }]) => [
+        [`leader.${name}.p90Ms`, `**the leader ${title}**: p90 of writes from the fifth second (ms)`],
+        [`leader.${name}.failed`, 'failed calls during the whole fault, of 480'],
+      ]),
+    ]),
   ],
   lead: [
     'milliseconds until the successor works',

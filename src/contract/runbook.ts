@@ -31,6 +31,7 @@ export const RUNBOOK = {
   'cut-off': 'RUNBOOK.md#nats-is-cut-in-two',
   'disk-hangs': 'RUNBOOK.md#a-disk-does-not-answer',
   'disk-slow': 'RUNBOOK.md#writes-are-slow',
+  'home-slow': 'RUNBOOK.md#writes-are-slow',
   overload: 'RUNBOOK.md#clients-are-refused-with-429',
   'old-observer': 'RUNBOOK.md#most-members-are-lost',
   'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',

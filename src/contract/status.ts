@@ -92,6 +92,8 @@ export interface MemberStatus {
   readonly savingMs?: number;
   /** The time of a commit, if its latest ones were all slow. */
   readonly slowDiskMs?: number | undefined;
+  /** Set while it is the home, and leaves the requests to others because it answers much more slowly than they do. */
+  readonly homeLag?: HomeLag | undefined;
   /** The checks of `/readyz` that fail, such as `disk` or `quorum`. Absent if it can serve. */
   readonly notReady?: readonly string[] | undefined;
   /** Set if it has found damage in its store, which must then be replaced. Its log has the details. */
@@ -103,6 +105,12 @@ export interface MemberStatus {
   readonly learners?: readonly LearnerStatus[];
   /** Absent until it has applied a rule of retirement. */
   readonly retirement?: RetirementStatus | undefined;
+}
+
+/** The mean times in which the home and a majority without it answer the next member in line. */
+export interface HomeLag {
+  readonly tookMs: number;
+  readonly othersMs: number;
 }
 
 /** The `data` of the service's statistics (`$SRV.STATS.register`). */

@@ -32,6 +32,7 @@ import {
 import { Writer } from '../codec/writer.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
+import type { HomeLag } from '../contract/status.ts';
 import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../formats/journal.ts';
 import type { Follows, PeerMessage, Presence, Received, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
@@ -78,6 +79,8 @@ const regionReport = struct<RegionReport>({
   isOpening: flag('whether a member opens'),
 });
 
+const homeLag = struct<HomeLag>({ tookMs: whole(0, 'a time'), othersMs: whole(0, 'a time') });
+
 const ADDED_IN_6 = ['raise', 'floor', 'region', 'pass', 'vote'] as const;
 const TYPES_OF_6: ReadonlySet<string> = new Set(ADDED_IN_6);
 
@@ -86,7 +89,7 @@ const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = 
   replies: [2, { sender, replies: rest(reply) }],
   open: [3, { sender, opening: OPENING_5, awaited, forwarders: absent }],
   opened: [4, { sender, opened }],
-  probe: [5, { sender }],
+  probe: [5, { sender, homeLag: absent }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
   hello: [7, { sender, hello }],
   welcome: [8, { sender, hello }],
@@ -103,6 +106,7 @@ const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = 
 const message = tagged<Sent>('a message', {
   ...KINDS_5,
   open: [3, { sender, opening, awaited, forwarders }],
+  probe: [5, { sender, homeLag: added(homeLag) }],
   raise: [14, { sender, ballot: floor }],
   floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
   region: [16, { sender, report: regionReport }],

@@ -11,8 +11,10 @@ import type { ReadWindow } from '../follow/read-window.ts';
 import type { Source } from '../follow/source.ts';
 import { Reconfiguration } from '../members/change/reconfiguration.ts';
 import { FloorRaiser } from '../members/charge/floor-raiser.ts';
+import { HomeWatch } from '../members/charge/home-watch.ts';
 import { Homecoming } from '../members/charge/homecoming.ts';
 import { InCharge } from '../members/charge/in-charge.ts';
+import { SlowHome } from '../members/charge/slow-home.ts';
 import { Peers } from '../members/peers.ts';
 import { PrefixWatch } from '../members/presence.ts';
 import { type Load, statusOf } from '../observe/health.ts';
@@ -52,6 +54,8 @@ export class Member {
   readonly #presence: PrefixWatch;
   readonly #roles: ReturnType<typeof createRoles>;
   readonly #inCharge: InCharge;
+  readonly #slowHome: SlowHome;
+  readonly #homeWatch: HomeWatch;
   readonly #journals: Journals;
   readonly #reconfiguration: Reconfiguration;
   readonly #floorRaiser: FloorRaiser;
@@ -87,10 +91,18 @@ export class Member {
     const inOrder = ports.store.identity.members;
     const peers = new Peers(context, (epoch, by) => this.#reconfiguration.onMoved(epoch, by));
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
-    this.readiness = new Readiness(context, peers, presence);
-    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, this.readiness, () =>
-      this.#roles.regions.review(),
+    const slowHome = new SlowHome(context, before === undefined ? undefined : before.#slowHome);
+    this.readiness = new Readiness(context, peers, presence, slowHome);
+    const mayStandIn = () => this.#mayRelieveHome;
+    const homeWatch = new HomeWatch(
+      context,
+      { peers, mayStandIn },
+      before === undefined ? undefined : before.#homeWatch,
     );
+    const inCharge = new InCharge({ ...context, emit: onChange }, inOrder, peers, this.readiness, {
+      onChange: () => this.#roles.regions.review(),
+      onAnswer: (sender, tookMs) => homeWatch.note(sender, tookMs),
+    });
 
     const roles = createRoles(context, { peers, presence, inCharge }, () => this.#markMover.wake());
     const { acceptor, learner, proposer, tasks, reader } = roles;
@@ -104,7 +116,11 @@ export class Member {
       before === undefined ? undefined : before.#reconfiguration,
     );
     learner.deliverTo({ tasks, reconfiguration });
-    this.#router = new Router(context, { ...roles, peers, presence, inCharge, journal, reconfiguration }, inOrder[0]);
+    this.#router = new Router(
+      context,
+      { ...roles, peers, presence, inCharge, slowHome, journal, reconfiguration },
+      inOrder[0],
+    );
 
     this.#floorRaiser = new FloorRaiser(context, { peers, acceptor, proposer, journals: journals.forFloor });
     this.#homecoming = new Homecoming(
@@ -120,6 +136,8 @@ export class Member {
     this.#peers = peers;
     this.#presence = presence;
     this.#inCharge = inCharge;
+    this.#slowHome = slowHome;
+    this.#homeWatch = homeWatch;
     this.#roles = roles;
     this.#journals = journals;
     this.#reconfiguration = reconfiguration;
@@ -186,6 +204,7 @@ export class Member {
   status(): MemberStatus {
     const notReady = this.readiness.failing;
     const slowDiskMs = Math.round(this.#context.disk.speed.slowMs);
+    const homeLag = this.#slowHome.lag;
     return statusOf(this.#context.store, {
       state: this.readiness.state,
       takesWrites: this.#inCharge.takesWrites,
@@ -196,6 +215,7 @@ export class Member {
       behindMs: this.#journals.catchUp.behindMs,
       savingMs: Math.round(this.#context.disk.waitingMs),
       ...(slowDiskMs > 0 && { slowDiskMs }),
+      ...(homeLag !== undefined && { homeLag }),
       ...(notReady.length > 0 && { notReady }),
       ...(this.#context.store.damage !== undefined && { storeDamaged: true }),
       peers: this.#peers.statuses(),
@@ -204,6 +224,12 @@ export class Member {
       ...(this.#roles.regions.isKnown && this.#region()),
       ...(this.#context.transport.hasDuplicates && { natsDuplicates: true }),
     });
+  }
+
+  /** In regions, each member takes the writes of its own clients, and the home is where the operator wants it. */
+  get #mayRelieveHome(): boolean {
+    const isFit = this.readiness.canServe && this.#context.disk.speed.slowMs === 0;
+    return this.#inCharge.isNextInLine && isFit && !this.isSpread;
   }
 
   #region(): Pick<MemberStatus, 'region' | 'natsVersion' | 'takesRegionWrites' | 'peers'> {

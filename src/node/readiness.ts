@@ -1,6 +1,7 @@
 import { runbookOf } from '../contract/runbook.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberState } from '../events.ts';
+import type { SlowHome } from '../members/charge/slow-home.ts';
 import type { Peers } from '../members/peers.ts';
 import { type Health, healthOf } from '../observe/health.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
@@ -13,10 +14,17 @@ export class Readiness {
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #prefix: { readonly clash: string | null };
+  readonly #slowHome: Pick<SlowHome, 'lag'>;
   /** Whether another cluster has taken the place of this observer's members, as after a restore. */
   #isOutlived = false;
 
-  constructor(context: MemberContext, peers: Peers, prefix: { readonly clash: string | null }) {
+  constructor(
+    context: MemberContext,
+    peers: Peers,
+    prefix: { readonly clash: string | null },
+    slowHome: Pick<SlowHome, 'lag'>,
+  ) {
+    this.#slowHome = slowHome;
     this.#context = context;
     this.#peers = peers;
     this.#prefix = prefix;
@@ -63,14 +71,20 @@ export class Readiness {
   /**
    * Whether it should keep the requests of clients. Answers can be missing merely because a link is slow, which must not
    * move the writes. So a voter that hears a majority keeps them, unless NATS has said that it denies its messages.
-   * A home whose disk is outpaced leaves them too, since round 0 waits for it. It still votes, and stays ready.
+   * A home that is much slower than the others leaves them too, since round 0 waits for it. It still votes, and stays
+   * ready.
    */
   get canServe(): boolean {
     const { self, store, rules, disk } = this.#context;
-    if (disk.speed.isOutpaced && rules.isHome(self, store.identity.members)) return false;
+    if (this.isLagging || (disk.speed.isOutpaced && rules.isHome(self, store.identity.members))) return false;
     const mayBeSlow = () =>
       this.#ownVotes > 0 && this.#peers.hearsMajority && this.#context.transport.isDenied !== true;
     return this.failing.every((check) => check === 'quorum' && mayBeSlow());
+  }
+
+  /** Whether it is a home that has stepped aside for its CPU, its event loop or its link. */
+  get isLagging(): boolean {
+    return this.#slowHome.lag !== undefined;
   }
 
   /** Whether its hung disk keeps it from talking to a member that has moved on, and so from asking who serves. */

@@ -10,6 +10,7 @@ import type { JournalPages } from '../follow/journal-pages.ts';
 import type { Reconfiguration } from '../members/change/reconfiguration.ts';
 import type { InCharge } from '../members/charge/in-charge.ts';
 import type { Regions } from '../members/charge/regions.ts';
+import type { SlowHome } from '../members/charge/slow-home.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
 import type { PeerMessage, Received, Respond } from '../ports.ts';
@@ -27,7 +28,8 @@ export interface RouterParts {
   readonly acceptor: Acceptor;
   readonly learner: Learner;
   readonly messenger: Messenger;
-  readonly requests: Pick<Requests, 'writePassed'>;
+  readonly requests: Pick<Requests, 'writePassed' | 'taken'>;
+  readonly slowHome: Pick<SlowHome, 'onProbe'>;
   readonly inCharge: InCharge;
   readonly regions: Pick<Regions, 'hear' | 'isOpening'>;
   readonly journal: JournalPages;
@@ -48,7 +50,7 @@ export class Router {
   }
 
   receive(message: Received, respond: Respond): void {
-    const { peers, presence, learner, inCharge, regions, journal } = this.#parts;
+    const { peers, presence, learner, regions, journal } = this.#parts;
     switch (message.type) {
       case 'presence':
         presence.hear(message, respond);
@@ -71,7 +73,7 @@ export class Router {
         return;
       case 'probe':
       case 'charge':
-        if (peers.trusts(message.sender)) inCharge.hear(message, respond);
+        if (peers.trusts(message.sender)) this.#onCharge(message, respond);
         return;
       case 'pull':
         journal.pull(message, respond);
@@ -87,6 +89,12 @@ export class Router {
         // Answers arrive through the transport's `ask`. One that arrives as a request is ignored.
         return;
     }
+  }
+
+  #onCharge(message: Extract<PeerMessage, { type: 'probe' | 'charge' }>, respond: Respond): void {
+    const { slowHome, requests, inCharge } = this.#parts;
+    if (message.type === 'probe') slowHome.onProbe(message.homeLag, requests.taken);
+    inCharge.hear(message, respond);
   }
 
   #mayAnswer(sender: Credentials): boolean {

@@ -116,6 +116,18 @@ test('messages about regions are in version 6 too', async () => {
   }
 });
 
+test('a probe has the lag of the home in version 6, and lacks it in version 5', async () => {
+  const [plain, probe] = [
+    { type: 'probe', sender },
+    { type: 'probe', sender, homeLag: { tookMs: 300, othersMs: 2 } },
+  ] as const;
+  const encode = (message: PeerMessage, version: number) =>
+    Buffer.concat(new PeerCodec().encode(message, 1_024, version));
+  await expect(shown('probe', encode(probe, 6))).toMatchFileSnapshot('../compatibility/recorded/wire-6/home-lag.txt');
+  expect(decode(encode(probe, 6))).toEqual(probe);
+  expect(encode(probe, 5)).toEqual(encode(plain, 5));
+});
+
 /** `presence`, and its bytes in hex in the next line. */
 const PRESENCE = /^presence\n {2}([\da-f]+)$/m;
 

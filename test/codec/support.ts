@@ -57,7 +57,7 @@ const MINIMA: Readonly<Record<string, number>> = { epoch: -1, incarnation: 1, nu
  * are, names, ids, numbers and values are known by their keys.
  */
 export function problemsIn(value: unknown, key = ''): string[] {
-  if (value === undefined && key === 'forwarders') return [];
+  if (value === undefined && ['forwarders', 'homeLag'].includes(key)) return [];
   if (value === null || value instanceof Uint8Array || typeof value === 'boolean') return [];
   if (typeof value === 'number') {
     const min = MINIMA[key] ?? 0;

@@ -7,6 +7,7 @@ import { Messenger } from '../../src/core/messenger.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
 import type { Reconfiguration } from '../../src/members/change/reconfiguration.ts';
 import { InCharge } from '../../src/members/charge/in-charge.ts';
+import { SlowHome } from '../../src/members/charge/slow-home.ts';
 import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
 import { Router, type RouterParts } from '../../src/node/router.ts';
@@ -76,7 +77,10 @@ export function world({
   const messenger = new Messenger(context, peers, acceptor);
   /** The writes that other members have passed, each with the function that settles it. */
   const passed = new Map<string, (result: WriteResult | undefined) => void>();
-  const requests: RouterParts['requests'] = { writePassed: (name, _, done) => void passed.set(name, done) };
+  const requests: RouterParts['requests'] = {
+    taken: { operations: 0, bytes: 0 },
+    writePassed: (name, _, done) => void passed.set(name, done),
+  };
   const regions = { isOpening: true, questions: 0, hear: () => void ++regions.questions };
   const parts = {
     peers,
@@ -86,6 +90,7 @@ export function world({
     messenger,
     requests,
     inCharge,
+    slowHome: new SlowHome(context),
     regions,
     journal,
     reconfiguration,

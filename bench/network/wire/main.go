@@ -6,6 +6,7 @@
 // The devices belong to the hosts whose addresses end in 1, 2, 3 and so on. Standard input takes these commands:
 //
 //	250us  sets the delay
+//	2+5ms  adds to the delay between one host and all others
 //	1-2    cuts the link between two hosts, which then holds their packets back
 //	mend   mends all links, and sends on the packets that they held
 package main
@@ -49,6 +50,7 @@ type link struct{ from, to int }
 // state is what the commands have set.
 type state struct {
 	delay time.Duration
+	added map[int]time.Duration // by the place of a host
 	cut   map[link]bool
 }
 
@@ -74,8 +76,8 @@ func main() {
 	polls = append(polls, polled{file: int32(syscall.Stdin), wanted: readable})
 	hosts, input := polls[:len(polls)-1], &polls[len(polls)-1]
 	buffer := make([]byte, packetBytesMax)
-	now := state{cut: map[link]bool{}}
-	// All packets take the same time, so the first one is due first.
+	now := state{cut: map[link]bool{}, added: map[int]time.Duration{}}
+	// The first packet is due first.
 	var queue []packet
 	// TCP sends no more than a window without an answer, which bounds these.
 	var held []packet
@@ -91,7 +93,8 @@ func main() {
 			}
 			bytes := buffer[:transfer(syscall.SYS_READ, host.file, buffer)]
 			if to := targetOf(bytes); to >= 0 && to < len(hosts) {
-				queue = append(queue, packet{time.Now().Add(now.delay), link{from, to}, append([]byte(nil), bytes...)})
+				due := time.Now().Add(now.delay + now.added[from] + now.added[to])
+				queue = insert(queue, packet{due, link{from, to}, append([]byte(nil), bytes...)})
 			}
 		}
 		for ; len(queue) > 0 && time.Until(queue[0].due) <= 0; queue = queue[1:] {
@@ -103,6 +106,15 @@ func main() {
 			transfer(syscall.SYS_WRITE, hosts[queue[0].to].file, queue[0].bytes)
 		}
 	}
+}
+
+// insert puts a packet behind those that are due no later.
+func insert(queue []packet, one packet) []packet {
+	queue = append(queue, one)
+	for at := len(queue) - 1; at > 0 && queue[at-1].due.After(one.due); at-- {
+		queue[at], queue[at-1] = queue[at-1], one
+	}
+	return queue
 }
 
 // open makes a network device that lasts as long as this process.
@@ -173,6 +185,8 @@ func (s *state) obey(commands []string) {
 			s.cut = map[link]bool{}
 		} else if _, err := fmt.Sscanf(command, "%d-%d", &one, &other); err == nil {
 			s.cut[link{one - 1, other - 1}], s.cut[link{other - 1, one - 1}] = true, true
+		} else if _, err := fmt.Sscanf(command, "%d+%dms", &one, &other); err == nil {
+			s.added[one-1] = time.Duration(other) * time.Millisecond
 		} else if s.delay, err = time.ParseDuration(command); err != nil {
 			fail("the command "+command, err)
 		}

@@ -45,6 +45,7 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   behindMs: WHOLE.nullable().default(null),
   savingMs: WHOLE.default(0),
   slowDiskMs: WHOLE.optional(),
+  homeLag: z.object({ tookMs: WHOLE, othersMs: WHOLE }).optional(),
   notReady: z.array(z.string()).optional(),
   storeDamaged: z.boolean().optional(),
   streamMissing: z.boolean().optional(),

@@ -147,12 +147,17 @@ function rowOf(status: Answer, fullest: number, isClash: boolean, epoch: number)
   };
 }
 
-function faultNotes({ savingMs = 0, slowDiskMs, storeDamaged, peers }: ServiceStatus): string[] {
+function faultNotes({ savingMs = 0, slowDiskMs, homeLag, storeDamaged, peers }: ServiceStatus): string[] {
   const unheard = peers.filter(({ up }) => !up).map((peer) => peer.member);
   const unanswering = peers.filter(({ oneWay }) => oneWay).map((peer) => peer.member);
   return [
     ...(savingMs < DISK_SILENT_MS ? [] : [`its disk has not answered for ${showDuration(savingMs)}`]),
     ...(slowDiskMs === undefined ? [] : [`its disk is slow: a commit took ${showDuration(slowDiskMs)}`]),
+    ...(homeLag === undefined
+      ? []
+      : [
+          `has stepped aside: it answers in ${showDuration(homeLag.tookMs)}, the others in ${showDuration(homeLag.othersMs)}`,
+        ]),
     ...(storeDamaged ? ['its store is damaged'] : []),
     ...(unheard.length === 0 ? [] : [`does not hear ${unheard.join(', ')}`]),
     ...(unanswering.length === 0 ? [] : [`gets no answers from ${unanswering.join(', ')}`]),

@@ -3,6 +3,7 @@ import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
+import type { Credentials } from '../../protocol/membership.ts';
 import type { Cancel } from '../../timing/lifetime.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
 import { RecentPeak } from '../../timing/recent-peak.ts';
@@ -16,6 +17,14 @@ interface Peers extends Hearing {
 interface Readiness {
   readonly canServe: boolean;
   readonly isStranded?: boolean;
+  readonly isLagging?: boolean;
+}
+
+interface Callbacks {
+  /** Called when the machine has entered a state. */
+  readonly onChange?: () => void;
+  /** Called with each answer to a probe. */
+  readonly onAnswer?: (sender: Credentials, tookMs: number) => void;
 }
 
 /** A member that is ahead of this one in the succession. */
@@ -52,6 +61,7 @@ export class InCharge {
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #readiness: Readiness;
+  readonly #onAnswer: Callbacks['onAnswer'];
   /** The members ahead of this one, the nearest first. */
   readonly #ahead: readonly Ahead[];
   /** Resolves once this member has left the writes to others. */
@@ -70,17 +80,15 @@ export class InCharge {
   #isReturning = false;
   #cancelNextWatch: Cancel | undefined;
 
-  /**
-   * @param succession see `protocol/succession.ts`.
-   * @param onChange called when the machine has entered a state.
-   */
+  /** @param succession see `protocol/succession.ts`. */
   constructor(
     context: MemberContext,
     succession: readonly MemberId[],
     peers: Peers,
     readiness: Readiness,
-    onChange?: () => void,
+    { onChange, onAnswer }: Callbacks = {},
   ) {
+    this.#onAnswer = onAnswer;
     this.#context = context;
     this.#peers = peers;
     this.#readiness = readiness;
@@ -117,6 +125,11 @@ export class InCharge {
   /** Whether this member takes the writes, or would if it were its turn. */
   get isAvailable(): boolean {
     return this.takesWrites || this.#state === 'following';
+  }
+
+  /** Whether this member takes the writes if the home does not. */
+  get isNextInLine(): boolean {
+    return this.isAvailable && this.#ahead.slice(0, -1).every(({ state }) => state === 'gone');
   }
 
   /** Whether another member stands in for this one, because it is a returning home or has been copying for a while. */
@@ -257,9 +270,11 @@ export class InCharge {
 
   /** Returns whether others take the writes. A member that cannot ask them has to assume so. */
   #isTakenElsewhere(): boolean {
-    const { transport, clock } = this.#context;
+    const { transport, clock, settings } = this.#context;
     if (transport.isDenied || this.#readiness.isStranded) return true;
-    return clock.now() - this.#takenElsewhereMs < this.#silentMsMax(this.#takerPatience);
+    // After each of its own pauses, the last answer is old.
+    const silentMsMax = this.#readiness.isLagging ? settings.peerSilentMs : this.#silentMsMax(this.#takerPatience);
+    return clock.now() - this.#takenElsewhereMs < silentMsMax;
   }
 
   #isGone(ahead: Ahead): boolean {
@@ -297,6 +312,7 @@ export class InCharge {
       (answer) => {
         // Measure from this probe, not from the last answer: a member that was down for a minute is not slow.
         ahead.patience.note(clock.now() - askedMs);
+        this.#onAnswer?.(answer.sender, clock.now() - askedMs);
         this.#onCharge(ahead.member, answer.hasWriter);
       },
       () => this.#onCharge(ahead.member, false),
@@ -309,6 +325,8 @@ export class InCharge {
     const ahead = this.#ahead.find((one) => one.member === member);
     if (ahead === undefined) return;
     const before = ahead.state;
+    // A home that has stepped aside keeps saying so. The probes that are under way still show how slow it is.
+    if (before === 'gone' && !hasWriter) return;
     this.#reset(ahead);
     ahead.state = hasWriter ? 'up' : 'gone';
     if (before !== ahead.state) this.#watchAhead();
