@@ -26,7 +26,6 @@ test('a clock that goes on is left alone: a try a second', () => {
   expect(tries(100, (step) => step * 250)).toBe(25);
 });
 
-// Torture, seed 4005: a member whose clock had been set back never came back to NATS.
 test('a clock that is set back by an hour does not keep a member from NATS for an hour', () => {
   const clock = (step: number) => (step < 4 ? 2 * HOUR_MS : HOUR_MS) + step * 250;
   const made = tries(40, clock);

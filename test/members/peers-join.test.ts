@@ -97,7 +97,7 @@ describe('a member is let in', () => {
   });
 });
 
-// Simulation, seed 960020: where an answer took longer than the pause between two hellos of a sealed store, nobody ever joined.
+// Otherwise nobody would join where an answer takes longer than the pause between two hellos of a sealed store.
 test('an answer counts that comes after the next hello', async () => {
   const { peers, hellos, helloOf, save, admitted } = world();
   peers.start();

@@ -94,7 +94,6 @@ describe('a member that joins', () => {
     ]);
   });
 
-  // Simulation, seed 200527.
   test('does not either where that one answered in the epoch before, in which this member had not joined yet', async () => {
     const { clock, presence, inNextEpoch, joined, taken, answer } = world();
     presence.start();

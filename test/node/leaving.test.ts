@@ -5,7 +5,6 @@ import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { world } from './member-world.ts';
 
-// It ended as if its disk had failed (torture, seed 90013).
 test('a member that leaves while it looks for what it missed leaves in order', async () => {
   const { member, serve, store, clock, asked, ends } = world();
   store.registersHeld.set('a', UNTOUCHED);

@@ -60,7 +60,7 @@ function world() {
   return { begin, welcome, leave, charges };
 }
 
-// Otherwise its service went on to take the clients' writes beside the new home's (simulation, seed 501018).
+// Otherwise its service would go on taking the clients' writes beside the new home's.
 test('a member that took the writes says that it no longer does, also where it passed through an epoch without serving', async () => {
   const { begin, welcome, leave, charges } = world();
   const first = begin();

@@ -29,7 +29,7 @@ describe('a member that is not let in yet', () => {
     expect([store.commits, answers.map(({ type }) => type)]).toEqual([1, ['opened']]);
   });
 
-  // An old copy that saved what it was sent would come nearer to its original with every start (simulation, seed 2000152).
+  // An old copy that saved what it was sent would come nearer to its original with every start.
   test('answers no request and saves nothing of it, though its store may vote', async () => {
     const { store, answers, receive, start, member } = world();
     await start();

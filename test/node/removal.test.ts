@@ -23,7 +23,6 @@ async function removed(peers: { readonly met: string[]; readonly enrolled?: stri
   return { hearFrom, ends };
 }
 
-// It waited for ever (simulation, seed 900222).
 test('a member hears that it was removed also from one that it never met, if a peer names that one', async () => {
   const { hearFrom, ends } = await removed({ met: ['n3'] });
   await hearFrom('n3');
@@ -39,7 +38,6 @@ test('and from nobody whom no peer names: another cluster may be on the prefix',
   expect(ends).toEqual([]);
 });
 
-// It waited for ever here, too (simulation, seed 2000492).
 test('and from those whom it has met, though the members changed before it heard that they are enrolled', async () => {
   const { hearFrom, ends } = await removed({ met: ['n2', 'n3'], enrolled: [] });
   await hearFrom('n2');

@@ -125,7 +125,7 @@ test('what is too much for one commit goes into the next, a message as a whole',
   expect(replies.map(({ length }) => length)).toEqual([1, 2, 2, 4]);
 });
 
-// Otherwise the store served on without a vote, for ever (simulation, seed 900355).
+// Otherwise the store would serve on without a vote, for ever.
 test('a seal that waits while its store enters the next epoch leaves the votes there alone', async () => {
   const { acceptor, store, saves, send } = world();
   await acceptor.seal();
@@ -138,7 +138,7 @@ test('a seal that waits while its store enters the next epoch leaves the votes t
   expect(store.isSealed).toBe(false);
 });
 
-// Otherwise it voted in an epoch that its store had left (simulation, seed 200666).
+// Otherwise it would vote in an epoch that its store has left.
 test('what is looked up as the store leaves the epoch gets no vote any more', async () => {
   const { acceptor, disk, saves, replies, send } = world();
   disk.set('a', UNTOUCHED);
