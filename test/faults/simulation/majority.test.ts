@@ -38,7 +38,7 @@ describe('a majority that is up serves', () => {
     expect([...explain(run)]).toEqual([]);
   });
 
-  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552, 87_638, 88_079])(
+  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552, 87_638, 88_079, 373_596, 678_656])(
     'while the others keep failing, seed %i',
     async (seed) => {
       const run = await simulateMinority(seed);

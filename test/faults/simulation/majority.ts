@@ -1,6 +1,6 @@
 import { Client } from './client.ts';
 import type { Dice } from './dice.ts';
-import type { Listing } from './history/history.ts';
+import type { Call, Listing } from './history/history.ts';
 import type { Host } from './host.ts';
 import { Lister } from './lister.ts';
 import { retirementProbes } from './retirement/progress.ts';
@@ -11,8 +11,11 @@ import type { World } from './world.ts';
  * members whose coordinator dies (up to 4 s), with the timeouts of a client around them.
  */
 const SERVICE_MAX_MS = 12_000;
-/** A member of the majority that is behind gets this many times as long as its link needs for what it lacks. */
-const COPY_FACTOR = 5;
+/**
+ * How often a value may cross the link of a member that lacks its decision: in the vote that proposes it, in the promise
+ * that reports it, in the vote that finishes it, in the carryover of an epoch, and in a copy of a journal.
+ */
+const CROSSINGS = 5;
 const PAUSE_MS = 300;
 const LIST_PAUSE_MS = 1_500;
 /** A list has a few pages. Each takes round trips, so dozens of them would outlast the time that a list is given. */
@@ -34,6 +37,7 @@ interface Probe {
  */
 export class MajorityJudge {
   readonly #world: World;
+  readonly #calls: readonly Call[];
   readonly #client: Client;
   readonly #lister: Lister;
   readonly #dice: Dice;
@@ -41,8 +45,10 @@ export class MajorityJudge {
   #written = 0;
   #attempts = 0;
 
-  constructor(world: World, dice: Dice, onListed: (listing: Listing) => void) {
+  /** @param calls the calls of all clients, as they are made. */
+  constructor(world: World, calls: readonly Call[], dice: Dice, onListed: (listing: Listing) => void) {
     this.#world = world;
+    this.#calls = calls;
     this.#client = new Client(world, 'judge', dice.fork());
     this.#lister = new Lister(world, 'judge', dice.fork(), 0, PAGE_BYTES);
     this.#dice = dice;
@@ -58,7 +64,7 @@ export class MajorityJudge {
     const { timeline, trace, flag } = this.#world;
     const members = majority.map(({ member }) => member);
     trace.note(`${members} are a majority, and must serve`);
-    const allowedMs = SERVICE_MAX_MS + COPY_FACTOR * this.#copyMs(majority);
+    const allowedMs = SERVICE_MAX_MS + CROSSINGS * this.#crossingMs(majority);
     const endMs = timeline.nowMs + forMs;
     const probes = this.#probes(majority);
     let isOver = false;
@@ -120,12 +126,15 @@ export class MajorityJudge {
     return listing !== undefined;
   }
 
-  /** Returns how long the slowest link of the majority needs for the values whose decision its members lack. */
-  #copyMs(majority: readonly Host[]): number {
-    const { hosts, network } = this.#world;
+  /**
+   * Returns how long the slowest link of the majority needs for the values that clients have written, and whose decision
+   * its members lack. What the members send does not count.
+   */
+  #crossingMs(majority: readonly Host[]): number {
+    const { network } = this.#world;
     const sizes = new Map<string, number>();
-    for (const [name, { accepted }] of hosts.flatMap(({ disk }) => [...disk.registers])) {
-      if (accepted !== null) sizes.set(name, accepted.proposal.value.length);
+    for (const call of this.#calls) {
+      if (call.kind === 'write' && call.outcome !== 'refused') sizes.set(call.register, call.proposal.value.length);
     }
     let bytes = 0;
     for (const [name, size] of sizes) {

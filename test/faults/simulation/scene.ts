@@ -88,7 +88,7 @@ export class Scene {
     this.#assembled = assembled;
     this.#dice = dice;
     this.#client = new Client(this.world, 'c1', dice.fork());
-    this.#judge = new MajorityJudge(this.world, dice.fork(), (listing) => this.listings.push(listing));
+    this.#judge = new MajorityJudge(this.world, assembled.calls, dice.fork(), (listing) => this.listings.push(listing));
   }
 
   /** Returns the machine of a member, to crash, pause or stop it, or to get at its disk. */
