@@ -5,6 +5,10 @@ export interface Findings {
   readonly covered: string;
   readonly mistakes?: { readonly caught: number; readonly planted: number };
   readonly violations?: number;
+  /** The seeds that have failed, on any source. Each run of the step begins with them. */
+  readonly failedSeeds?: readonly number[] | undefined;
+  /** The figures that were worse or inconclusive, on any source. A commit that explains one removes it from the record. */
+  readonly doubts?: readonly string[] | undefined;
 }
 
 export type Reader = (output: string) => Findings;
@@ -19,6 +23,12 @@ function sum(output: string, pattern: RegExp): number {
 
 function count(output: string, pattern: RegExp): number {
   return output.match(pattern)?.length ?? 0;
+}
+
+/** Returns the seeds in the first group of each match, which may list several. */
+function seedsIn(output: string, pattern: RegExp): Pick<Findings, 'failedSeeds'> {
+  const failedSeeds = [...output.matchAll(pattern)].flatMap(([, seeds = '']) => seeds.split(',').map(Number));
+  return failedSeeds.length === 0 ? {} : { failedSeeds };
 }
 
 /** Lists the amounts that are not zero, each before its unit. */
@@ -63,6 +73,8 @@ export const testedMistakes: Reader = (output) =>
 export const listedMistakes: Reader = (output) =>
   plantedMistakes(count(output, /^found\b/gm), count(output, /^NOT FOUND/gm));
 
+const FAILED_SIMULATIONS = /^VIOLATIONS with seeds (.*)/gm;
+
 export const simulation: Reader = (output) => ({
   covered: amounts({
     'runs of members': sum(output, /^(\d+) runs in /gm),
@@ -70,7 +82,8 @@ export const simulation: Reader = (output) => ({
     'runs with the library': sum(output, /^(\d+) runs with the library/gm),
     'runs of the tools': sum(output, /^(\d+) runs of the tools/gm),
   }),
-  violations: output.match(/^VIOLATIONS with seeds .*/m)?.[0].split(',').length ?? 0,
+  violations: seedsIn(output, FAILED_SIMULATIONS).failedSeeds?.length ?? 0,
+  ...seedsIn(output, FAILED_SIMULATIONS),
 });
 
 export const search: Reader = (output) => {
@@ -93,6 +106,7 @@ export const powerCuts: Reader = (output) => {
   return {
     covered: amounts({ 'power cuts': sum(tally, /(\d+) cuts/g), kills: sum(tally, /(\d+) kills/g) }),
     violations: count(output, /^VIOLATION /gm),
+    ...seedsIn(output, /^VIOLATION with seed (\d+)/gm),
   };
 };
 
@@ -101,22 +115,26 @@ export const torture: Reader = (output) => {
   return {
     covered: amounts({ episodes: count(output, episode), operations: sum(output, episode) }),
     violations: sum(output, /^seed .*: (\d+) VIOLATIONS$/gm),
+    ...seedsIn(output, /^seed (\d+): .*: [1-9]\d* VIOLATIONS$/gm),
   };
 };
 
 export const middleware: Reader = (output) => ({
   covered: amounts({ 'generated services': sum(output, /^(\d+) scenarios from seed/gm) }),
   violations: sum(output, /^\d+ scenarios from seed \d+: (\d+) violations/gm),
+  ...seedsIn(output, /^seed (\d+): (?!a limit)/gm),
 });
 
 export const programs: Reader = (output) => ({
   covered: amounts({ 'generated programs': sum(output, /^(\d+) programs from seed/gm) }),
   violations: sum(output, /^\d+ programs from seed .*: (\d+) got worse/gm),
+  ...seedsIn(output, /^seed (\d+): /gm),
 });
 
 export const elections: Reader = (output) => ({
   covered: amounts({ runs: sum(output, /^runs +(\d+)$/gm), terms: sum(output, /^terms +(\d+)$/gm) }),
   violations: sum(output, /^runs with a violation +(\d+)$/gm),
+  ...seedsIn(output, /^seed (\d+), /gm),
 });
 
 export const mutants: Reader = (output) => {
@@ -134,6 +152,7 @@ export const comparison: Reader = (output) => ({
     'of them inconclusive': count(output, /^- inconclusive /gm),
   }),
   violations: sum(output, /Worse or failed: (\d+)/g),
+  doubts: output.match(/(?<=^- )(inconclusive|WORSE|FAILED) .*/gm) ?? [],
 });
 
 export function upgradeFrom(version: string): Reader {

@@ -90,6 +90,28 @@ test('the table needs no logs, and forgets the runs on an earlier source', async
   expect(cells(CHANGED)).toEqual(['passed', '1,200 tests', '', '0']);
 });
 
+test('seeds that have failed run again on every later source, and fail the step for as long as they fail', async () => {
+  const tool = (failing: string) =>
+    `sh -c 'echo "1 runs in 1 s: 0 operations"; case "$*" in *"${failing}") echo "VIOLATIONS with seeds 41, 42"; exit 1;; esac' tool`;
+  const step = { isTimed: true, read: read.simulation };
+  const changed = { source: () => ({ tree: CHANGED }) };
+  await run({ ...step, command: tool('--seed 7') });
+  await run({ ...step, command: tool('--runs 1 --seed 42') }, changed);
+  expect(cells(CHANGED)[0]).toBe('failed');
+  await run({ ...step, command: tool('nothing') }, changed);
+  expect(runs().at(-1)).toMatchObject({ outcome: 'passed', covered: '3 runs of members', failedSeeds: [41, 42] });
+});
+
+test('a figure that was worse or inconclusive stays in its row, whatever passes later', async () => {
+  const printing = (...lines: string[]) => ({
+    read: read.comparison,
+    command: `printf '%s\\n' '${lines.join("' '")}'`,
+  });
+  await run(printing('Figures compared: 2. Worse or failed: 1.', '- WORSE a: 0.80 x', '- inconclusive b: 0.85 x'));
+  await run(printing('Figures compared: 2. Worse or failed: 0.'), { source: () => ({ tree: CHANGED }) });
+  expect(cells(CHANGED)[0]).toBe('passed; **unexplained**: WORSE a: 0.80 x; inconclusive b: 0.85 x');
+});
+
 test('an upgrade counts its problems', async () => {
   await run({ command: 'echo "Problems: 2."; exit 1', read: read.upgradeFrom('0.1.0') });
   expect(cells()).toEqual(['failed', 'from 0.1.0 and back, under load', '', '2']);

@@ -2,7 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { nameOf, type Run, record, type Source } from './runs.ts';
+import { nameOf, type Run, record, runsOf, type Source } from './runs.ts';
 import { limitMinutesOf, type Step } from './steps.ts';
 
 /** The time that a tool gets to end its own processes. */
@@ -24,7 +24,10 @@ export async function runStep(step: Step, { records, logs, signal, source, say }
   const tested = source(step);
   // Each version of the source meets new seeds, and a second run repeats those of the first.
   const seed = Number.parseInt(tested.tree.slice(0, 5), 16) + 1;
-  const command = isTimed ? `${step.command} --minutes ${minutes} --seed ${seed}` : step.command;
+  const again = (runsOf(records, step).at(-1)?.failedSeeds ?? []).map(
+    (failed) => `${step.command} ${step.once ?? '--runs 1'} --seed ${failed} && `,
+  );
+  const command = again.join('') + (isTimed ? `${step.command} --minutes ${minutes} --seed ${seed}` : step.command);
 
   mkdirSync(join(logs, name), { recursive: true });
   const path = join(logs, name, `${new Date().toISOString().replaceAll(':', '-')}.log`);

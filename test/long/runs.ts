@@ -40,9 +40,21 @@ export function runsOf(directory: string, { name }: Step): Run[] {
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : [];
 }
 
-/** Adds a run, and drops those on another source. A failure stays if only a test has changed since. */
+/**
+ * Adds a run, and drops those on another source. A failure stays if only a test has changed since. The new run inherits
+ * the failed seeds and the doubts of the last.
+ */
 export function record(directory: string, step: Step, run: Run): void {
-  const runs = [...runsOf(directory, step).filter((one) => one.tree === run.tree || nameOf(one) === nameOf(run)), run];
+  const earlier = runsOf(directory, step);
+  const joined = <Item>(itemsOf: (one: Run | undefined) => readonly Item[] | undefined) => {
+    const items = [...new Set([earlier.at(-1), run].flatMap((one) => itemsOf(one) ?? []))];
+    return items.length === 0 ? undefined : items;
+  };
+  const lasting = { failedSeeds: joined((one) => one?.failedSeeds), doubts: joined((one) => one?.doubts) };
+  const runs = [
+    ...earlier.filter((one) => one.tree === run.tree || nameOf(one) === nameOf(run)),
+    { ...run, ...lasting },
+  ];
   mkdirSync(directory, { recursive: true });
   writeWhole(join(directory, `${step.name}.json`), `${JSON.stringify(runs, undefined, 2)}\n`);
 }

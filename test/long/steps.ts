@@ -13,6 +13,8 @@ export interface Step {
   /** Whether the command takes `--minutes` and `--seed`. Otherwise it runs to its end, and `minutes` is its limit. */
   readonly isTimed: boolean;
   readonly minutes: number;
+  /** The flags that make the command run one seed, if these are not `--runs 1`. */
+  readonly once?: string;
   /** Whether it runs after the other steps, with none beside it. */
   readonly isAlone?: true;
   /** Without these, any change of `src/` voids its result. */
@@ -75,10 +77,10 @@ const SHARING: readonly Step[] = [
     read.testedMistakes,
     newest('test:long', 'faults/simulation/ -t "a planted mistake is caught|the judge finds"'),
   ),
-  timed('power-cut', 10, read.powerCuts, newest('power-cut')),
+  { ...timed('power-cut', 10, read.powerCuts, newest('power-cut')), once: '--minutes 1' },
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
-  timed('middleware', 20, read.middleware, newest('test:middleware')),
-  timed('programs', 20, read.programs, newest('test:programs')),
+  { ...timed('middleware', 20, read.middleware, newest('test:middleware')), once: '--minutes 0' },
+  { ...timed('programs', 20, read.programs, newest('test:programs')), once: '--minutes 0' },
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),
@@ -86,7 +88,7 @@ const SHARING: readonly Step[] = [
 
 /** These give clusters of real processes bounds in real time, or measure their speed. */
 const ALONE: readonly Step[] = [
-  timed('torture', 20, read.torture, newest('torture')),
+  { ...timed('torture', 20, read.torture, newest('torture')), once: '--minutes 0' },
   whole('torture-mistakes', 15, read.testedMistakes, newest('test:long', 'faults/torture/ -t "are found out"')),
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),

@@ -50,7 +50,8 @@ export function cellsOf(runs: readonly Run[], source: string, usual = runs.at(-1
   if (run === undefined) return ['not run', '', '', ''];
   const { outcome, mistakes, violations } = run;
   const failures = runs.slice(0, -1).filter((one) => one.outcome === 'failed' || one.violations).length;
-  const result = outcome + (failures === 0 ? '' : `, after ${failures} that failed`);
+  const doubts = run.doubts === undefined ? '' : `; **unexplained**: ${run.doubts.join('; ')}`;
+  const result = outcome + (failures === 0 ? '' : `, after ${failures} that failed`) + doubts;
   return [
     nameOf(run) === source ? result : `not run; on ${nameOf(run)}: ${result}`,
     coverageOf(run, usual),
