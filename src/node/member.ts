@@ -20,7 +20,7 @@ import { PrefixWatch } from '../members/presence.ts';
 import { type Load, statusOf } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
 import type { Ports } from '../ports.ts';
-import { formatBallot } from '../protocol/ballot.ts';
+import { formatBallot, type MemberId } from '../protocol/ballot.ts';
 import { type MembershipChange, NO_EPOCH } from '../protocol/epochs.ts';
 import { isFloor } from '../protocol/floor.ts';
 import { InvariantError } from '../protocol/invariant.ts';
@@ -65,6 +65,8 @@ export class Member {
   readonly #router: Router;
   /** Whether listeners believe that this member takes the writes. It may have told them so in an earlier epoch. */
   #isKnownInCharge: boolean;
+  /** The members ahead of it when it began to take the writes, for as long as it does. */
+  #stoodInFor: readonly MemberId[];
   readonly #changedSettings: MemberStatus['settings'];
   #failure: SteleError | undefined;
 
@@ -75,6 +77,7 @@ export class Member {
   constructor(settings: Settings, ports: Ports, rules: Rules = RULES, listeners = new Listeners(), before?: Member) {
     this.#listeners = listeners;
     this.#isKnownInCharge = before === undefined ? false : before.#isKnownInCharge;
+    this.#stoodInFor = before === undefined ? [] : before.#stoodInFor;
     this.#changedSettings = changedSettings(settings);
     const onChange = (event: MemberEvent) => this.#onChange(event);
     this.#life = new Life(ports, settings, onChange);
@@ -345,13 +348,14 @@ export class Member {
     if (isServing) this.#presence.serve();
     if (event.type === 'charge') {
       this.#isKnownInCharge = event.takesWrites;
+      this.#stoodInFor = event.takesWrites ? this.#inCharge.ahead : [];
       this.#floorRaiser.onCharge(event.takesWrites);
     }
     this.#listeners.emit(event);
     if (isServing && this.#context.isObserver) this.readiness.watchAsObserver();
     if (!isServing || this.#context.isObserver) return;
     this.#roles.reader.start();
-    this.#inCharge.start();
+    this.#inCharge.start(this.#stoodInFor);
     if (this.#isKnownInCharge && !this.#inCharge.takesWrites) this.#onChange({ type: 'charge', takesWrites: false });
     this.#roles.regions.start();
     this.#journals.catchUp.start();

@@ -57,7 +57,7 @@ function world() {
     }
     expect(await member.done).toBe(true);
   };
-  return { begin, welcome, leave, charges };
+  return { begin, welcome, leave, charges, clock };
 }
 
 // Otherwise its service would go on taking the clients' writes beside the new home's.
@@ -72,4 +72,20 @@ test('a member that took the writes says that it no longer does, also where it p
   begin(second);
   await welcome();
   expect(charges).toEqual([true, false]);
+});
+
+// Otherwise nobody would subscribe until it has found the home silent again, and published writes would be lost.
+test('a stand-in keeps the writes in the next epoch, until the home answers', async () => {
+  const { begin, welcome, leave, charges, clock } = world();
+  const first = begin();
+  await welcome();
+  await leave(first, 1, 'n2');
+  const second = begin(first);
+  await welcome();
+  await clock.pass(2 * DEFAULT_SETTINGS.chargeSilentMs);
+  expect(charges.splice(0)).toEqual([true, false, true]);
+  await leave(second, 2, 'n2');
+  begin(second);
+  await welcome();
+  expect(charges).toEqual([true]);
 });

@@ -99,10 +99,10 @@ longTest(
     expect(await stele(cluster, 'members', 'remove', 'n4')).toMatchObject({ code: 0 });
     await sleep(8_000);
     expect(await whoTakesWrites(cluster)).toEqual(['n2']);
+    await stop();
     expect(await stele(cluster, 'members', 'home', 'n3')).toMatchObject({ code: 0 });
     await expect.poll(() => whoTakesWrites(cluster)).toEqual(['n3']);
     expect((await stele(cluster, 'status')).stdout).not.toContain('stepped aside');
-    await stop();
   },
 );
 

@@ -144,8 +144,18 @@ export class InCharge {
     return this.isRelieved || (this.#leftBehindMs !== undefined && !this.takesWrites);
   }
 
-  /** Starts to watch who takes the writes, once this member serves. */
-  start(): void {
+  /** The members ahead of this one. */
+  get ahead(): MemberId[] {
+    return this.#ahead.map(({ member }) => member);
+  }
+
+  /**
+   * Starts to watch who takes the writes, once this member serves.
+   * @param gone the members that it stood in for in the previous epoch. It goes on until they answer, since a write
+   * without a reply subject is lost while nobody subscribes.
+   */
+  start(gone: readonly MemberId[] = []): void {
+    for (const ahead of this.#ahead) if (ahead.state === 'unknown' && gone.includes(ahead.member)) ahead.state = 'gone';
     this.child.send({ type: this.#standsAside ? 'STAND_ASIDE' : 'SERVING' });
     this.#watchAhead();
   }
