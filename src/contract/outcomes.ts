@@ -80,8 +80,16 @@ export interface MemberApi {
   status(): MemberStatus;
   /** Returns whether a write of this register adds no work: it seems to be decided, or is under way. */
   knows?(name: string): boolean;
-  /** Returns how many times more writes than usual must be under way to keep the member busy. */
+  /** Returns how many times more writes than usual must be under way to keep the member busy; infinite in an outage. */
   windowScale?(): number;
+  /** Returns the operations that it has begun. */
+  begun?(): Amount;
+}
+
+/** Some operations, and the size of their values. */
+export interface Amount {
+  readonly count: number;
+  readonly bytes: number;
 }
 
 export function refused(code: number, error: string): Refused {

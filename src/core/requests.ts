@@ -53,6 +53,8 @@ export class Requests {
   readonly #reads: Backlog;
   /** The number of writes that have waited for a decision, and got it. */
   #decided = 0;
+  /** When `windowScale` last saw that number change. */
+  #progress = { decided: 0, atMs: Number.NEGATIVE_INFINITY };
   /** When a write was last refused for overload. */
   #refusedMs: number | undefined;
   /** How often a request was answered from memory, and how often not. */
@@ -188,8 +190,11 @@ export class Requests {
    * regions and on a slow disk. In an outage nothing is gained by waiting, and a refusal would name the wrong cause.
    */
   windowScale(): number {
-    const { life, distance, disk } = this.#context;
-    if (life.state !== 'serving' || !this.#around.peers.hearsMajority) return Number.POSITIVE_INFINITY;
+    const { life, distance, disk, clock, timeouts } = this.#context;
+    const { peers } = this.#around;
+    if (this.#progress.decided !== this.#decided) this.#progress = { decided: this.#decided, atMs: clock.now() };
+    const isStuck = peers.isStalled && clock.now() - this.#progress.atMs > 2 * timeouts.phaseMs;
+    if (life.state !== 'serving' || !peers.hearsMajority || isStuck) return Number.POSITIVE_INFINITY;
     return Math.max(1, distance.far.toMajorityMs / WINDOW_ROUND_TRIP_MS, disk.speed.slowMs / WINDOW_COMMIT_MS);
   }
 

@@ -1,5 +1,5 @@
 import { type Actor, createActor } from 'xstate';
-import type { ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
+import type { Amount, ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import { runbookOf, type Topic } from '../contract/runbook.ts';
 import type { MemberStatus } from '../contract/status.ts';
@@ -21,7 +21,7 @@ export interface LastingPorts extends Omit<Ports, 'transport'> {
   /** Returns whether the stream of decisions is missing, for the status. */
   readonly isStreamMissing?: () => boolean;
   /** Returns the writes that wait to be begun, which count as pending. */
-  readonly heldWrites?: () => { readonly count: number; readonly bytes: number };
+  readonly heldWrites?: () => Amount;
 }
 
 const BETWEEN_EPOCHS: Refused = {
@@ -95,6 +95,11 @@ export class Epochs {
   /** See `MemberApi`. */
   windowScale(): number {
     return this.#waiting === undefined ? this.#member.requests.windowScale() : 1;
+  }
+
+  /** See `MemberApi`. */
+  begun(): Amount {
+    return this.#member.requests.pending;
   }
 
   /** Reads a register: see `Requests.read`. */

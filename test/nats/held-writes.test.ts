@@ -24,6 +24,8 @@ function world(settings: Partial<Settings> = {}) {
     },
     knows: (name: string) => member.known.has(name),
     windowScale: () => member.scale,
+    others: 0,
+    begun: () => ({ count: open.length + member.others, bytes: 0 }),
   };
   const onFailure = (error: unknown) => expect.unreachable(String(error));
   const held = new HeldWrites({ member, settings, onFailure, now: Date.now });
@@ -112,6 +114,13 @@ test('the window follows the member, by one window in each turn', () => {
   member.scale = Number.POSITIVE_INFINITY;
   vi.advanceTimersByTime(50);
   expect(begun).toHaveLength(2.5 * WINDOW);
+});
+
+test('single writes may have as many under way as batches do', () => {
+  const { member, begun, takeMany } = world();
+  member.others = 2 * WINDOW;
+  takeMany(3 * WINDOW);
+  expect(begun).toHaveLength(2 * WINDOW);
 });
 
 test('a write that throws leaves the window', () => {

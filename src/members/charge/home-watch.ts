@@ -12,7 +12,8 @@ import { OpenRequests } from '../../timing/open-requests.ts';
  *
  * One late answer to a usual probe starts a comparison, in which all members are probed at once. These probes tell the
  * home the verdict, and `SlowHome` acts on it. The home is measured against its own quickest answer, so one that has
- * always been far away is not slow. It must be slow in two periods in a row, so a single pause is not enough.
+ * always been far away is not slow. It must be slow in two periods in a row, so a single pause is not enough, and in
+ * three if its pauses are few, and too short to make a member stand in.
  *
  * A wrong verdict moves the writes to a member that is at least as quick, or leaves them where they are.
  */
@@ -22,6 +23,8 @@ const PERIOD_MS = 2_000;
 const LAG_MS = 15;
 /** It must also take this many times as long as a majority without it. */
 const SLOWER_FACTOR = 4;
+/** The share of late answers from which pauses are not few. */
+const OFTEN_SHARE = 0.3;
 /** A peer counts if it has answered the probes of this share of a period. */
 const ANSWERED_SHARE = 0.4;
 const PROBES_MAX = 32;
@@ -45,7 +48,7 @@ export class HomeWatch {
   readonly #probes = new OpenRequests(PROBES_MAX);
   /** The quickest answer of the home's process, in any epoch. */
   #quickest: { readonly session: string; tookMs: number } | undefined;
-  /** The answers of the last two periods. */
+  /** The answers of the last three periods. */
   #answers: Answer[] = [];
   #lateMs = Number.NEGATIVE_INFINITY;
   #isComparing = false;
@@ -68,7 +71,7 @@ export class HomeWatch {
       this.#quickest = { session, tookMs };
       this.#answers = [];
     }
-    while ((this.#answers[0]?.atMs ?? atMs) <= atMs - 2 * PERIOD_MS) this.#answers.shift();
+    while ((this.#answers[0]?.atMs ?? atMs) <= atMs - 3 * PERIOD_MS) this.#answers.shift();
     this.#answers.push({ member, atMs, tookMs });
     if (member !== this.#home || this.#quickest === undefined) return;
     this.#quickest.tookMs = Math.min(this.#quickest.tookMs, tookMs);
@@ -95,8 +98,12 @@ export class HomeWatch {
 
   #verdict(): HomeLag | undefined {
     const { self, store, members, settings } = this.#context;
-    const [tookMs, earlierMs] = [meanOf(this.#timesMs(this.#home, 0)), meanOf(this.#timesMs(this.#home, 1))];
-    if (Math.min(tookMs, earlierMs) <= this.#slowMs) return undefined;
+    const latest = this.#timesMs(this.#home, 0);
+    const isOften = latest.filter((ms) => ms > this.#slowMs).length >= OFTEN_SHARE * latest.length;
+    const earlier = isOften || Math.max(...latest) >= settings.chargeSilentMs ? [1] : [1, 2];
+    const tookMs = meanOf(latest);
+    if (Math.min(tookMs, ...earlier.map((ago) => meanOf(this.#timesMs(this.#home, ago)))) <= this.#slowMs)
+      return undefined;
     const othersMs = store.identity.members
       .filter((member) => member !== self && member !== this.#home)
       .map((member) => this.#timesMs(member, 0))

@@ -73,6 +73,8 @@ export class InCharge {
   #state: InChargeState = 'joining';
   /** The last time at which a member that can serve answered that it takes the writes. */
   #takenElsewhereMs = Number.NEGATIVE_INFINITY;
+  /** The questions since that answer; infinite while this member can serve. */
+  #unanswered = Number.POSITIVE_INFINITY;
   /** How long that member may be silent, given its slowest recent answer. */
   readonly #takerPatience: RecentPeak;
   /** The time since which this member has been copying from a later epoch. */
@@ -244,7 +246,8 @@ export class InCharge {
     // Set the timer first: if a probe throws, the watch must go on, or nobody would stand in.
     if (members > 1) this.#cancelNextWatch = lifetime.after(settings.probeDelayMs, () => this.#watchAhead());
     const { canServe } = this.#readiness;
-    if (!canServe) this.#askWhoTakes();
+    if (canServe) this.#unanswered = Number.POSITIVE_INFINITY;
+    else this.#askWhoTakes();
     const isWithdrawn = !canServe && this.#isTakenElsewhere();
     this.#context.withdraw?.(isWithdrawn);
     if (this.#standsAside) {
@@ -269,9 +272,11 @@ export class InCharge {
   #askWhoTakes(): void {
     const { transport, clock } = this.#context;
     const askedMs = clock.now();
+    this.#unanswered += 1;
     const stop = askPeers(transport, this.#peers, this.#chargeMessage(false), (answer) => {
       if (!answer.hasWriter) return;
       this.#takenElsewhereMs = clock.now();
+      this.#unanswered = 0;
       this.#takerPatience.note(clock.now() - askedMs);
       this.child.send({ type: 'WRITES_TAKEN' });
     });
@@ -282,9 +287,10 @@ export class InCharge {
   #isTakenElsewhere(): boolean {
     const { transport, clock, settings } = this.#context;
     if (transport.isDenied || this.#readiness.isStranded) return true;
-    // After each of its own pauses, the last answer is old.
-    const silentMsMax = this.#readiness.isLagging ? settings.peerSilentMs : this.#silentMsMax(this.#takerPatience);
-    return clock.now() - this.#takenElsewhereMs < silentMsMax;
+    // A slow home counts its questions: after each of its own pauses, the last answer is old by the clock.
+    const { isLagging } = this.#readiness;
+    const silentMs = isLagging ? this.#unanswered * settings.probeDelayMs : clock.now() - this.#takenElsewhereMs;
+    return silentMs < this.#silentMsMax(this.#takerPatience);
   }
 
   #isGone(ahead: Ahead): boolean {

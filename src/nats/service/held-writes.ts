@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import type { MemberApi } from '../../contract/outcomes.ts';
+import type { Amount, MemberApi, WriteResult } from '../../contract/outcomes.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../../settings.ts';
 import { after, attempt, type OnFailure } from '../../timing/timers.ts';
 import { type Handler, WAIT_MAX_MS } from './intake.ts';
@@ -11,7 +11,8 @@ import { type Handler, WAIT_MAX_MS } from './intake.ts';
  * A burst may wait long, since it ends. A queue that outlasts that time and still loses writes is a flood. Until it is
  * empty, writes then wait only briefly, so that their clients are still there when they win.
  *
- * Batches and published writes do not wait here: the library and `PublishedWrites` bound their own.
+ * Batches and published writes do not wait here: the library and `PublishedWrites` bound their own. Single writes may
+ * always have as much under way as those.
  */
 
 /** The window in writes, unless the settings ask for larger batches. Twice as many outlast their time on a slow CPU. */
@@ -20,7 +21,7 @@ const WINDOW_WRITES = 4_096;
 const LOOK_MS = 50;
 
 export interface HeldWritesOptions {
-  readonly member: Pick<MemberApi, 'write' | 'knows' | 'windowScale'>;
+  readonly member: Pick<MemberApi, 'write' | 'knows' | 'windowScale' | 'begun'>;
   readonly settings: Partial<Settings>;
   readonly onFailure: OnFailure;
   /** The clock of the intake. */
@@ -33,6 +34,8 @@ interface Held {
   readonly name: string;
   readonly receivedMs: number;
   next: Held | undefined;
+  /** False once it has been begun or refused. */
+  isWaiting: boolean;
 }
 
 /** Makes single writes wait, in the order of their arrival, while enough of them are under way. */
@@ -47,6 +50,10 @@ export class HeldWrites {
   readonly #window: { readonly batches: number; readonly count: number; readonly bytes: number };
   #first: Held | undefined;
   #last: Held | undefined;
+  /** The first write that waits for each register. */
+  readonly #byName = new Map<string, Held>();
+  /** The write that is being begun in an outage. */
+  #inOutage: Held | undefined;
   /** When the queue was last empty. */
   #sinceMs = 0;
   #isFlood = false;
@@ -73,7 +80,7 @@ export class HeldWrites {
     const handle = (message: Msg, receivedMs: number): void => {
       const name = this.#first === undefined && !this.#isFull ? undefined : nameIn(message);
       if (name === undefined || this.#member.knows?.(name)) handler.handle(message, receivedMs);
-      else this.#hold({ handler, message, name, receivedMs, next: undefined });
+      else this.#hold({ handler, message, name, receivedMs, next: undefined, isWaiting: true });
     };
     return { ...handler, handle };
   }
@@ -81,32 +88,46 @@ export class HeldWrites {
   /** Like `MemberApi.write`, and counts the write towards the window. */
   readonly write: MemberApi['write'] = (name, proposal, done) => {
     let isOpen = true;
-    const end = () => {
+    const end = (result?: WriteResult) => {
       if (!isOpen) return;
       isOpen = false;
       this.#begun.count -= 1;
       this.#begun.bytes -= proposal.value.length;
       this.#wake();
+      if (result !== undefined) done(result);
     };
     this.#begun.count += 1;
     this.#begun.bytes += proposal.value.length;
+    if (this.#inOutage !== undefined) {
+      // It ends when it would have without the wait.
+      const leftMs = this.#inOutage.receivedMs + this.#settings.operationTimeoutMs - this.#now();
+      after(Math.max(0, leftMs), () => end({ outcome: 'unknown' }), this.#onFailure);
+    }
     try {
-      this.#member.write(name, proposal, (result) => {
-        end();
-        done(result);
-      });
+      this.#member.write(name, proposal, end);
     } catch (error) {
       end();
       throw error;
     }
   };
 
+  /** Like `MemberApi.write`, for writes that never wait here. An earlier write of the same register is begun first. */
+  readonly writePast: MemberApi['write'] = (name, proposal, done) => {
+    const earlier = this.#first === undefined ? undefined : this.#byName.get(name);
+    if (earlier !== undefined) this.#begin(earlier, false);
+    this.#member.write(name, proposal, done);
+  };
+
   get #isFull(): boolean {
-    const { count, bytes } = this.#begun;
-    const window = this.#window;
+    const share = this.#shareOf(this.#begun);
     // Values that are larger than a batch travel alone.
-    const share = count <= window.batches ? 0 : Math.max(count / window.count, bytes / window.bytes);
-    return share >= 1 && share >= (this.#member.windowScale?.() ?? 1);
+    if (share < 1 || this.#begun.count <= this.#window.batches) return false;
+    const others = this.#shareOf(this.#member.begun?.() ?? this.#begun) - share;
+    return share >= Math.max(others, this.#member.windowScale?.() ?? 1);
+  }
+
+  #shareOf({ count, bytes }: Amount): number {
+    return Math.max(count / this.#window.count, bytes / this.#window.bytes);
   }
 
   /** A write may take as long to begin as the intake and an operation take together. */
@@ -128,6 +149,7 @@ export class HeldWrites {
     if (this.#last === undefined) this.#first = held;
     else this.#last.next = held;
     this.#last = held;
+    if (!this.#byName.has(held.name)) this.#byName.set(held.name, held);
     waiting.count += 1;
     waiting.bytes += held.message.data.length;
     this.#look();
@@ -162,18 +184,40 @@ export class HeldWrites {
   /** Refuses the writes that have waited for too long, and begins the next ones. */
   #goOn(): void {
     const nowMs = this.#now();
+    const isOutage = this.#member.windowScale?.() === Number.POSITIVE_INFINITY;
     let begun = 0;
     for (let held = this.#first; held !== undefined; held = this.#first) {
-      const isLate = nowMs - held.receivedMs > (this.#isFlood ? this.#settings.operationTimeoutMs / 2 : this.#burstMs);
+      const waitMs = this.#isFlood ? this.#settings.operationTimeoutMs / 2 : this.#burstMs;
+      const isLate = !isOutage && nowMs - held.receivedMs > waitMs;
       // The window has no end in an outage, but a turn of the event loop must.
-      if (!isLate && (this.#isFull || begun++ >= this.#window.count)) return;
+      if (held.isWaiting && !isLate && (this.#isFull || begun++ >= this.#window.count)) return;
       this.#first = held.next;
       if (this.#first === undefined) this.#last = undefined;
-      this.waiting.count -= 1;
-      this.waiting.bytes -= held.message.data.length;
-      // An earlier attempt of the same write may have begun meanwhile.
-      if (isLate && !this.#member.knows?.(held.name)) this.#refuse(held, nowMs);
-      else held.handler.handle(held.message, held.receivedMs);
+      if (held.isWaiting) this.#end(held, isLate, isOutage);
     }
+  }
+
+  #end(held: Held, isLate: boolean, isOutage: boolean): void {
+    // An earlier attempt of the same write may have begun meanwhile.
+    if (!isLate || this.#member.knows?.(held.name)) return void this.#begin(held, isOutage);
+    this.#leave(held);
+    this.#refuse(held, this.#now());
+  }
+
+  #begin(held: Held, isOutage: boolean): void {
+    this.#leave(held);
+    this.#inOutage = isOutage ? held : undefined;
+    try {
+      held.handler.handle(held.message, held.receivedMs);
+    } finally {
+      this.#inOutage = undefined;
+    }
+  }
+
+  #leave(held: Held): void {
+    held.isWaiting = false;
+    this.waiting.count -= 1;
+    this.waiting.bytes -= held.message.data.length;
+    if (this.#byName.get(held.name) === held) this.#byName.delete(held.name);
   }
 }

@@ -128,8 +128,12 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const { intake = new Intake() } = options;
   const { heldWrites = new HeldWrites({ member, settings, onFailure, now: intake.now }) } = options;
   const ofHeld = operations.writingWith(heldWrites.write);
+  const ofBatches = operations.writingWith(heldWrites.writePast);
   const lost = new LostWrites(onFailure);
-  const published = { lost, writes: new PublishedWrites({ member, settings, intake, lost, onFailure }) };
+  const published = {
+    lost,
+    writes: new PublishedWrites({ member: { write: heldWrites.writePast }, settings, intake, lost, onFailure }),
+  };
   const ofPublished = operations.writingWith(published.writes.write);
   void service.stopped.then(() => published.writes.stop());
   const refuseBare = (refusal: WriteResult) => bareReply(refusal, undefined);
@@ -163,7 +167,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   });
   const openWrites = () => {
     const operationsOf = (message: Msg, isSingle: boolean) => {
-      const ofRequest = isSingle ? ofHeld : operations;
+      const ofRequest = isSingle ? ofHeld : ofBatches;
       return (replies.isWanted(message) ? ofRequest : ofPublished).tracedBy(traceIn(message));
     };
     const nameIn = ({ subject }: Msg) => subjects.nameIn(subject);

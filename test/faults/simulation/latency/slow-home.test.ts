@@ -157,6 +157,22 @@ describe('a slow home', () => {
       expect(waits).toEqual(['5', '10', '20']);
     }));
 
+  test('steps aside for short pauses that keep coming', () =>
+    withCaller(1, async (world, call) => {
+      pausing(330, 1_670)(world, 'n1');
+      await call(WRITES, 10_000);
+      expect(stepsAside(world)).toBe(1);
+    }));
+
+  test('takes requests again at once if the others are gone', () =>
+    withCaller(1, async (world, call) => {
+      THROTTLED(world, 'n1');
+      await call(WRITES, 5_000);
+      for (const member of world.members.slice(1)) member.kill();
+      await sleep(2 * world.settings.chargeSilentMs);
+      expect([stepsAside(world), world.inCharge?.name]).toEqual([1, 'n1']);
+    }));
+
   test('takes the writes while no other member can', () =>
     withCaller(1, async (world, call) => {
       THROTTLED(world, 'n1');
@@ -224,6 +240,10 @@ describe('the writes stay at the home', () => {
       what: 'the stand-in of five is slow too',
       members: 5,
       strike: (world) => ['n1', 'n2'].map((member) => FAR(world, member)),
+    },
+    {
+      what: 'it pauses twice, too briefly for a stand-in',
+      strike: (world) => setTimeout(pausing(330, 1_670)(world, 'n1'), 3_000),
     },
     { what: 'it pauses now and then', strike: onHome(pausing(350, 5_000)) },
     {

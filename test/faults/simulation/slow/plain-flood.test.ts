@@ -119,15 +119,27 @@ test.each(sample([false, true], 1))('reads and retries do not wait behind held w
   }),
 );
 
-longTest('without a majority, no write is refused as if the member were overloaded', () =>
+test.each(sample([0, 5_000], 1))('%i ms into an outage, every write is unknown within its time', (afterMs) =>
   withPlainClient(async (ask, { members, settings }) => {
+    await FORMS.subject(ask);
     for (const member of members.slice(1)) member.kill();
-    await sleep(settings.peerSilentMs + settings.heartbeatMs);
+    await sleep(afterMs);
     const answers = await Promise.all(Array.from({ length: 1_000 }, () => FORMS.subject(ask)));
     expect(outcomesOf(answers)).toEqual(['504']);
     expect(slowestOf(answers)).toBeLessThan(settings.operationTimeoutMs + 100);
   }),
 );
+
+test('a write that waits is not overtaken by a batch or a publish for its register', () =>
+  withPlainClient(async (ask, { nats }) => {
+    const publisher = await nats.connect();
+    const burst = Promise.all(Array.from({ length: 600 }, () => FORMS.subject(ask)));
+    const first = Promise.all(['a', 'b'].map((name) => ask(`write.${name}`, '1')));
+    await sleep(20);
+    publisher.publish('register.write.a', '2');
+    await Promise.all([ask('write', '[{"register":"b","value":2}]'), burst]);
+    expect(outcomesOf(await first)).toEqual(['won']);
+  }));
 
 longTest('a member that drains finishes the writes that it holds', () =>
   withPlainClient(async (ask, { members }) => {
