@@ -1,4 +1,3 @@
-// biome-ignore lint/style/noRestrictedImports: the manifest belongs to no layer.
 import manifest from '../package.json' with { type: 'json' };
 
 /** The version of stele. The build writes it out in this module's place, so that no bundler has to load JSON. */
