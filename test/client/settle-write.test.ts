@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { TryTime } from '../../src/client/requests/attempt.ts';
 import { type Attempt, inDoubt, NO_ANSWER, notStarted, refusedWith } from '../../src/client/requests/attempt.ts';
-import type { TryTime } from '../../src/client/requests/settle.ts';
 import { settleWrite } from '../../src/client/requests/settle-write.ts';
 import { RetiredError } from '../../src/index.ts';
 

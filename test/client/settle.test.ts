@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Attempt } from '../../src/client/requests/attempt.ts';
-import { settle, type TryTime } from '../../src/client/requests/settle.ts';
+import type { Attempt, TryTime } from '../../src/client/requests/attempt.ts';
+import { settle } from '../../src/client/requests/settle.ts';
 import { RefusedError, UnknownOutcomeError } from '../../src/contract/errors.ts';
 
 const TIMEOUT_MS = 5_000;

@@ -5,8 +5,9 @@ import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { throwIfAborted, untilAborted } from '../abort.ts';
 import type { CallOptions } from '../options.ts';
+import type { TryTime } from '../requests/attempt.ts';
 import type { Requester } from '../requests/requester.ts';
-import { settle, type TryTime } from '../requests/settle.ts';
+import { settle } from '../requests/settle.ts';
 
 export interface PagesOptions {
   readonly requester: Requester;

@@ -1,5 +1,4 @@
 import type { FrameEntry } from '../../contract/frame.ts';
-import type { TryTime } from './settle.ts';
 
 /** The result of one attempt. */
 export type Attempt = Answer | Unanswered<Answer>;
@@ -90,6 +89,20 @@ export class Interest {
     this.hasEnded = true;
     this.onEnd?.();
   }
+}
+
+/** The time limits of an attempt. */
+export interface TryTime {
+  /** The time after which it is overdue, once it is sent. */
+  readonly tryMs: number;
+  /** Lasts until the operation ends. An attempt may wait in the client, and then for its reply, as long as this allows. */
+  readonly interest: Interest;
+  /** When the operation was begun. By default, with this attempt. */
+  readonly begunMs?: number;
+  /** The earlier attempts that may have started the operation. */
+  readonly doubts?: number;
+  /** The whole time of a write that only overload has kept from starting. Such a write may be refused early. */
+  readonly unstartedTimeoutMs?: number | undefined;
 }
 
 /** An attempt of one operation, which may share a message with others. */

@@ -2,13 +2,13 @@ import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntr
 import { isWithin } from '../../contract/names.ts';
 import { attempt } from '../../timing/timers.ts';
 import { untilAborted } from '../abort.ts';
+import type { TryTime } from './attempt.ts';
 import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refusedWith } from './attempt.ts';
 import { type Ending, MESSAGES_MIN, MessageWindow } from './message-window.ts';
 import { Overload } from './overload.ts';
 import { neededMajority, type Overtaking } from './overtaking.ts';
 import { Refetches } from './refetches.ts';
 import type { BatchAttempt, Requester, RequestOptions } from './requester.ts';
-import type { TryTime } from './settle.ts';
 
 /** The longest time after which more messages may be sent, so that one slow register does not block the others. */
 const PATIENCE_MS = 100;

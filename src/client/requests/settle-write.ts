@@ -2,8 +2,8 @@ import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../c
 import type { FrameEntry } from '../../contract/frame.ts';
 import { RecentNames } from '../../contract/recent-names.ts';
 import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
-import type { Answer, Attempt } from './attempt.ts';
-import { type SettleOptions, settle, type TryTime } from './settle.ts';
+import type { Answer, Attempt, TryTime } from './attempt.ts';
+import { type SettleOptions, settle } from './settle.ts';
 
 /*
  * A refusal speaks of one request, but calls with one name and operation id are one write. So this process remembers

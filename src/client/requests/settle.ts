@@ -2,7 +2,7 @@ import { RefusedError, type SteleError } from '../../contract/errors.ts';
 import { RETIRED_CODE } from '../../contract/retirement.ts';
 import { backoffMs } from '../../timing/pauses.ts';
 import { abortReasonOf } from '../abort.ts';
-import { type Answer, type Attempt, type Failure, Interest } from './attempt.ts';
+import { type Answer, type Attempt, type Failure, Interest, type TryTime } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';
 import { PUT_OFF_MS } from './overdue-requests.ts';
@@ -32,20 +32,6 @@ export interface SettleOptions {
    * @param isInDoubt whether an attempt of this call may have started the operation.
    */
   readonly retired?: (isInDoubt: boolean) => SteleError;
-}
-
-/** The time limits of an attempt. */
-export interface TryTime {
-  /** The time after which it is overdue, once it is sent. */
-  readonly tryMs: number;
-  /** Lasts until the operation ends. An attempt may wait in the client, and then for its reply, as long as this allows. */
-  readonly interest: Interest;
-  /** When the operation was begun. By default, with this attempt. */
-  readonly begunMs?: number;
-  /** The earlier attempts that may have started the operation. */
-  readonly doubts?: number;
-  /** The whole time of a write that only overload has kept from starting. Such a write may be refused early. */
-  readonly unstartedTimeoutMs?: number | undefined;
 }
 
 const PAUSE_MIN_MS = 25;

@@ -7,9 +7,10 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import { throwIfAborted, untilAborted } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import type { RetireOutcome } from '../outcomes.ts';
+import type { TryTime } from '../requests/attempt.ts';
 import { type Attempt, inDoubt, notStarted, refusedWith } from '../requests/attempt.ts';
 import type { ReplyForm, Requester } from '../requests/requester.ts';
-import { type SettleOptions, settle, type TryTime } from '../requests/settle.ts';
+import { type SettleOptions, settle } from '../requests/settle.ts';
 import type { AskedRule } from './rule.ts';
 
 interface RequestOptions extends Pick<SettleOptions, 'timeoutMs' | 'tryTimeoutMs' | 'signal'> {
