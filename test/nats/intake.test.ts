@@ -15,6 +15,7 @@ function world() {
       if (subject === 'broken') throw new Error(subject);
       handled.push(subject);
       nowMs += 4;
+      return subject === 'held' ? 'free' : undefined;
     },
     refuse: ({ subject }: Msg) => {
       refused.push(subject);
@@ -50,6 +51,12 @@ test('a flood is handled in order, a portion in each turn of the event loop', as
   expect(handled.join('')).toBe('123456789');
 });
 
+test('requests that only move to another queue take no part of a portion', () => {
+  const { handled, take } = world();
+  for (let request = 1; request <= 8; request += 1) take('held');
+  expect(handled).toHaveLength(8);
+});
+
 test('a request that comes alone is handled at once, however many came before it', async () => {
   const { handled, take } = world();
   for (let request = 1; request <= 10; request += 1) {
@@ -61,7 +68,7 @@ test('a request that comes alone is handled at once, however many came before it
 
 test('what has no room is refused at once: too many requests, or too many bytes', async () => {
   const { handled, refused, take } = world();
-  for (let request = 0; request < 3 + 32_768; request += 1) take(request);
+  for (let request = 0; request < 3 + 65_536; request += 1) take(request);
   expect(refused).toEqual([]);
   take('one more');
   expect(refused).toEqual(['one more']);

@@ -77,10 +77,12 @@ export class HeldWrites {
    * @param nameIn returns the register of a request with one write; undefined for any other, which does not wait.
    */
   before(handler: Handler, nameIn: (message: Msg) => string | undefined): Handler {
-    const handle = (message: Msg, receivedMs: number): void => {
+    const handle = (message: Msg, receivedMs: number) => {
       const name = this.#first === undefined && !this.#isFull ? undefined : nameIn(message);
-      if (name === undefined || this.#member.knows?.(name)) handler.handle(message, receivedMs);
-      else this.#hold({ handler, message, name, receivedMs, next: undefined, isWaiting: true });
+      if (name === undefined || this.#member.knows?.(name)) return handler.handle(message, receivedMs);
+      this.#hold({ handler, message, name, receivedMs, next: undefined, isWaiting: true });
+      // Otherwise a burst would grow too old in the intake, while the member works on its window.
+      return 'free';
     };
     return { ...handler, handle };
   }

@@ -2,7 +2,7 @@ import type { Msg } from 'nats';
 import type { OnFailure } from '../../timing/timers.ts';
 import { type Item, Portions } from './portions.ts';
 
-const REQUESTS = { portionMs: 10, itemsMax: 32_768, bytesMax: 33_554_432 };
+const REQUESTS = { portionMs: 10, itemsMax: 65_536, bytesMax: 33_554_432 };
 const REFUSALS = { portionMs: 0.5, itemsMax: 65_536, bytesMax: 16_777_216 };
 /** The longest wait. Older requests are refused, because their clients may have given up. */
 export const WAIT_MAX_MS = 1_000;
@@ -11,7 +11,8 @@ const NO_MESSAGE = { data: new Uint8Array(0) } as Msg;
 
 /** The two ways to end a request. `receivedMs` is the time at which it arrived, by `performance.now()`. */
 export interface Handler {
-  readonly handle: (message: Msg, receivedMs: number) => void;
+  /** Returns `'free'` if it has only put the request into another queue, which takes no part of a portion. */
+  readonly handle: (message: Msg, receivedMs: number) => unknown;
   /** Refuses it without parsing it. */
   readonly refuse: (message: Msg, receivedMs: number) => void;
   /** Receives the errors of both. */
@@ -37,7 +38,7 @@ export class Intake {
   constructor(now = () => performance.now()) {
     this.now = now;
     this.#requests = new Portions(REQUESTS, now, ({ handler, message, receivedMs }, nowMs) => {
-      if (nowMs - receivedMs <= WAIT_MAX_MS) return void handler.handle(message, receivedMs);
+      if (nowMs - receivedMs <= WAIT_MAX_MS) return handler.handle(message, receivedMs) === 'free' ? 'free' : undefined;
       handler.refuse(message, receivedMs);
       // If these used up the portion, the requests behind them would grow too old in turn, and none would be handled.
       return 'free';
