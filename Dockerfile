@@ -11,10 +11,10 @@ RUN npm run build && chmod +x dist/cli/main.js && npm prune --omit=dev --ignore-
 
 FROM node:24-bookworm-slim
 WORKDIR /app
-COPY --from=build /app/package.json /app/LICENSE ./
+COPY --from=build /app/package.json /app/LICENSE /app/deploy/backup.sh ./
 COPY --from=build /app/node_modules ./node_modules
 COPY --from=build /app/dist ./dist
-RUN ln -s /app/dist/cli/main.js /usr/local/bin/stele
+RUN ln -s /app/dist/cli/main.js /usr/local/bin/stele && install backup.sh /usr/local/bin/stele-backup
 # Makes a store and removes it again: an image whose SQLite driver does not load is never made.
 RUN node --eval "require('sqlite3')" && stele init --id n1 --members n1 --data /tmp/n1 && rm -r /tmp/n1
 # A new volume takes the owner and the mode of this directory. A user of any other id is in the group 0, unless told

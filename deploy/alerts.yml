@@ -28,7 +28,7 @@ groups:
             (last_over_time(stele_quorum{job="stele"}[1d]) and on (job, namespace, instance) up == 0)
             unless on (namespace, cluster) (last_over_time(stele_quorum[1d]) and on (job, namespace, instance) up == 1)
           )
-          or on (job) (absent(up{job="stele"}) unless on () {__name__=~"stele_.+"})
+          or on (job) (absent(up{job="stele"}) unless on () {__name__=~"stele_.+", __name__!="stele_backup_timestamp_seconds"})
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -326,3 +326,17 @@ groups:
           summary: The stream of decisions of {{ $labels.cluster }} keeps retired decisions
           description: Deleting has stopped, or is slower than retiring. The stream grows, and its readers get retired values.
           runbook_url: docs/RUNBOOK.md#the-stream-keeps-retired-decisions
+
+      # For daily backups. The second case keeps the alert working while the exporter of that time is down.
+      - alert: SteleBackupOld
+        expr: >-
+          time() - (
+            stele_backup_timestamp_seconds
+            or on (namespace) max by (namespace) (last_over_time(stele_backup_timestamp_seconds[7d]))
+          ) > 25 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The last good set of backups is more than a day old
+          description: The scheduled backup fails, does not run, or has never succeeded. A restore would lose the writes since then.
+          runbook_url: docs/RUNBOOK.md#the-last-backup-is-old

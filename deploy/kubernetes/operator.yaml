@@ -1,4 +1,5 @@
-# A pod for the commands of an operator: kubectl exec stele-operator -- stele status. docs/DEPLOY.md says how to start it.
+# Only for scripts that were written for 0.9 or earlier, and run: kubectl exec stele-operator -- stele status.
+# toolbox.yaml replaces it. This pod blocks `kubectl drain`, and its files are lost when it is deleted.
 
 apiVersion: v1
 kind: Pod

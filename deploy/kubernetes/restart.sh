@@ -1,29 +1,103 @@
 #!/bin/sh
 # Restarts the pods of a StatefulSet with its present template, and never takes down a ready majority:
 #
-#   sh restart.sh         # the members
+#   sh restart.sh         # the members, the home last
 #   sh restart.sh nats    # the NATS servers of ../nats/kubernetes.yaml
 #
-# It evicts the pods. The disruption budget refuses to evict a ready pod while another one is not ready, so this waits
-# for as long as that lasts. Pods that are not ready are replaced at once. It is safe to interrupt.
+# It evicts a ready pod only while the pods are exactly the members, and all of them serve and have caught up. Otherwise it
+# says why, and exits with 1. Pods that are not ready are replaced first, so that a wrong setting can be corrected. It is
+# safe to interrupt, and needs no other file.
 set -eu
 name=${1:-stele}
 field() { kubectl get "statefulset/$name" --output "jsonpath={$1}"; }
+pods() { kubectl get pods --selector "app.kubernetes.io/name=$name${1:-}" --output 'jsonpath={.items[*].metadata.name}'; }
+
+refuse() {
+  echo "restart.sh: $1" >&2
+  exit 1
+}
+
+is_ready() {
+  state='{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}'
+  [ "$(kubectl get "pod/$1" --ignore-not-found --output "jsonpath=$state")" = True ]
+}
+
+evict() {
+  printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"}}' "$1" |
+    kubectl create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" --filename - >/dev/null && echo "$1 restarts"
+}
+
+# Prints the state of a pod's member, its place in the list of members, and that list.
+ask() {
+  kubectl exec "$1" --container member --request-timeout 10s -- node --eval '
+    fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {
+      const { error, state, epoch, member, members, behindMs } = await response.json();
+      if (error) return console.log(error.includes("opening") ? "opening" : "disconnected");
+      if (epoch < 0) return console.log("learner");
+      const isBehind = state === "serving" && members.length > 1 && (behindMs ?? Infinity) > 5000;
+      console.log(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join());
+    })' 2>/dev/null || echo down
+}
+
+# Sets `problem` to the reason why no ready pod may stop now, and `order` to the pods, the home last.
+survey() {
+  replicas=$(field .spec.replicas)
+  problem='' order='' count=0 is_recovering=''
+  for pod in $(pods); do
+    count=$((count + 1))
+    is_ready "$pod" || problem="$pod is not ready"
+    if [ -n "$asks" ]; then answer=$(ask "$pod"); else answer="serving $count"; fi
+    # shellcheck disable=SC2086
+    set -- $answer
+    [ "${3:-$replicas}" = "$replicas" ] ||
+      refuse "The cluster has $3 members ($4), but the StatefulSet has $replicas pods. Run resize.sh with the number that you want, and set it as replicas in stele.yaml."
+    case $1 in
+      serving) order="$order $2/$pod" ;;
+      learner) refuse "$pod runs a learner, not a member. Finish with \"stele members replace\" or resize.sh." ;;
+      opening | behind) problem="$pod is catching up" is_recovering=yes ;;
+      *) problem="the member of $pod is $1" ;;
+    esac
+  done
+  [ "$count" = "$replicas" ] || problem="there are $count of $replicas pods"
+  # shellcheck disable=SC2086
+  order=$(printf '%s\n' $order | sort -rn | cut -d / -f 2)
+}
+
+# await_all SECONDS: a member that is catching up gets an hour in any case.
+await_all() {
+  since=$(date +%s) said=''
+  while survey && [ -n "$problem" ]; do
+    limit=$1
+    [ -z "$is_recovering" ] || limit=3600
+    [ $(($(date +%s) - since)) -lt "$limit" ] ||
+      refuse "No further pod may stop, because $problem. See docs/RUNBOOK.md#one-member-is-down"
+    [ "$problem" = "$said" ] || echo "Waiting, because $problem."
+    said=$problem
+    sleep 2
+  done
+}
 
 kubectl get "poddisruptionbudget/$name" >/dev/null
+namespace=$(field .metadata.namespace)
+asks=$(field '.spec.template.spec.containers[?(@.name=="member")].name')
+if [ -n "$asks" ] && ! kubectl auth can-i create pods --subresource exec --quiet; then
+  echo "restart.sh: warning: You may not exec in pods, so this cannot check that the pods are the members." >&2
+  asks=''
+fi
+# shellcheck disable=SC2016
+stopped=$(kubectl get "configmap/$name-stopped" --output 'go-template={{range $id, $_ := .data}} {{$id}}{{end}}' 2>/dev/null) || stopped=''
+[ -z "$stopped" ] || refuse "These members are stopped:$stopped. Finish the work on them, or run \"member.sh start$stopped\"."
+survey
+
 kubectl rollout restart "statefulset/$name"
 kubectl wait "statefulset/$name" --for "jsonpath={.status.observedGeneration}=$(field .metadata.generation)" >/dev/null
-namespace=$(field .metadata.namespace)
-outdated="app.kubernetes.io/name=$name,controller-revision-hash!=$(field .status.updateRevision)"
+outdated=",controller-revision-hash!=$(field .status.updateRevision)"
+for pod in $(pods "$outdated"); do is_ready "$pod" || evict "$pod" || true; done
+if [ -n "$asks" ]; then await_all 90; else await_all 3600; fi
 
-while :; do
-  pods=$(kubectl get pods --selector "$outdated" --output 'jsonpath={.items[*].metadata.name}')
-  [ -z "$pods" ] && break
-  for pod in $pods; do
-    printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"}}' "$pod" |
-      kubectl create --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" --filename - >/dev/null &&
-      echo "$pod restarts"
+while remaining=$(pods "$outdated") || exit 1; [ -n "$remaining" ]; do
+  for pod in $order; do
+    case " $remaining " in *" $pod "*) evict "$pod" || sleep 2; break ;; esac
   done
-  sleep 5
+  await_all 3600
 done
-kubectl wait "statefulset/$name" --for "jsonpath={.status.readyReplicas}=$(field .spec.replicas)" --timeout 1h

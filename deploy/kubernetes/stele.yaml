@@ -7,6 +7,7 @@ metadata:
   labels: { app.kubernetes.io/name: stele }
 spec:
   serviceName: stele
+  # The number of members. Change it with resize.sh, and then here: otherwise the next `kubectl apply` stops members.
   replicas: 3
   ordinals: { start: 1 }
   # A new cluster serves once all of its members have met, so none of them may wait for another one to be ready.
@@ -51,10 +52,14 @@ spec:
             - sh
             - -c
             - |
-              until [ -e /data/stele.sqlite ]; do
-                echo "There is no store on this disk, so the member waits. If the cluster is new, make it with 'stele init' in" \
-                  "this container. If this member had a store, its disk is lost: see docs/RUNBOOK.md#a-disk-is-lost"
-                sleep 10
+              trap 'exit 1' TERM
+              until [ -e /data/stele.sqlite ] && [ ! -e "/stopped/n$INDEX" ]; do
+                reason="There is no store on this disk, so the member waits. If the cluster is new, run init.sh."
+                reason="$reason If this member had a store, its disk is lost: see docs/RUNBOOK.md#a-disk-is-lost"
+                [ ! -e "/stopped/n$INDEX" ] || reason="The member is stopped. To start it, run: member.sh start n$INDEX"
+                [ "$reason" = "$said" ] || echo "$reason"
+                said=$reason
+                sleep 1
               done
           securityContext: &confined
             allowPrivilegeEscalation: false
@@ -72,7 +77,8 @@ spec:
             - { name: INDEX, valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } } }
           volumeMounts: &mounts
             - { name: data, mountPath: /data }
-            # Each member sees its own key only.
+            - { name: stopped, mountPath: /stopped }
+            # Each member sees its own key only. So a renewed one reaches it only in a new pod: run restart.sh.
             - { name: certificates, mountPath: /certificates/servers.pem, subPath: servers.pem }
             - { name: certificates, mountPath: /certificates/user.pem, subPathExpr: n$(INDEX).pem }
             - { name: certificates, mountPath: /certificates/user.key, subPathExpr: n$(INDEX).key }
@@ -95,6 +101,9 @@ spec:
       volumes:
         - name: certificates
           secret: { secretName: stele-certificates }
+        # Has a key for each member that member.sh has stopped. Its pod waits in the container `store`.
+        - name: stopped
+          configMap: { name: stele-stopped, optional: true }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -8,6 +8,7 @@ const ALERTS = fileURLToPath(new URL('../../deploy/alerts.yml', import.meta.url)
 const rules = readFileSync(ALERTS, 'utf8');
 
 const OF_N1 = 'cluster="stele",member="n1"';
+const LAST_SET = 'stele_backup_timestamp_seconds{job="backup",instance="toolbox:8224"}';
 const refused = 'stele_peer_refused_total{cluster="stele",member="n1",peer="n3",refusal="lost-disk"}';
 const requests = (outcome: string) => `stele_requests_total{${OF_N1},op="write",form="subject",outcome="${outcome}"}`;
 const slowBuckets = (name: string, labels: string) => ({
@@ -62,6 +63,7 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
   SteleDiskLow: [6, { [`stele_disk_free_bytes{${OF_N1}}`]: '14x60', [`stele_disk_size_bytes{${OF_N1}}`]: '100x60' }],
   SteleDiskFullSoon: [30, { [`stele_disk_free_bytes{${OF_N1}}`]: '1000-5x60' }],
   SteleStreamRefuses: [12, { [`stele_stream_refused_total{${OF_N1}}`]: '0+1x60' }],
+  SteleBackupOld: [61, { [LAST_SET]: '-90000+0x90' }],
   SteleNatsLost: [3, { [`stele_nats_connected{${OF_N1}}`]: '0x60' }],
   SteleMarkStuck: [31, markLags('0+60x60', '0+60x60', '0x60')],
   SteleErasureBehind: [
@@ -121,10 +123,10 @@ test('each alert links an entry of the runbook that exists', () => {
 });
 
 /** Evaluates the rules, and expects a query at some minutes to give one sample of this value, or none. */
-function check(series: Series, query: string, minutes: readonly number[], value?: number): void {
+function check(series: Series, query: string, minutes: readonly number[], value?: number, interval = '1m'): void {
   const tests = [
     {
-      interval: '1m',
+      interval,
       input_series: Object.entries(series).map(([key, values]) => ({ series: key, values })),
       promql_expr_test: minutes.map((minute) => ({
         expr: query,
@@ -133,7 +135,7 @@ function check(series: Series, query: string, minutes: readonly number[], value?
       })),
     },
   ];
-  const content = { rule_files: [ALERTS], evaluation_interval: '1m', tests };
+  const content = { rule_files: [ALERTS], evaluation_interval: interval, tests };
   expect(problemOfPromtool(['test', 'rules'], content)).toBeUndefined();
 }
 
@@ -247,6 +249,19 @@ describe('on written series', () => {
     const query = 'count(ALERTS{alertname="SteleNoQuorum",alertstate="firing"})';
     check({ ...observer('1x60'), [`stele_quorum{${OF_N1}}`]: '0x60' }, query, [5], 1);
     check(observer('0x60'), query, [5], 1);
+  });
+
+  test.each([
+    ['is silent while a set is made every day', '0x24 86400x24', undefined],
+    ['fires if the sets stop', '0x48', 1],
+    ['fires if their exporter stops too', '0x1', 1],
+  ])('SteleBackupOld %s', (_, times, alerts) => {
+    const query = 'count(ALERTS{alertname="SteleBackupOld",alertstate="firing"})';
+    check({ [LAST_SET]: times }, query, [27 * 60, 48 * 60], alerts, '1h');
+  });
+
+  test('SteleNoMember fires if only the time of the backups is scraped', () => {
+    check({ [LAST_SET]: '0x60' }, 'count(ALERTS{alertname="SteleNoMember",alertstate="firing"})', [5], 1);
   });
 
   test('none fires in a cluster that is well', () => {

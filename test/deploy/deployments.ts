@@ -1,6 +1,6 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { commandsBelow, type Deployment } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import { freePort } from '../support/host.ts';
@@ -14,11 +14,12 @@ const IDS = ['n1', 'n2', 'n3'];
 /** Exit codes after which systemd leaves a member stopped. */
 const HOPELESS = /^RestartPreventExitStatus=(.*)$/m.exec(readPage('deploy/systemd/stele.service'))?.[1]?.split(' ');
 
+/** The deployments that plain processes can imitate. */
+export type Imitated = Exclude<Deployment, 'Kubernetes'>;
+
 /** A cluster as a deployment runs it. */
 export interface Deployed extends Pick<Entrances, 'admin' | 'metrics'> {
   readonly host: Host;
-  /** The container of a member, or its machine. */
-  readonly nameOf: (id: string) => string;
   readonly dataOf: (id: string) => string;
   /** Runs the commands of a page for this deployment, in order. */
   readonly follow: (path: string, heading: string, ids?: readonly string[]) => Promise<string>;
@@ -34,26 +35,16 @@ interface Service {
   readonly volumes: readonly string[];
   readonly working_dir?: string;
 }
-interface Pod {
-  readonly workingDir?: string;
-  readonly env: readonly { readonly name: string; readonly value?: string }[];
-  readonly volumeMounts: readonly {
-    readonly mountPath: string;
-    readonly subPath?: string;
-    readonly subPathExpr?: string;
-  }[];
-}
 
 /** Makes the containers of a deployment out of its own files. Nothing runs yet. */
-export async function deploy(deployment: Deployment, nats: SecuredNats): Promise<Deployed> {
+export async function deploy(deployment: Imitated, nats: SecuredNats): Promise<Deployed> {
   const isSystemd = deployment === 'systemd';
   const restarts = (code: number | null) => !isSystemd || !HOPELESS?.includes(String(code));
-  const host = await Host.make({ restarts, waits: deployment === 'Kubernetes' });
-  const nameOf = (id: string) => (deployment === 'Kubernetes' ? id.replace('n', 'stele-') : id);
-  const dataOf = (id: string) => host.path(nameOf(id), 'data');
+  const host = await Host.make({ restarts });
+  const dataOf = (id: string) => host.path(id, 'data');
   const servers = nats.servers.map(({ port }) => `tls://localhost:${port}`).join();
   const here = (text: string) => text.replaceAll(ADDRESSES, servers);
-  const containers = { systemd: machines, Compose: services, Kubernetes: pods }[deployment](host, nats);
+  const containers = { systemd: machines, Compose: services }[deployment](host, nats);
   const metrics: string[] = [];
   for (const { environment, ...container } of containers) {
     const { STELE_HTTP, ...others } = environment;
@@ -85,7 +76,7 @@ export async function deploy(deployment: Deployment, nats: SecuredNats): Promise
     deployment === 'Compose'
       ? 'docker compose run --rm -T admin'
       : `env STELE_NATS=${servers} ${files} STELE_INBOX_PREFIX=_INBOX.admin stele`;
-  return { host, nameOf, dataOf, follow, operate, runOn, admin, metrics };
+  return { host, dataOf, follow, operate, runOn, admin, metrics };
 }
 
 /** Puts the directories of one machine in place of those that all have. */
@@ -152,28 +143,6 @@ function services(host: Host, nats: SecuredNats): Container[] {
 
 function volumeOf(host: Host, volume: string): string {
   return IDS.includes(volume) ? host.path(volume, 'data') : host.path('volumes', volume);
-}
-
-function pods(host: Host, nats: SecuredNats): Container[] {
-  const [set] = parseAllDocuments(readPage('deploy/kubernetes/stele.yaml')).map((document) => document.toJS());
-  const operator = parse(readPage('deploy/kubernetes/operator.yaml'));
-  // Commands run in the container that waits for a store, and the member in the other one: both have the same variables.
-  const [store] = set.spec.template.spec.initContainers as Pod[];
-  const of = (name: string, index: string, { env, volumeMounts, workingDir: directory = '/' }: Pod): Container => {
-    const certificates = volumeMounts.flatMap(({ mountPath, subPath, subPathExpr }): [string, string][] => {
-      if (mountPath === '/data') return [];
-      return [[mountPath, nats.path(subPath ?? subPathExpr?.replace('$(INDEX)', index) ?? '')]];
-    });
-    const variables = Object.fromEntries(
-      env.flatMap(({ name: key, value }) => (value === undefined ? [] : [[key, value]])),
-    );
-    const environment = translated({ STELE_DATA: '/data', ...variables }, certificates);
-    return { name, environment, volumes: { '/data': host.path(name, 'data') }, directory };
-  };
-  return [
-    ...['1', '2', '3'].map((index) => of(`stele-${index}`, index, store as Pod)),
-    of('stele-operator', '', operator.spec.containers[0]),
-  ];
 }
 
 function translated(

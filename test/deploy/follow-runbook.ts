@@ -7,11 +7,11 @@ import { initStore } from '../../src/node/index.ts';
 import { openForUpkeep } from '../../src/store/open.ts';
 import { damageText } from '../admin/salvage/damage.ts';
 import { start } from '../cli/support.ts';
-import { commandsBelow, type Deployment } from '../docs/commands.ts';
+import { commandsBelow } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 import { Undo } from '../support/undo.ts';
-import { type Deployed, deploy } from './deployments.ts';
+import { type Deployed, deploy, type Imitated } from './deployments.ts';
 import { useFeatures } from './features.ts';
 
 const RUNBOOK = 'docs/RUNBOOK.md';
@@ -28,7 +28,7 @@ function copyCommand(): string {
 }
 
 /** Follows the entries of the runbook word by word on a deployment, with the users, variables and permissions that it has. */
-export function followRunbook(deployment: Deployment): void {
+export function followRunbook(deployment: Imitated): void {
   const undo = new Undo();
   let nats: SecuredNats;
   let deployed: Deployed;
@@ -42,7 +42,7 @@ export function followRunbook(deployment: Deployment): void {
     for (const id of MEMBERS) {
       await initStore({ dataDir: deployed.dataOf(id), member: id, members: MEMBERS });
       await mkdir(join(deployed.dataOf(id), 'lost+found'));
-      await deployed.host.supervise(deployed.nameOf(id), deployed.dataOf(id));
+      await deployed.host.supervise(id, deployed.dataOf(id));
     }
     await write('orders.1', 'alice');
   });
@@ -53,8 +53,7 @@ export function followRunbook(deployment: Deployment): void {
   const read = async (name: string) => (await registers()).read(name);
   const status = () => deployed.follow(RUNBOOK, 'First').catch(String);
   const untilAllServe = () => expect.poll(status).toMatch(/quorum: yes, 3 of 3 members up/);
-  const supervise = (verb: 'start' | 'stop', id: string) =>
-    deployed.host.run(`supervise ${verb} ${deployed.nameOf(id)}`);
+  const supervise = (verb: 'start' | 'stop', id: string) => deployed.host.run(`supervise ${verb} ${id}`);
   const statusOf = async (id: string) => (await operator.request(`_register.${id}.status.get`)).json();
 
   /** Runs a command of the observer, with its own user. */
@@ -75,8 +74,6 @@ export function followRunbook(deployment: Deployment): void {
     const directory = deployed.dataOf('n3');
     const { ino } = await stat(directory);
     const said = await steps();
-    // Kubernetes replaces the volume.
-    if (deployment === 'Kubernetes') return said;
     expect((await stat(directory)).ino).toBe(ino);
     expect(await readdir(directory)).toContain('lost+found');
     return said;
@@ -145,7 +142,7 @@ export function followRunbook(deployment: Deployment): void {
     await expect(write('orders.retired', 'again')).rejects.toMatchObject({ code: 'STELE_RETIRED' });
   });
 
-  // The operator of the other deployments is a container, which reaches no directory of a member.
+  // The operator of Compose is a container, which reaches no directory of a member.
   if (deployment === 'systemd') {
     test('most members are lost: a new cluster has what the last directory and the stream held', async () => {
       await supervise('stop', 'n3');

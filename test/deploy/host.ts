@@ -24,8 +24,6 @@ export interface Container {
 export interface Policy {
   /** Whether it starts one that ended with this exit code again. */
   readonly restarts: (code: number | null) => boolean;
-  /** Whether it waits for a store first. */
-  readonly waits: boolean;
 }
 
 /**
@@ -106,7 +104,7 @@ export class Host {
   async #supervise(name: string, dataDir: string): Promise<void> {
     const [wanted, running] = [this.path(name, 'wanted'), this.path(name, 'running')];
     for (; !this.#isStopped; await sleep(LOOK_MS)) {
-      if (!existsSync(wanted) || (this.#policy.waits && !existsSync(join(dataDir, 'stele.sqlite')))) continue;
+      if (!existsSync(wanted)) continue;
       await writeFile(running, '');
       const code = await this.#runMember(name, dataDir, wanted);
       if (!this.#policy.restarts(code)) await rm(wanted, { force: true });

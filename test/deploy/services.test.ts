@@ -32,6 +32,8 @@ const [set, budget, service] = parseAllDocuments(read('deploy/kubernetes/stele.y
 const { template } = set.spec;
 const [pod] = template.spec.containers;
 const [natsSet, natsBudget] = parseAllDocuments(read('deploy/nats/kubernetes.yaml')).map((document) => document.toJS());
+const toolbox = parse(read('deploy/kubernetes/toolbox.yaml')).spec.template.spec;
+const job = parse(read('deploy/kubernetes/backup.yaml')).spec.jobTemplate.spec.template.spec;
 const unit = read('deploy/systemd/stele.service');
 
 /** Lists the variables that a command reads. */
@@ -48,6 +50,14 @@ test('the services set only variables that stele reads', () => {
   expect(variablesOf('node', 'init')).toEqual(expect.arrayContaining([...ofMembers, ...ofPods, ...ofImage]));
   const ofClients = [writer, operator].flatMap((client) => Object.keys(client?.environment ?? {}));
   expect(variablesOf('write')).toEqual(expect.arrayContaining(ofClients));
+});
+
+test('on Kubernetes the backups connect as the operator, and no volume blocks a drain or is lost in one', () => {
+  const { env } = toolbox.containers[0];
+  expect(variablesOf('backup')).toEqual(expect.arrayContaining(env.map(({ name }: { name: string }) => name)));
+  expect(job.containers[0].env).toEqual(env);
+  const kinds = [template.spec, toolbox, job].flatMap(({ volumes }) => volumes.flatMap(Object.keys));
+  expect(new Set(kinds)).toEqual(new Set(['name', 'secret', 'configMap', 'persistentVolumeClaim']));
 });
 
 test('health checks and probes ask for pages that a member has, where it serves them', async () => {

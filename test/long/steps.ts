@@ -105,7 +105,8 @@ const ALONE: readonly Step[] = [
   ),
   whole('traced', 20, read.tests, newest('test:traced')),
   whole('installs', 30, read.always('npm, pnpm and Yarn'), scripts.installs),
-  whole('deployments', 60, read.always('systemd and Compose'), scripts.deployments),
+  whole('deployments', 60, read.always('systemd and Compose'), `${scripts.deployments} systemd compose`),
+  whole('kubernetes', 25, read.always('the manual, on four nodes'), `${scripts.deployments} kubernetes`),
   whole('speed', 90, read.comparison, newest('bench', 'compare')),
 ];
 

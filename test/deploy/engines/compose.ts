@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { ROOT, readPage } from '../../docs/page.ts';
 import type { Undo } from '../../support/undo.ts';
-import { blockOf, DEPLOY, type Deployed, step } from './deployed.ts';
+import { blockOf, DEPLOY, type Deployed, OPERATIONS, step } from './deployed.ts';
 import type { Docker } from './docker.ts';
 import { after, local, quoted, type Shell, until } from './shell.ts';
 
@@ -60,6 +60,13 @@ function deployedIn(shell: Shell, isInSandbox: boolean): Deployed {
       async 'writes go on without a member and a NATS server'() {
         await shell('docker compose kill n1 nats-1');
         await write();
+        await shell('docker compose up --detach --wait');
+        await untilWhole();
+      },
+      async 'Scheduled backups'() {
+        const backUp = blockOf(OPERATIONS, 'Scheduled backups', 2);
+        await shell('docker compose stop n2');
+        assert.match(await shell(backUp), /has verified backups of 2 members/);
         await shell('docker compose up --detach --wait');
         await untilWhole();
       },

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Makes the root file system of Debian 12 in CACHE/debian, and unpacks Docker into CACHE/docker, unless they are there.
 #
-#   debian.sh CACHE
+#   debian.sh CACHE [kubernetes]
 #
-# The packages come from the mirror that this machine uses. Nothing is installed on the system.
+# With `kubernetes`, it also makes the layer CACHE/kubernetes, which needs micromamba. The other packages come from the
+# mirror that this machine uses. Nothing is installed on the system.
 set -euo pipefail
 cache=$1
-[ -d "$cache/debian" ] && [ -d "$cache/docker" ] && exit
+[ -d "$cache/debian" ] && [ -d "$cache/docker" ] && [ -d "$cache/${2:-docker}" ] && exit
 
 release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
 # shellcheck disable=SC2016
@@ -46,4 +47,18 @@ fi
 if [ ! -d "$cache/docker" ]; then
   unpack sid docker docker.io docker-cli docker-compose docker-buildx containerd
   mv docker "$cache"
+fi
+
+if [ "${2:-}" = kubernetes ] && [ ! -d "$cache/kubernetes" ]; then
+  if ! command -v micromamba >/dev/null; then
+    echo "Kubernetes comes from conda-forge, so this needs micromamba on the PATH." >&2
+    exit 1
+  fi
+  micromamba create --quiet --yes --prefix "$work/conda" --channel conda-forge kubernetes-{server,node,client}=1.34 coredns
+  install -D -t kubernetes/usr/local/bin conda/bin/{kube-{apiserver,controller-manager,scheduler,proxy},kubelet,kubectl,coredns}
+  unpack sid kubernetes etcd-server
+  unpack bookworm kubernetes containernetworking-plugins
+  # In Debian 12 this is a link, which a directory of an upper layer would hide.
+  rm -rf kubernetes/lib
+  mv kubernetes "$cache"
 fi

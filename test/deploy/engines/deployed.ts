@@ -3,6 +3,7 @@ import { commandsBelow, type Deployment } from '../../docs/commands.ts';
 import type { Shell } from './shell.ts';
 
 export const DEPLOY = 'docs/DEPLOY.md';
+export const OPERATIONS = 'docs/OPERATIONS.md';
 export const RUNBOOK = 'docs/RUNBOOK.md';
 export const MEMBERS = ['n1', 'n2', 'n3'] as const;
 export type Id = (typeof MEMBERS)[number];

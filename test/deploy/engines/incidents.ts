@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { commandsBelow } from '../../docs/commands.ts';
 import { readPage } from '../../docs/page.ts';
-import { type Deployed, type Id, MEMBERS, RUNBOOK, step } from './deployed.ts';
+import { type Deployed, type Id, MEMBERS, OPERATIONS, RUNBOOK, step } from './deployed.ts';
 import { after, until } from './shell.ts';
-
-const OPERATIONS = 'docs/OPERATIONS.md';
 
 /** Gives a cluster faults, and follows the runbook after each. It rejects if a command fails, or a register is lost. */
 export async function goThroughIncidents(deployed: Deployed): Promise<void> {

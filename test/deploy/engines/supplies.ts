@@ -21,6 +21,13 @@ export interface Supplies {
   readonly offline: string;
 }
 
+/** Downloads Kubernetes unless the cache has it, and returns its layer. */
+export async function gatherKubernetes(): Promise<string> {
+  const cache = join(CACHE, 'deployments');
+  await local(`bash ${quoted(join(import.meta.dirname, 'debian.sh'))} ${quoted(cache)} kubernetes`);
+  return join(cache, 'kubernetes');
+}
+
 /** Downloads what the cache lacks, and packs the present code. */
 export async function gatherSupplies(work: string): Promise<Supplies> {
   const cache = join(CACHE, 'deployments');

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { commandsBelow } from '../../docs/commands.ts';
 import { ROOT, readPage } from '../../docs/page.ts';
 import type { Undo } from '../../support/undo.ts';
-import { blockOf, DEPLOY, type Deployed, type Id, MEMBERS, RUNBOOK, step } from './deployed.ts';
+import { blockOf, DEPLOY, type Deployed, type Id, MEMBERS, OPERATIONS, RUNBOOK, step } from './deployed.ts';
 import { connectHosts, Machine } from './machines.ts';
 import { startSandbox } from './sandbox.ts';
 import { after, local, quoted, type Shell, until } from './shell.ts';
@@ -93,6 +93,20 @@ function deployedOn(machines: Machines, operator: Shell): Deployed {
         assert.equal(await machines.n1.shell(stop), 'success\n');
         await write();
         await machines.n1.reboot();
+        await untilWhole();
+      },
+      async 'Scheduled backups'() {
+        // The operator's sandbox has no systemd, so the machine of n1 stands in.
+        const { shell, home } = machines.n1;
+        await operator(
+          `cp servers.pem operator.* ../deploy/backup.sh ../deploy/systemd/stele-backup.* ${quoted(home)}`,
+        );
+        await machines.n2.shell('systemctl stop stele');
+        for (const _ of ['first', 'again']) await shell(blockOf(OPERATIONS, 'Scheduled backups', 1));
+        await machines.n2.shell('systemctl start stele');
+        assert.match(await shell('systemctl list-timers stele-backup.timer'), /03:17:00 UTC/);
+        assert.equal(await shell('ls /var/lib/stele-backup/00000002-*'), 'n1.backup\nn3.backup\n');
+        assert.match(await shell('runuser -u nobody cat /var/lib/stele-backup/stele-backup.prom'), /seconds [1-9]/);
         await untilWhole();
       },
       async 'From directories'() {

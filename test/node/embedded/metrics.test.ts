@@ -76,7 +76,9 @@ test('docs/METRICS.md names every metric, and no other', async () => {
     ([, name]) => name,
   );
   const exposed = namesIn((await node.metrics()) + measureProcess()());
-  expect(documented.sort()).toEqual(exposed.sort());
+  const ofBackups = await readFile(new URL('../../../deploy/backup.sh', import.meta.url), 'utf8');
+  const written = Array.from(ofBackups.matchAll(/# TYPE (\w+)/g), ([, name]) => name);
+  expect(documented.sort()).toEqual([...exposed, ...written].sort());
 });
 
 test('they have the schema that the store has now, also after its member has stopped', async () => {

@@ -1,0 +1,15 @@
+#!/bin/sh
+# Runs the job of backup.yaml now, prints its log, and fails if it does:
+#
+#   sh back-up.sh
+. "$(dirname "$0")/common.sh"
+[ $# = 0 ] || usage ''
+job=$(kubectl create job "stele-backup-$(date +%s)-$$" --from cronjob/stele-backup --output name)
+echo "Waiting for $job."
+outcome=''
+while [ -z "$outcome" ]; do
+  sleep 1
+  outcome=$(kubectl get "$job" --output 'jsonpath={.status.conditions[?(@.status=="True")].type}')
+done
+kubectl logs --selector "job-name=${job#*/}" --tail 20
+case $outcome in *Fail*) fail "$job has failed." ;; esac

@@ -1,0 +1,45 @@
+#!/bin/sh
+# Gives each member the new store that a directory of the toolbox has for it, as n1 and so on, and starts the new cluster:
+#
+#   sh install-stores.sh [--force] saved
+#
+# No old store is touched until every volume has a checked copy of its new one. The old stores move into directories old.*
+# on their volumes. Only --force replaces a cluster that serves, and so drops the writes that the new stores lack.
+. "$(dirname "$0")/common.sh"
+force=''
+if [ "${1:-}" = --force ]; then force=yes && shift; fi
+case $#/${1:-} in 1/[!-]*) directory=$1 ;; *) usage '[--force] DIRECTORY' ;; esac
+ids=$(ids_of_pods)
+await_toolbox
+
+# shellcheck disable=SC2016
+found=$(in_toolbox 'ls "$1" | xargs' "$directory")
+[ "$found" = "$ids" ] || fail "$directory must have exactly the stores $ids, but has: ${found:-none}. Nothing was changed."
+cluster=''
+for id in $ids; do
+  owner=$(evaluate '[it.member, it.cluster]' verify "$directory/$id") || fail "$directory/$id is no intact store. Nothing was changed."
+  cluster=${cluster:-${owner#* }}
+  [ "$owner" = "$id $cluster" ] || fail "$directory/$id is the store of \"$owner\", not of \"$id $cluster\". Nothing was changed."
+done
+
+if [ -z "$force" ] && serving=$(evaluate it.cluster status 2>/dev/null); then
+  [ "$serving" = "$cluster" ] ||
+    fail "The cluster $serving serves, so nothing was changed. To replace it, and lose the writes that only it has, add --force."
+  echo "The cluster $cluster already serves, so nothing was changed. To return it to these files, add --force."
+  exit
+fi
+
+# shellcheck disable=SC2086
+stop_members $ids
+for id in $ids; do
+  kubectl exec "$TOOLBOX" -- tar -c -C "$directory/$id" . |
+    kubectl exec --stdin "$(pod_of "$id")" --container store -- \
+      flock /data sh -ec 'rm -rf /data/new; mkdir /data/new; tar -x -C /data/new; chmod 600 /data/new/*; sync -f /data' &&
+    sums=$(in_toolbox "cd \"\$1\"; $CHECKSUMS" "$directory/$id") && [ "$sums" = "$(in_store "$id" "cd new; $CHECKSUMS")" ] ||
+    fail "The new store of $id could not be copied. The members are stopped, and no store was replaced. Run this again."
+done
+for id in $ids; do in_store "$id" "$SET_ASIDE; mv new/* .; rmdir new; sync -f /data"; done
+# shellcheck disable=SC2086
+start_members $ids
+await 'all members serve' all_serve
+echo "The cluster $cluster serves."
