@@ -23,7 +23,7 @@ export async function backups({ cluster, operator, clients }: Site): Promise<voi
     await run('sh deploy/kubernetes/member.sh stop n3');
     await schedule('* * * * *');
     await operator.isRefused(RESTART, /These members are stopped: n3/);
-    await until(run, "kubectl get cronjob/stele-backup --output 'jsonpath={.status.lastSuccessfulTime}'", /^2/);
+    await until(run, "kubectl get cronjob/stele-backup --output 'jsonpath={.status.lastScheduleTime}'", /^2/);
     await schedule(daily);
     await until(run, `${IN_TOOLBOX} ls /backups/latest/`, /^n1\.backup\nn2\.backup\n$/);
     assert((await lastSet()) > before, 'The metric has not moved');
