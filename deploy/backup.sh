@@ -5,7 +5,7 @@
 #
 # It connects as the operator, with the variables of `stele`. A set is a directory with a verified backup of each member of
 # a majority. N sets are kept, 7 by default, and DIRECTORY/latest leads to the newest. DIRECTORY/stele-backup.prom has the time
-# of that set for Prometheus. See docs/OPERATIONS.md#scheduled-backups.
+# of that set for Prometheus. See docs/OPERATIONS.md#scheduled-backups. It needs GNU coreutils and flock.
 #
 # Exit codes: 0 there is a new set; 1 there is none, and the earlier sets are unchanged; 2 bad usage.
 set -eu

@@ -81,8 +81,9 @@ members_where() { evaluate "it.members.filter((one) => $1).map((one) => one.memb
 
 is_learner() { is_among "$1" "$(evaluate 'it.learners.map((one) => one.member)' members list)"; }
 
+# all_serve [CONDITION]
 all_serve() {
-  lacking=$(members_where 'one.state !== "serving"') || return
+  lacking=$(members_where "one.state !== 'serving' && ${1:-true}") || return
   [ -z "$lacking" ] || { echo "These do not serve: $lacking." && false; }
 }
 

@@ -3,7 +3,8 @@
 #
 #   sh init.sh production
 #
-# It makes no store for a cluster that has served, because that member would have forgotten its votes.
+# It makes no store if a member or a set of backups shows that the cluster has served: that member would have forgotten
+# its votes.
 . "$(dirname "$0")/common.sh"
 [ $# = 1 ] || usage CLUSTER
 case $1 in '' | -* | *[!A-Za-z0-9_-]*) fail "\"$1\" cannot be the name of a cluster. Use A-Z a-z 0-9 _ -." 2 ;; esac
@@ -22,6 +23,9 @@ if [ -n "$empty" ] && [ "$empty" != "$ids" ]; then
   served=$(members_where 'one.state === "serving" || one.registers > 0 || it.epoch > 0')
   [ -z "$served" ] ||
     fail "This cluster has served, but there is no store for $empty. Nothing was changed. See docs/RUNBOOK.md#a-disk-is-lost"
+fi
+if [ -n "$empty" ] && [ -n "$(in_toolbox 'find /backups -maxdepth 1 -name latest')" ]; then
+  fail "The toolbox has backups, so this cluster has served. Nothing was changed. See docs/RUNBOOK.md#most-members-are-lost. To begin with an empty cluster instead, delete the link /backups/latest."
 fi
 
 for id in $empty; do

@@ -21,10 +21,7 @@ done
 
 scale() { kubectl scale statefulset/stele --replicas "$1"; }
 ensure_pod() { is_among "$1" "$(ids_of_pods)" || scale "${1#n}"; }
-remaining_serve() {
-  lacking=$(members_where "one.state !== 'serving' && one.member <= 'n$size'") || return
-  [ -z "$lacking" ] || { echo "These do not serve: $lacking." && false; }
-}
+remaining_serve() { all_serve "one.member <= 'n$size'"; }
 
 # Applying a stele.yaml with too few replicas has stopped members.
 for id in $members; do if is_among "$id" "$wanted"; then ensure_pod "$id"; fi; done
@@ -45,8 +42,8 @@ await 'all members serve' all_serve
 
 for index in 2 3 4 5 6 7 8 9; do
   [ "$index" -gt "$size" ] || continue
-  mark null "n$index"
   [ -n "$(get "pvc/data-stele-$index" '{.metadata.name}')" ] || continue
+  mark null "n$index"
   stele members verify || fail "The members could not be compared, or differ, so the volume of n$index is kept."
   kubectl delete "pvc/data-stele-$index" --wait=false
 done

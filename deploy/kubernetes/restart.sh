@@ -18,8 +18,8 @@ refuse() {
 }
 
 is_ready() {
-  state='{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}'
-  [ "$(kubectl get "pod/$1" --ignore-not-found --output "jsonpath=$state")" = True ]
+  state='{range .items[*]}{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}{end}'
+  [ "$(kubectl get pods --field-selector "metadata.name=$1" --output "jsonpath=$state")" = True ]
 }
 
 evict() {
@@ -27,7 +27,7 @@ evict() {
     kubectl create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" --filename - >/dev/null && echo "$1 restarts"
 }
 
-# Prints the state of a pod's member, its place in the list of members, and that list.
+# Prints the state of a pod's member, its place in the list of members, their number, and that list.
 ask() {
   kubectl exec "$1" --container member --request-timeout 10s -- node --eval '
     fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {
@@ -36,7 +36,9 @@ ask() {
       if (epoch < 0) return console.log("learner");
       const isBehind = state === "serving" && members.length > 1 && (behindMs ?? Infinity) > 5000;
       console.log(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join());
-    })' 2>/dev/null || echo down
+    })' 2>/dev/null && return
+  kubectl exec "$1" --container store --request-timeout 10s -- sh -c '[ -e /data/stele.sqlite ] && echo down || echo empty' \
+    2>/dev/null || echo down
 }
 
 # Sets `problem` to the reason why no ready pod may stop now, and `order` to the pods, the home last.
@@ -54,6 +56,7 @@ survey() {
     case $1 in
       serving) order="$order $2/$pod" ;;
       learner) refuse "$pod runs a learner, not a member. Finish with \"stele members replace\" or resize.sh." ;;
+      empty) refuse "$pod has no store. See docs/RUNBOOK.md#a-disk-is-lost" ;;
       opening | behind) problem="$pod is catching up" is_recovering=yes ;;
       *) problem="the member of $pod is $1" ;;
     esac

@@ -27,6 +27,10 @@ const program = new Command('deployments')
   .addHelpText('after', '\nExit codes:\n  0  every command worked, and no register was lost\n  1  otherwise')
   .parse();
 const options = program.opts<{ sandbox?: true; keep?: true; only?: string[]; minutes?: number }>();
+if ((options.only ?? options.minutes) !== undefined && program.args.join() !== 'kubernetes')
+  program.error('error: --only and --minutes are for the deployment kubernetes alone. Name it before them.');
+if (options.only !== undefined && options.minutes !== undefined)
+  program.error('error: give --only or --minutes, not both.');
 
 const directory = await mkdtemp(join(tmpdir(), 'stele-deployments-'));
 const undo = new Undo();

@@ -36,6 +36,7 @@ export async function disk(site: Site): Promise<void> {
     await operator.run('kubectl delete pod stele-3');
     await until(operator.run, 'kubectl logs stele-3 --container store', /There is no store on this disk/);
     await operator.isRefused(blocksOf(DEPLOY, 'Kubernetes')[1], /This cluster has served/);
+    await operator.isRefused('sh deploy/kubernetes/restart.sh', /stele-3 has no store/);
     await replaceStore(site, 'n3');
 
     const failed = await cluster.volumeOf('data-stele-1');
@@ -90,6 +91,8 @@ export async function restore(site: Site): Promise<void> {
 
   await run(BACK_UP);
   await wipe(site, ['n1', 'n2', 'n3']);
+  await run('kubectl delete pod stele-1 stele-2 stele-3');
+  await operator.isRefused(blocksOf(DEPLOY, 'Kubernetes')[1], /The toolbox has backups/);
   // The backups of the first cluster are still in the toolbox.
   await operator.isRefused(make, /No member or volume was changed/);
   await run(`${IN_TOOLBOX} sh -c 'mkdir first; mv *.backup first'`);

@@ -54,6 +54,8 @@ export async function resize(site: Site): Promise<void> {
     await operator.isRefused(apply, /The cluster has 4 members .* has 3 pods/);
     await run(`${grow}\nsed -i 's/replicas: 3/replicas: 4/' deploy/kubernetes/stele.yaml`);
     await run('stele members home n2; cd deploy/nats; rm certificates/n1.*; sh certificates.sh n1');
+    // A wrong setting keeps one pod from getting ready, until the file is applied again.
+    await run('kubectl set env statefulset/stele STELE_NATS=tls://nowhere; kubectl delete pod stele-4');
     const restarted = (await operator.paste(apply, 15)).match(/^\S+(?= restarts$)/gm);
     assert.equal(restarted?.at(-1), 'stele-2');
     await run(
