@@ -11,18 +11,25 @@ require_pods "$member"
 require_stoppable "$member"
 await_toolbox
 
-members=$(members_where true)
+# One question, because each waits for the member that is down.
+groups=$(evaluate "[
+  it.members,
+  it.learners,
+  it.members.filter((one) => one.state === 'serving' && !one.storeDamaged && !(one.savingMs > 3000)),
+  it.members.filter((one) => one.state === 'serving' && one.member !== '$member'),
+].map((group) => group.map((one) => one.member).join(' ')).join('/')" members list)
+IFS=/ read -r members learners sound others <<END
+$groups
+END
 is_among "$member" "$members" || fail "$member is not among the members, $members. To add it, run resize.sh."
-if is_learner "$member"; then
+if is_among "$member" "$learners"; then
   echo "$member already runs on a new store."
   exit
 fi
-sound=$(members_where 'one.state === "serving" && !one.storeDamaged && !(one.savingMs > 3000)')
 if is_among "$member" "$sound"; then
   echo "$member serves from a sound store, so nothing was changed. To replace that, first run: member.sh stop $member"
   exit
 fi
-others=$(members_where "one.state === 'serving' && one.member !== '$member'")
 [ $((2 * $(echo "$others" | wc -w))) -gt "$(echo "$members" | wc -w)" ] ||
   fail "Too few other members serve: ${others:-none}. Nothing was changed. See docs/RUNBOOK.md#no-quorum"
 # shellcheck disable=SC2016,SC2086
