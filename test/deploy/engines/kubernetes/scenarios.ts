@@ -5,8 +5,11 @@ import { disk, node, restore, salvage } from './losses.ts';
 import type { Site } from './site.ts';
 import { backups, drain, resize } from './upkeep.ts';
 
-/** In the order in which they run. Those after `start` use its cluster, and leave three members that serve. */
-const SCENARIOS = { upgrade, start, backups, resize, drain, disk, node, restore, salvage };
+/**
+ * In the order in which they run. Those after `start` use its cluster, and leave three members that serve. `node` needs
+ * a member beside the toolbox, so it comes before `disk`, which can move one.
+ */
+const SCENARIOS = { upgrade, start, backups, resize, drain, node, disk, restore, salvage };
 
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);
 
