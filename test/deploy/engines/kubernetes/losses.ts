@@ -106,7 +106,9 @@ export async function salvage({ cluster, operator, clients }: Site): Promise<voi
   const { run } = operator;
   const [copy, save = '', install = ''] = blocksOf(RUNBOOK, 'Every store is damaged');
   await clients.undisturbedBy(() => operator.untilWhole());
-  const names = (await run("stele list 'orders.steady.*' --limit 3")).match(/orders\.steady\.[\w-]+/g) ?? [];
+  const all = (await run("stele list 'orders.steady.*'")).match(/orders\.steady\.[\w-]+/g) ?? [];
+  // Neighbours share a block in restored stores. No store would have that block intact.
+  const names = [all[0], all[all.length >> 1], all.at(-1)];
   await run('sh deploy/kubernetes/member.sh stop n1 n2 n3');
   for (const [at, name] of names.entries()) {
     await cluster.shell(`
