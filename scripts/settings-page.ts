@@ -17,7 +17,8 @@ const CHANGE: Partial<Record<SettingName, string>> = {
   chargeSilentMs: 'Raise it if writes move between members while all of them run.',
   homeAwayMs: 'Set 0 during an upgrade that you may want to roll back.',
   heartbeatMs: 'Raise it with `peerSilentMs` if members pause for seconds.',
-  peerSilentMs: 'Raise it if members are reported as down while they run. That also delays the move of requests away from a silent member.',
+  peerSilentMs:
+    'Raise it if members are reported as down while they run. That also delays the move of requests away from a silent member.',
   catchUpPercent: 'Raise it while a member has much to catch up with, if its processor is idle.',
   drainTimeoutMs: 'Keep it below the time after which your system kills a process that it stops.',
   decisionsBytesMax: 'Raise it if clients read the same old registers often, and there is memory.',
