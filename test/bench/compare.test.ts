@@ -25,7 +25,11 @@ test('the report lists the figures that are worse or missing, and the long tests
     { name: 'missing', better: 'higher', stele: before, before: [] },
   ]);
   expect(report.match(/^- .*/gm)).toEqual(['- WORSE slower: 0.16 ×', '- FAILED missing: not measured']);
-  expect(comparison(report)).toEqual({ covered: '3 figures against the last release', violations: 2 });
+  expect(comparison(report)).toEqual({
+    covered: '3 figures against the last release',
+    violations: 2,
+    doubts: ['WORSE slower: 0.16 ×', 'FAILED missing: not measured'],
+  });
 });
 
 const figureOf = (stele: number[]) =>
