@@ -33,8 +33,11 @@ export async function runStep(step: Step, { records, logs, signal, source, say }
   const path = join(logs, name, `${new Date().toISOString().replaceAll(':', '-')}.log`);
   const log = openSync(path, 'wx');
   say(`${command} > ${path}`);
+  const startMs = performance.now();
   const exitCode = await execute(command, log, limitMinutesOf(step) * 60_000, signal).finally(() => closeSync(log));
-  const run = { ...tested, ...(isTimed && { minutes, seed }), ...resultOf(step, readFileSync(path, 'utf8'), exitCode) };
+  const tookMinutes = Math.ceil((performance.now() - startMs) / 60_000);
+  const result = resultOf(step, readFileSync(path, 'utf8'), exitCode);
+  const run = { ...tested, ...(isTimed && { minutes, seed }), tookMinutes, ...result };
   if (nameOf(source(step)) === nameOf(tested)) record(records, step, run);
   else say('Its source has changed meanwhile, so this run does not count.');
 }

@@ -23,6 +23,8 @@ export interface Run extends Findings, Source {
   /** Only a timed step has its minutes and its first seed. */
   readonly minutes?: number;
   readonly seed?: number;
+  /** The minutes that it took, rounded up. */
+  readonly tookMinutes?: number;
   /** The versions of Node and nats-server. */
   readonly versions: string;
 }
