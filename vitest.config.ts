@@ -68,9 +68,10 @@ const VARIANTS: Record<string, () => ProjectConfig> = {
       PROGRAMS,
     ],
   }),
-  // Everything that takes a caller's connection, over connections that add tracing headers.
+  // Everything that takes a caller's connection, over connections that add tracing headers. The slow tests only add time.
   traced: () => ({
     include: ['test/{client,nats-libraries,nats,node/embedded}/**/*.test.ts', 'test/recipes/*.test.ts'],
+    exclude: [SLOW],
     env: { TRACE_CONNECTIONS: '1' },
   }),
 };

@@ -66,9 +66,14 @@ export const lastRelease: Reader = (output) => {
   };
 };
 
-/** Reads a run of Vitest in which each test plants one mistake. */
-export const testedMistakes: Reader = (output) =>
-  plantedMistakes(testsThat('passed', output), testsThat('failed', output));
+/** Reads a verbose run of Vitest, in which each test with these words in its title plants one mistake. */
+export const testedMistakes =
+  (words: RegExp): Reader =>
+  (output) => {
+    const marked = (mark: string) => count(output, new RegExp(`^ +${mark} .*(?:${words.source})`, 'gm'));
+    const { mistakes } = plantedMistakes(marked('✓'), marked('×'));
+    return mistakes?.planted ? { ...tests(output), mistakes } : { covered: '' };
+  };
 
 export const listedMistakes: Reader = (output) =>
   plantedMistakes(count(output, /^found\b/gm), count(output, /^NOT FOUND/gm));

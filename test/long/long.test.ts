@@ -112,6 +112,18 @@ test('a figure that was worse or inconclusive stays in its row, whatever passes 
   expect(cells(CHANGED)[0]).toBe('passed; **unexplained**: WORSE a: 0.80 x; inconclusive b: 0.85 x');
 });
 
+test('the planted mistakes among the tests of a step are counted, and a step without any does not pass', async () => {
+  const reader = read.testedMistakes(/finds|is caught/);
+  const lines = [' ✓ a > the judge finds b 3ms', ' × a > c is caught', ' ✓ a > d', ' ↓ a > the judge finds e'];
+  expect(reader([...lines, '  Tests  1 failed | 2 passed | 1 skipped (4)'].join('\n'))).toEqual({
+    covered: '3 tests',
+    violations: 1,
+    mistakes: { caught: 1, planted: 2 },
+  });
+  await run({ command: PASS, read: reader });
+  expect(runs()).toMatchObject([{ outcome: 'failed', tookMinutes: 1 }]);
+});
+
 test('an upgrade counts its problems', async () => {
   await run({ command: 'echo "Problems: 2."; exit 1', read: read.upgradeFrom('0.1.0') });
   expect(cells()).toEqual(['failed', 'from 0.1.0 and back, under load', '', '2']);

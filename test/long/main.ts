@@ -26,14 +26,14 @@ Results are kept in ${RECORDS}/, and logs in ${LOGS}/. A step that has passed on
 results are committed, the same command continues on any machine. The steps that run alone come last, whatever --jobs says.
 
 Example:
-  .ci/long --jobs 2 explore simulate=5 torture=5
+  .ci/long explore simulate=5 torture=5
 
 Exit codes: 0 every chosen step has passed, 1 one has not, 2 bad usage.`;
 
 const program = new Command('.ci/long')
   .description(`Runs the long tests, and writes their results into ${TABLE} and ${SUMMARY}.`)
   .argument('[steps...]', 'each as name or name=minutes, in the order in which they begin (default: all)')
-  .option('--jobs <number>', 'how many steps run at once', wholeNumber(1, 8), 1)
+  .option('--jobs <number>', 'how many steps run at once', wholeNumber(1, 8), 2)
   .option('--budget <minutes>', 'stop after this long (default: the limits of the steps)', wholeNumber(1, MINUTES_MAX))
   .option('--again', 'also run the steps that have passed')
   .option('--table', 'only write the tables')

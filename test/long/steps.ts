@@ -47,6 +47,12 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
 
+/** The long tests of these folders have steps of their own, which count the planted mistakes among them. */
+const [SIMULATION, TORTURE] = ['test/faults/simulation/', 'test/faults/torture/'];
+
+const mistakesOf = (name: string, minutes: number, folder: string, words: RegExp, flags = '') =>
+  whole(name, minutes, read.testedMistakes(words), newest('test:long', `${folder} --reporter verbose ${flags}`));
+
 function mutationOf(name: string, part: Part): Step {
   const tool = 'test/faults/mutation';
   const entries = [
@@ -71,12 +77,7 @@ const SHARING: readonly Step[] = [
   timed('simulate-minority', 10, read.simulation, newest('simulate', '--minority')),
   timed('simulate-tools', 10, read.simulation, newest('simulate', '--tools')),
   whole('simulate-one-fault', 45, read.simulation, newest('simulate', '--one-fault')),
-  whole(
-    'simulate-mistakes',
-    30,
-    read.testedMistakes,
-    newest('test:long', 'faults/simulation/ -t "a planted mistake is caught|the judge finds"'),
-  ),
+  mistakesOf('simulate-mistakes', 60, SIMULATION, /a planted mistake is caught|the judge finds/, '--maxWorkers 1'),
   { ...timed('power-cut', 10, read.powerCuts, newest('power-cut')), once: '--minutes 1' },
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
   { ...timed('middleware', 20, read.middleware, newest('test:middleware')), once: '--minutes 0' },
@@ -89,14 +90,14 @@ const SHARING: readonly Step[] = [
 /** These give clusters of real processes bounds in real time, or measure their speed. */
 const ALONE: readonly Step[] = [
   { ...timed('torture', 20, read.torture, newest('torture')), once: '--minutes 0' },
-  whole('torture-mistakes', 15, read.testedMistakes, newest('test:long', 'faults/torture/ -t "are found out"')),
+  mistakesOf('torture-mistakes', 25, TORTURE, /are found out/),
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
-  whole('repetitions', 60, read.tests, newest('test:long')),
+  whole('repetitions', 60, read.tests, newest('test:long', `--exclude '${SIMULATION}**' --exclude '${TORTURE}**'`)),
   whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
   whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),
-  whole('node-24', 20, read.tests, newest('verify:tests')),
+  whole('node-24', 20, read.tests, `${NEWEST} npx vitest run --project integration`),
   whole('node-22', 20, read.tests, `NODE_MAJOR=22 ${newest('verify:tests', '--project node-sqlite test/store/')}`),
   whole('node-sqlite', 30, read.tests, `LONG_TESTS=1 ${newest('test:node-sqlite')}`),
   whole(
