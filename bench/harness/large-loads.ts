@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import type { LoadClient } from './client.ts';
 import { peakMemoryBytes } from './cpu.ts';
 import type { Gathered } from './gather.ts';
+import { untilIdle } from './idle.ts';
 import { machineWords } from './machine.ts';
 import { type CommonOptions, type Extent, warmSecondsOf, wholeNumbers } from './options.ts';
 import { prepareReads } from './prepare.ts';
@@ -33,11 +34,12 @@ export async function readAtRandom(turns: Turns, keys: number, valueBytes?: numb
   return takeTurns(await fillForReads(turns, keys, valueBytes));
 }
 
-/** Fills each system with keys, and returns the plan that reads random ones. */
+/** Fills each system with keys, lets it finish its background work, and returns the plan that reads random ones. */
 export async function fillForReads(turns: Turns, keys: number, valueBytes = 64): Promise<Plan> {
   const reads = { prefix: 'exists', keys, atRandom: true } as const;
   const contenders = turns.contenders.map((one) => ({ ...one, load: { ...repeating(one.load), valueBytes }, reads }));
   for (const contender of contenders) await prepareReads(turns.site, turns.client, contender, FILL_IN_FLIGHT);
+  for (const contender of contenders) await untilIdle(turns.site, contender);
   return { ...turns, contenders, operation: 'read' };
 }
 

@@ -170,8 +170,10 @@ const SUMMARY: readonly Layout[] = [
   [
     'Without that delay',
     {
+      'machine.create.1.p50Ms': 'Latency of a lone write, p50 (ms)',
+      'leader.cpu.p90Ms': 'The leader gets a fifth of a CPU: p90 of writes, from the fifth second (ms)',
       'freeze.write.early.failed': 'The leader freezes: failed writes in the first 10 seconds, of 500',
-      'regions.50.p50': 'Three regions: p50 of a write in the slowest, at 50 per second (round trips)',
+      'regions.50.p50': 'Three regions, 50 writes per second: median latency in the slowest region (round trips)',
     },
   ],
 ];
