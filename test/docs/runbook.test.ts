@@ -29,20 +29,25 @@ test('every error that is not for clients leads to the runbook', () => {
 
 test('every entry of the runbook says what to do, step by step, and first of all if data is at risk', () => {
   const entries = readPage(PAGE).split('\n### ').slice(1);
-  const atRisk = entries.flatMap((entry) => {
-    const [heading = '', , first = ''] = entry.split('\n');
+  for (const entry of entries) {
+    const [heading = ''] = entry.split('\n');
     const steps = [...(entry.split('\n#### ')[0]?.matchAll(/^(\d)\. /gm) ?? [])].map(([, step]) => Number(step));
     expect(steps.length > 0 || entry.includes('| do |'), heading).toBe(true);
     expect(steps, heading).toEqual(steps.map((_, at) => at + 1));
-    expect(entry.lastIndexOf('Data at risk'), heading).toBe(
-      first.startsWith('**Data at risk.**') ? entry.indexOf(first) + 2 : -1,
-    );
-    return first.startsWith('**Data at risk.**') ? [heading] : [];
+  }
+  const sections = entries.flatMap((entry) => entry.split('\n#### '));
+  const atRisk = sections.flatMap((section) => {
+    const [heading = '', , first = ''] = section.split('\n');
+    const isAtRisk = first.startsWith('**Data at risk.**');
+    expect(section.lastIndexOf('Data at risk'), heading).toBe(isAtRisk ? section.indexOf(first) + 2 : -1);
+    return isAtRisk ? [heading] : [];
   });
   expect(atRisk.toSorted()).toEqual([
+    'A `-wal` file is deleted',
     'A mark is stuck',
     'All members come from snapshots',
     'An invariant is broken',
+    'Every store is damaged',
     'Members hold different decisions',
     'Most members are lost',
     'The stream has decisions that the members lack',
