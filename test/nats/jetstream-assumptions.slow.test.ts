@@ -9,7 +9,7 @@ import { filesWith } from '../support/files-with.ts';
 import { type JetStreamServers, startJetStream } from '../support/jetstream-servers.ts';
 import { undoAfterFile } from '../support/undo.ts';
 
-/* Each test is a row of "What stele assumes of JetStream" in docs/internals/RELIABILITY.md. They need no member. */
+/* Each test is a row of "What stele assumes of JetStream" in README.md. They need no member. */
 
 const PATIENT = { timeout: 90_000, interval: 100 };
 const SECOND_NS = 1e9;
