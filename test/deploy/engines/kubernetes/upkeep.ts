@@ -49,8 +49,16 @@ export async function resize(site: Site): Promise<void> {
     await operator.paste(grow, 15);
     await operator.untilWhole(4);
 
-    // The file still has three replicas.
-    await run('kubectl apply --filename deploy/kubernetes/stele.yaml; kubectl wait --for delete pod/stele-4');
+    // The file still has three replicas. Without its label, stele-4 stays as a member outside the StatefulSet.
+    await run(
+      'kubectl label pod stele-4 app.kubernetes.io/name-; kubectl apply --filename deploy/kubernetes/stele.yaml',
+    );
+    await run(`{ ${RESTART} || true; } | grep --max-count 1 ' restarts$'`);
+    const pods = "kubectl get statefulset/stele --output 'jsonpath={.status.updatedReplicas} {.status.readyReplicas}'";
+    await until(run, pods, /^[1-3] 3$/);
+    await until(run, 'stele status', /4 of 4 members up/);
+    await run('kubectl delete pod stele-4');
+    await until(run, 'stele status || true', /3 of 4 members up/);
     await operator.isRefused(apply, /The cluster has 4 members .* has 3 pods/);
     await run(`${grow}\nsed -i 's/replicas: 3/replicas: 4/' deploy/kubernetes/stele.yaml`);
     await run('stele members home n2; cd deploy/nats; rm certificates/n1.*; sh certificates.sh n1');
