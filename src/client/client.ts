@@ -273,7 +273,8 @@ export class Client implements RegisterClient {
   }
 
   get [IS_OUTAGE_LASTING](): boolean {
-    return Object(this.#shared.connection)[IS_OUTAGE_LASTING]?.() === true;
+    // A program that wraps all methods reads this on the prototype too.
+    return #shared in this && Object(this.#shared.connection)[IS_OUTAGE_LASTING]?.() === true;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -145,3 +145,10 @@ test.each([
   for await (const { name } of page) names.push(name);
   expect([names, await page.hasMore()]).toEqual([expected, hasMore]);
 });
+
+test('a wrapper can read every property of their prototype', async () => {
+  await using registers = createMemoryRegisters();
+  const prototype = Object.getPrototypeOf(registers);
+  const methods = Reflect.ownKeys(prototype).filter((key) => typeof prototype[key] === 'function');
+  expect(methods).toEqual(expect.arrayContaining(['write', Symbol.asyncDispose]));
+});
