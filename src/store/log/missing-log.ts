@@ -32,5 +32,5 @@ export async function markAsLeftOpen(log: string): Promise<void> {
 
 /** Says what a missing log means. The caller adds what to do. */
 export function describeMissingLog(log: string): string {
-  return `${log} is missing, although its store was not closed. Unless a crash interrupted a start, a stop or "stele compact", that log had the latest votes.`;
+  return `${log} is missing, although its store was not closed. That log had the latest votes, unless a crash interrupted a start, a stop or "stele compact", the member's worker thread ended without a drain, or another SQLite program has opened the file.`;
 }
