@@ -5,22 +5,26 @@
 #   sh restart.sh nats    # the NATS servers of ../nats/kubernetes.yaml
 #
 # It evicts a ready pod only while all pods serve and have caught up, and any member outside the StatefulSet is up.
-# Otherwise it says why, and exits with 1: after an hour, if waiting can help. Pods that are not ready are replaced first,
+# Otherwise it says why, and exits with 1: after an hour, if waiting can help. Pods that are not ready are replaced at once,
 # so that a wrong setting can be corrected. It is safe to interrupt, and needs no other file.
 set -eu
 name=${1:-stele}
-RESIZE='Run resize.sh with the number that you want, and set it as replicas in stele.yaml.'
+# The problem while all pods seem well.
+ONE_IS_DOWN='a member is down'
 field() { kubectl get "statefulset/$name" --output "jsonpath={$1}"; }
 pods() { kubectl get pods --selector "app.kubernetes.io/name=$name${1:-}" --output 'jsonpath={.items[*].metadata.name}'; }
+
+warn() { echo "restart.sh: warning: $1, so this cannot check that all members are up." >&2; }
 
 refuse() {
   echo "restart.sh: $1" >&2
   exit 1
 }
 
-is_ready() {
+# Prints True for a pod that is ready. A time comes first if it is being deleted.
+readiness() {
   state='{range .items[*]}{.metadata.deletionTimestamp}{.status.conditions[?(@.type=="Ready")].status}{end}'
-  [ "$(kubectl get pods --field-selector "metadata.name=$1" --output "jsonpath=$state")" = True ]
+  kubectl get pods --field-selector "metadata.name=$1" --output "jsonpath=$state"
 }
 
 evict() {
@@ -31,52 +35,67 @@ evict() {
 # Prints the state of a pod's member, its place in the list of members, their number, that list, and how many are down.
 ask() {
   kubectl exec "$1" --container member --request-timeout 10s -- node --eval '
-    fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {
+    fetch(`http://127.0.0.1:${process.env.STELE_HTTP?.replace(/.*:/, "")}/status`).then(async (response) => {
       const { error, state, epoch, member, members, behindMs, peers } = await response.json();
       if (error) return console.log(error.includes("opening") ? "opening" : "disconnected");
-      if (epoch < 0) return console.log(state === "serving" ? "serving 0" : "learner");
+      if (epoch < 0) return console.log("learner");
       const isBehind = state === "serving" && members.length > 1 && (behindMs ?? Infinity) > 5000;
       const down = peers.filter(({ up }) => !up).length;
       console.log(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join(), down);
-    })' 2>/dev/null && return
+    }, () => console.log("unknown"))' 2>/dev/null && return
   kubectl exec "$1" --container store --request-timeout 10s -- sh -c '[ -e /data/stele.sqlite ] && echo down || echo empty' \
     2>/dev/null || echo down
 }
 
-# Sets `problem` to the reason why no ready pod may stop now, `mismatch` if that is a member without a pod, and `order` to
-# the pods, the home last.
+# Sets `problem` to the reason why no ready pod may stop now, and `order` to the pods, the home last.
 survey() {
   replicas=$(field .spec.replicas)
-  problem='' order='' count=0 mismatch=''
+  problem='' order='' count=0 members='' is_any_down='' learners='' unknown=''
   for pod in $(pods); do
     count=$((count + 1))
-    is_ready "$pod" || problem="$pod is not ready"
+    [ "$(readiness "$pod")" = True ] || problem="$pod is not ready"
     if [ -n "$asks" ]; then answer=$(ask "$pod"); else answer="serving $count"; fi
     # shellcheck disable=SC2086
     set -- $answer
-    if [ "${3:-$replicas}" != "$replicas" ]; then
-      numbers="The cluster has $3 members ($4), but the StatefulSet has $replicas pods"
-      [ "$3" -gt "$replicas" ] || refuse "$numbers. $RESIZE"
-      [ "$5" = 0 ] || mismatch=$numbers
-    fi
+    order="$order ${2:-$count}/$pod" members=${4:-$members}
+    [ "${5:-0}" = 0 ] || is_any_down=yes
     case $1 in
-      serving) order="$order $2/$pod" ;;
-      learner) refuse "$pod runs a learner, not a member. Finish with \"stele members replace\" or resize.sh." ;;
+      serving) ;;
+      learner) learners="$learners $pod" ;;
+      unknown) unknown="$unknown $pod" ;;
       empty) refuse "$pod has no store. See docs/RUNBOOK.md#a-disk-is-lost" ;;
       opening | behind) problem="$pod is catching up" ;;
       *) problem="the member of $pod is $1" ;;
     esac
   done
   [ "$count" = "$replicas" ] || problem="there are $count of $replicas pods"
-  # While a pod has a problem, that may be the member that is down.
-  if [ -n "$problem" ]; then mismatch=''; else problem=${mismatch:+a member outside the StatefulSet is down}; fi
+  problem=${problem:-${is_any_down:+$ONE_IS_DOWN}}
   # shellcheck disable=SC2086
   order=$(printf '%s\n' $order | sort -rn | cut -d / -f 2)
 }
 
+# Refuses at once what waiting cannot mend.
+check_first() {
+  survey
+  [ -z "$unknown" ] || [ -n "$problem" ] || warn "There is no answer at STELE_HTTP in$unknown"
+  [ -n "$members" ] || return 0
+  size=$(echo "$members" | tr , ' ' | wc -w)
+  numbers="The cluster has $size members ($members), but the StatefulSet has $replicas pods. Run resize.sh with the number that you want, and set it as replicas in stele.yaml."
+  [ $((size + $(echo "$learners" | wc -w))) -ge "$replicas" ] || refuse "$numbers"
+  [ "$problem" = "$ONE_IS_DOWN" ] || return 0
+  [ -z "$learners" ] ||
+    refuse "A member is down, and a learner runs in$learners. Finish with \"stele members replace\" or resize.sh."
+  [ "$size" -le "$replicas" ] || refuse "A member is down. $numbers"
+}
+
+# Replaces the outdated pods that are not ready, until a ready one may stop.
 await_all() {
   since=$(date +%s) said=''
   while survey && [ -n "$problem" ]; do
+    for pod in $(pods "$outdated"); do
+      state=$(readiness "$pod") || continue
+      case $state in True | [0-9]*) ;; *) evict "$pod" || true ;; esac
+    done
     [ $(($(date +%s) - since)) -lt 3600 ] ||
       refuse "No further pod may stop, because $problem. See docs/RUNBOOK.md#one-member-is-down"
     [ "$problem" = "$said" ] || echo "Waiting, because $problem."
@@ -89,19 +108,17 @@ kubectl get "poddisruptionbudget/$name" >/dev/null
 namespace=$(field .metadata.namespace)
 asks=$(field '.spec.template.spec.containers[?(@.name=="member")].name')
 if [ -n "$asks" ] && ! kubectl auth can-i create pods --subresource exec --quiet; then
-  echo "restart.sh: warning: You may not exec in pods, so this cannot check that the pods are the members." >&2
+  warn 'You may not exec in pods'
   asks=''
 fi
 # shellcheck disable=SC2016
 stopped=$(kubectl get "configmap/$name-stopped" --output 'go-template={{range $id, $_ := .data}} {{$id}}{{end}}' 2>/dev/null) || stopped=''
 [ -z "$stopped" ] || refuse "These members are stopped:$stopped. Finish the work on them, or run \"member.sh start$stopped\"."
-survey
-[ -z "$mismatch" ] || refuse "$mismatch, and a member is down. $RESIZE"
+check_first
 
 kubectl rollout restart "statefulset/$name"
 kubectl wait "statefulset/$name" --for "jsonpath={.status.observedGeneration}=$(field .metadata.generation)" >/dev/null
 outdated=",controller-revision-hash!=$(field .status.updateRevision)"
-for pod in $(pods "$outdated"); do is_ready "$pod" || evict "$pod" || true; done
 await_all
 
 while remaining=$(pods "$outdated") || exit 1; [ -n "$remaining" ]; do

@@ -61,6 +61,8 @@ spec:
                 said=$reason
                 sleep 1
               done
+              # The end of this container would kill a "stele init" that has just made the store.
+              [ -z "$said" ] || sleep 2
           securityContext: &confined
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
