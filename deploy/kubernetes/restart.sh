@@ -34,17 +34,19 @@ evict() {
 
 # Prints the state of a pod's member, its place in the list of members, their number, that list, and how many are down.
 ask() {
+  # An agent in the pod may print other lines.
   kubectl exec "$1" --container member --request-timeout 10s -- node --eval '
-    fetch(`http://127.0.0.1:${process.env.STELE_HTTP?.replace(/.*:/, "")}/status`).then(async (response) => {
+    const say = (...words) => console.log("answer:", ...words);
+    fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {
       const { error, state, epoch, member, members, behindMs, peers } = await response.json();
-      if (error) return console.log(error.includes("opening") ? "opening" : "disconnected");
-      if (epoch < 0) return console.log("learner");
+      if (error) return say(error.includes("opening") ? "opening" : "disconnected");
+      if (epoch < 0) return say("learner");
       const isBehind = state === "serving" && members.length > 1 && (behindMs ?? Infinity) > 5000;
       const down = peers.filter(({ up }) => !up).length;
-      console.log(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join(), down);
-    }, () => console.log("unknown"))' 2>/dev/null && return
+      say(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join(), down);
+    })' 2>/dev/null | sed -n 's/^answer: //p' | grep . && return
   kubectl exec "$1" --container store --request-timeout 10s -- sh -c '[ -e /data/stele.sqlite ] && echo down || echo empty' \
-    2>/dev/null || echo down
+    2>/dev/null || echo unknown
 }
 
 # Sets `problem` to the reason why no ready pod may stop now, and `order` to the pods, the home last.
@@ -77,7 +79,7 @@ survey() {
 # Refuses at once what waiting cannot mend.
 check_first() {
   survey
-  [ -z "$unknown" ] || [ -n "$problem" ] || warn "There is no answer at STELE_HTTP in$unknown"
+  [ -z "$unknown" ] || [ -n "$problem" ] || warn "\"kubectl exec\" gets no status from STELE_HTTP in$unknown"
   [ -n "$members" ] || return 0
   size=$(echo "$members" | tr , ' ' | wc -w)
   numbers="The cluster has $size members ($members), but the StatefulSet has $replicas pods. Run resize.sh with the number that you want, and set it as replicas in stele.yaml."
