@@ -92,7 +92,7 @@ export class Outbox {
       timeoutMs: tryMsUntil(overload.tryMs(call.tryMs), call.deadlineMs),
       interest: call.interest,
       firstUntilMs: call.doubts > 0 ? undefined : call.deadlineMs,
-      overtaking,
+      tracker: overtaking?.trackerOf(call.name),
     });
     overload.note(result, sentMs, call.doubts > 0);
     return result;
@@ -285,7 +285,7 @@ class Gathering {
       interest,
       calls: calls.length,
       firstUntilMs: wasStarted ? undefined : endsMs,
-      overtaking: this.#options.overtaking,
+      tracker: this.#options.overtaking?.trackerOf(calls[0]?.name ?? ''),
     });
     overload.note(results, sentMs, wasStarted);
     for (const [index, call] of calls.entries()) call.settle(this.#partOf(results, call, index));

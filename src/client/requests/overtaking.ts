@@ -4,8 +4,11 @@ import { RecentPeak } from '../../timing/recent-peak.ts';
  * Notices a lost request when a later one overtakes it, as TCP's RACK does (RFC 8985). Only an answer that needed a
  * majority is evidence, because one member answers from its memory much sooner.
  *
- * Large values, contested registers, regions and groups are overtaken honestly. Such a request stays open, and its answer
- * raises the time that later ones get. A wrong guess costs one more message, and a missed loss waits for its timer.
+ * Large values, contested registers and regions are overtaken honestly. Such a request stays open, and its answer raises
+ * the time that later ones get. A wrong guess costs one more message, and a missed loss waits for its timer.
+ *
+ * Names with different first tokens may belong to different groups, of which one is far away or stalled. So they are
+ * evidence for each other only while repeats get answers.
  */
 
 /** A request is lost if it is older than this, and has taken this many times as long as a later one. */
@@ -31,7 +34,11 @@ export interface Tracked {
   end(answer: readonly Outcome[] | undefined, isFirst: boolean): void;
 }
 
+/** Follows a request for some register, or for several with the same first token. */
+export type Tracker = (sent: Record<'sentMs' | 'calls' | 'bytes', number>, onLost: () => void) => Tracked;
+
 interface Request {
+  readonly name: string;
   readonly sentMs: number;
   readonly slackMs: number;
   readonly onLost: () => void;
@@ -53,6 +60,8 @@ export class Overtaking {
   #overtakerTookMs = Number.POSITIVE_INFINITY;
   /** When a request last counted as lost. */
   #lossMs = Number.NEGATIVE_INFINITY;
+  /** When a repeat was last answered. */
+  #recoveryMs = Number.NEGATIVE_INFINITY;
 
   /** The age at which a request is probably lost, while others are being lost. Otherwise infinite. */
   get suspectAfterMs(): number {
@@ -63,37 +72,49 @@ export class Overtaking {
     return Math.max(LOST_MS_MIN, LOST_FACTOR * this.#overtakerTookMs, this.#honest.timeoutMs);
   }
 
-  track({ sentMs, calls, bytes }: Record<'sentMs' | 'calls' | 'bytes', number>, onLost: () => void): Tracked {
-    const request = { sentMs, slackMs: calls * CALL_MS + bytes / BYTES_PER_MS, onLost };
-    this.#requests.add(request);
-    const stop = () => void this.#requests.delete(request);
-    return {
-      stop,
-      end: (answer, isFirst) => {
-        stop();
-        if (answer !== undefined) this.noteAnswer(sentMs, isFirst && answer.some(neededMajority));
-      },
+  trackerOf(name: string): Tracker {
+    return ({ sentMs, calls, bytes }, onLost) => {
+      const request = { name, sentMs, slackMs: calls * CALL_MS + bytes / BYTES_PER_MS, onLost };
+      this.#requests.add(request);
+      const stop = () => void this.#requests.delete(request);
+      return {
+        stop,
+        end: (answer, isFirst) => {
+          stop();
+          if (answer === undefined) return;
+          if (!isFirst) this.#recoveryMs = performance.now();
+          this.noteAnswer(request, isFirst && answer.some(neededMajority));
+        },
+      };
     };
   }
 
   /** @param isEvidence whether the answer has needed a majority. */
-  noteAnswer(sentMs: number, isEvidence: boolean): void {
+  noteAnswer({ name, sentMs }: Request, isEvidence: boolean): void {
     const nowMs = performance.now();
     if (sentMs < this.#overtakerSentMs) this.#honest.note(nowMs - sentMs);
     else if (isEvidence) {
       this.#overtakerSentMs = sentMs;
       this.#overtakerTookMs = nowMs - sentMs;
-      if (this.#requests.size > 0) this.#findLost(nowMs - this.#lostAfterMs);
+      if (this.#requests.size > 0) this.#findLost(name, nowMs);
     }
   }
 
-  #findLost(lostBeforeMs: number): void {
+  #findLost(overtaker: string, nowMs: number): void {
+    const lostBeforeMs = nowMs - this.#lostAfterMs;
+    const areRepeatsAnswered = nowMs - this.#recoveryMs < HALF_LIFE_MS;
     for (const request of this.#requests) {
       if (request.sentMs >= lostBeforeMs) return;
       if (request.sentMs + request.slackMs >= lostBeforeMs) continue;
+      if (!areRepeatsAnswered && !shareFirstToken(request.name, overtaker)) continue;
       this.#requests.delete(request);
-      this.#lossMs = performance.now();
+      this.#lossMs = nowMs;
       request.onLost();
     }
   }
+}
+
+function shareFirstToken(one: string, other: string): boolean {
+  const dot = one.indexOf('.');
+  return dot !== -1 && other.startsWith(one.slice(0, dot + 1));
 }

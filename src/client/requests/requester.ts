@@ -28,7 +28,7 @@ import {
   type Unanswered,
 } from './attempt.ts';
 import { type OverdueRequest, OverdueRequests } from './overdue-requests.ts';
-import type { Overtaking } from './overtaking.ts';
+import type { Tracker } from './overtaking.ts';
 import { Spell, spellsOf } from './spell.ts';
 
 const SETTLED: ReadonlySet<string> = new Set<Outcome>(['won', 'lost', 'decided', 'empty', 'listed']);
@@ -114,7 +114,7 @@ export interface RequestOptions {
   /** The soonest deadline of those calls, if none of them has an earlier request in doubt. */
   readonly firstUntilMs?: number | undefined;
   /** Makes it overdue before its time, if later requests show that it is lost. */
-  readonly overtaking?: Overtaking | undefined;
+  readonly tracker?: Tracker | undefined;
 }
 
 interface SentRequest extends Omit<RequestOptions, 'headers'> {
@@ -174,7 +174,7 @@ export class Requester {
   #ask<Read>(
     subject: string,
     payload: Uint8Array,
-    { timeoutMs, interest, headers, calls = 1, firstUntilMs, overtaking }: RequestOptions,
+    { timeoutMs, interest, headers, calls = 1, firstUntilMs, tracker }: RequestOptions,
     form: ReplyForm<Read>,
   ): Promise<Read | Unanswered<Read>> {
     const lack = problemWithServer(this.#connection.info);
@@ -197,7 +197,7 @@ export class Requester {
         interest,
         calls,
         firstUntilMs,
-        overtaking,
+        tracker,
       },
       form,
     );
@@ -240,7 +240,7 @@ export class Requester {
       const timer = listenMs > timeoutMs ? setTimeout(attempt, timeoutMs, onOverdue, ignore) : undefined;
       // A repeat needs time, and must not cost this request its place.
       const onLost = () => timer !== undefined && this.#overdue.hasRoom(listenMs) && onOverdue();
-      const tracked = sent.overtaking?.track(sent, onLost);
+      const tracked = sent.tracker?.(sent, onLost);
       let isOver = false;
       const end = (result: Parameters<typeof resolve>[0]) => {
         if (isOver) return;

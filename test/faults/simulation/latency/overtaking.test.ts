@@ -43,6 +43,11 @@ describe('beside a frozen home', () => {
     expect(await misses(load)).toEqual([]);
   });
 
+  test('calls with many first tokens are hardly slower once a repeat was answered', async () => {
+    const missed = await misses({ ...WRITES, nameOf: (at) => `customer-${at}.a` });
+    expect(missed.filter((figure) => figure !== 'early p90')).toEqual([]);
+  });
+
   const CONTROLS = [
     { mistake: 'a library that waits for its timers', plant: withoutOvertaking },
     {
@@ -60,14 +65,18 @@ describe('beside a frozen home', () => {
 describe('requests that are overtaken honestly', () => {
   const delayed = (delayMs: number) => (world: ServiceWorld) => {
     world.nats.delaysOf = ({ subject }) =>
-      /^register\.(batch\.)?(write|read)\.far/.test(subject) ? [delayMs] : undefined;
+      /^register\.(batch\.)?(write|read)\.far(\.slow|$)/.test(subject) ? [delayMs] : undefined;
   };
-  const everyOther = (every: number) => (at: number) => `${at % every === 0 ? 'far' : 'near'}.${at}`;
-  const FAR_GROUP = { what: 'a far group', nameOf: everyOther(2), prepare: delayed(150) };
+  const everyOther =
+    (every: number, near = 'near') =>
+    (at: number) =>
+      `${at % every === 0 ? 'far.slow' : near}.${at}`;
+  const SLOW_NAMES = { what: 'slow names among quick ones', nameOf: everyOther(2, 'far.quick'), prepare: delayed(150) };
   const CASES: readonly ({ what: string; prepare?: (world: ServiceWorld) => unknown } & Partial<Load>)[] = [
-    FAR_GROUP,
+    SLOW_NAMES,
+    { what: 'a far group', nameOf: everyOther(2), prepare: delayed(150) },
     { what: 'reads of a far group', kind: 'read', nameOf: everyOther(2), prepare: delayed(150) },
-    { what: 'a rare slow register', nameOf: everyOther(100), prepare: delayed(400) },
+    { what: 'a rare slow register', nameOf: everyOther(100, 'far.quick'), prepare: delayed(400) },
     { what: 'a healthy cluster', perSecond: 400 },
     {
       what: 'large values on a thin link',
@@ -97,6 +106,22 @@ describe('requests that are overtaken honestly', () => {
     expect(await messagesIn(one)).toBeLessThan(1.02);
   });
 
+  test.each([
+    { what: 'far away', delayMs: 300, messages: 1 },
+    { what: 'stalled', delayMs: 60_000, messages: 5 },
+  ])('a call to a group that is $what is repeated only after its timers', async ({ delayMs, messages }) => {
+    let sent = 0;
+    await withCaller(1, ({ nats }, call) => {
+      nats.delaysOf = ({ subject }) => {
+        if (!/^register\.(batch\.)?write\.far/.test(subject)) return undefined;
+        sent += 1;
+        return [delayMs];
+      };
+      return call({ kind: 'write', perSecond: 50, nameOf: (at) => (at === 20 ? 'far.1' : `near.${at}`) }, 7_000);
+    });
+    expect(sent).toBe(messages);
+  });
+
   longTest('the judge finds a library that does not learn from them', async () => {
     const { note } = RecentPeak.prototype;
     const { noteAnswer } = Overtaking.prototype;
@@ -105,6 +130,6 @@ describe('requests that are overtaken honestly', () => {
       noteAnswer.apply(this, given);
       RecentPeak.prototype.note = note;
     });
-    expect(await messagesIn(FAR_GROUP)).toBeGreaterThan(1.02);
+    expect(await messagesIn(SLOW_NAMES)).toBeGreaterThan(1.02);
   });
 });
