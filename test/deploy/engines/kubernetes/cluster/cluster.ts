@@ -31,7 +31,8 @@ export class Cluster {
     const shell = after(`cd ${quoted(work)}`, sandbox);
     const scripts = quoted(import.meta.dirname);
     await shell(`bash ${scripts}/control-plane.sh`);
-    undo.add(() => shell('kubectl get pods,pvc,nodes,events --output wide >cluster.log'));
+    // A signal also reaches the API server, which then answers nothing.
+    undo.add(() => shell('timeout 5 kubectl get pods,pvc,nodes,events --output wide >cluster.log || true'));
     for (const index of NODES)
       await shell(`bash ${scripts}/node.sh ${index} ${quoted(images)} >node${index}.log 2>&1 &`);
     const nodes = NODES.map((index) => `node/node${index}`).join(' ');
