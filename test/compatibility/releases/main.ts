@@ -34,6 +34,8 @@ const REPLACED = [
   'store/journal/journal',
   'core/proposer/tasks',
   'client/requests/requester',
+  // The release's own code hands this to a store of this build.
+  'store/log/file-guard',
 ];
 
 /** Adds to the settings of the release that Node loads the build as it is, without Vitest's transformations. */
