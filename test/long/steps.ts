@@ -47,11 +47,19 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
 
-/** The long tests of these folders have steps of their own, which count the planted mistakes among them. */
-const [SIMULATION, TORTURE] = ['test/faults/simulation/', 'test/faults/torture/'];
+/** These long tests have steps of their own, which count the planted mistakes among them. */
+const APART = {
+  simulation: 'test/faults/simulation/**',
+  torture: 'test/faults/torture/**',
+  salvage: 'test/admin/salvage/seeds.test.ts',
+  programs: 'test/compatibility/programs/known.test.ts',
+};
+const NOT_APART = Object.values(APART).map((files) => `--exclude '${files}'`);
 
-const mistakesOf = (name: string, minutes: number, folder: string, words: RegExp, flags = '') =>
-  whole(name, minutes, read.testedMistakes(words), newest('test:long', `${folder} --reporter verbose ${flags}`));
+function mistakesOf(name: string, minutes: number, files: string, words: RegExp, flags = ''): Step {
+  const command = newest('test:long', `${files.replace('**', '')} --reporter verbose ${flags}`);
+  return whole(name, minutes, read.testedMistakes(words), command);
+}
 
 function mutationOf(name: string, part: Part): Step {
   const tool = 'test/faults/mutation';
@@ -77,11 +85,19 @@ const SHARING: readonly Step[] = [
   timed('simulate-minority', 10, read.simulation, newest('simulate', '--minority')),
   timed('simulate-tools', 10, read.simulation, newest('simulate', '--tools')),
   whole('simulate-one-fault', 45, read.simulation, newest('simulate', '--one-fault')),
-  mistakesOf('simulate-mistakes', 60, SIMULATION, /a planted mistake is caught|the judge finds/, '--maxWorkers 1'),
+  mistakesOf(
+    'simulate-mistakes',
+    60,
+    APART.simulation,
+    /a planted mistake is caught|the judge finds/,
+    '--maxWorkers 1',
+  ),
   { ...timed('power-cut', 10, read.powerCuts, newest('power-cut')), once: '--minutes 1' },
   whole('power-cut-mistakes', 20, read.listedMistakes, newest('power-cut', '--controls')),
+  mistakesOf('salvage', 60, APART.salvage, /the judge finds/),
   { ...timed('middleware', 20, read.middleware, newest('test:middleware')), once: '--minutes 0' },
   { ...timed('programs', 20, read.programs, newest('test:programs')), once: '--minutes 0' },
+  mistakesOf('programs-mistakes', 30, APART.programs, /the judge finds/),
   timed('lead', 20, read.elections, newest('test:lead')),
   whole('lead-mistakes', 20, read.listedMistakes, newest('test:lead', '--mistakes')),
   ...Object.entries(PARTS).map(([name, part]) => mutationOf(name, part)),
@@ -90,10 +106,10 @@ const SHARING: readonly Step[] = [
 /** These give clusters of real processes bounds in real time, or measure their speed. */
 const ALONE: readonly Step[] = [
   { ...timed('torture', 20, read.torture, newest('torture')), once: '--minutes 0' },
-  mistakesOf('torture-mistakes', 25, TORTURE, /are found out/),
+  mistakesOf('torture-mistakes', 25, APART.torture, /are found out/),
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
-  whole('repetitions', 60, read.tests, newest('test:long', `--exclude '${SIMULATION}**' --exclude '${TORTURE}**'`)),
+  whole('repetitions', 60, read.tests, newest('test:long', NOT_APART.join(' '))),
   whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
   whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),

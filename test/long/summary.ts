@@ -7,6 +7,7 @@ const TOOLS: readonly (readonly [title: string, steps: RegExp])[] = [
   ['[Exhaustive search](#exhaustive-search)', /^explore/],
   ['[Simulation](#simulation)', /^simulate/],
   ['[Power cuts](#power-cuts)', /^power-cut/],
+  ['[Salvage](#the-operators-tools)', /^salvage/],
   ['[Torture](#torture)', /^torture/],
   ['[Mutation testing](#mutation-testing)', /^mutate/],
   ['The middleware and [`lead`](#the-recipe-lead)', /^(middleware|lead)/],
