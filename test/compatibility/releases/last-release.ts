@@ -22,6 +22,12 @@ export const CORRECTED: readonly Correction[] = [];
 export const ADAPTED: readonly { readonly file: string; readonly from: string; readonly to: string }[] = [
   // `node_modules` is a link to this checkout, where the bundle would find the wrong package.
   { file: 'test/support/command.ts', from: 'node_modules/.cache/stele/command', to: 'bundle' },
+  // Releases that are built through that link work only until it is removed, so they must stay out of the cache.
+  {
+    file: 'test/compatibility/upgrade/releases.ts',
+    from: 'node_modules/.cache/stele/releases',
+    to: 'built/node_modules',
+  },
   // The manual of that release cannot name later metrics.
   {
     file: 'test/node/embedded/metrics.test.ts',
