@@ -8,7 +8,7 @@ import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
 
 const WITHOUT_MAJORITY =
-  'JetStream needs a majority of its NATS servers, so start those that are down. If they are lost, start empty ones under their old names: see docs/RUNBOOK.md#most-members-are-lost first.';
+  'JetStream needs a majority of its NATS servers, so start those that are down. If they are lost, do not start empty ones, which can erase the stream: see docs/RUNBOOK.md#most-members-are-lost.';
 
 export interface StreamFlags extends ServiceFlags {
   readonly replicas?: number;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
@@ -195,18 +195,16 @@ test.runIf(RUNS_ALL)('stream backup says what helps if most NATS servers are los
   await site.untilSucceeds('stream', 'verify');
   // No member is left to fill the stream again.
   await site.stop('SIGKILL', ...MEMBERS);
-  const lost = site.natsPorts.slice(1);
+  const [left = 0, ...lost] = site.natsPorts;
   await site.killNats(lost);
   for (const port of lost) await rm(site.path(`data/${port}`), { recursive: true });
   const backUp = async () => {
     const { stdout, stderr } = await site.stele('stream', 'backup', site.path(crypto.randomUUID()));
     return stdout + stderr;
   };
-  await expect.poll(backUp, POLLING).toMatch(/majority of its NATS servers.*empty ones under their old names/);
-  for (const port of lost) {
-    await site.startNats([port]);
-    // The runbook's pause keeps the empty servers from forming a majority of their own.
-    await sleep(20_000);
-  }
+  await expect.poll(backUp, POLLING).toMatch(/majority of its NATS servers.*do not start empty ones/);
+  await site.killNats([left]);
+  for (const port of lost) await cp(site.path(`data/${left}`), site.path(`data/${port}`), { recursive: true });
+  await site.startNats();
   await expect.poll(backUp, POLLING).toContain('saved 10 decisions');
 });
