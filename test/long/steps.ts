@@ -47,12 +47,14 @@ const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${sc
 const LIBRARY_TESTS =
   'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
 
-/** These long tests have steps of their own, which count the planted mistakes among them. */
+/** These long tests have steps of their own. Most of those count the planted mistakes among them. */
 const APART = {
   simulation: 'test/faults/simulation/**',
   torture: 'test/faults/torture/**',
   salvage: 'test/admin/salvage/seeds.test.ts',
   programs: 'test/compatibility/programs/known.test.ts',
+  // It gives a member a fifth of the time on a processor. Beside other tests, that member would get far less.
+  slowHome: 'test/system/slow-home.test.ts',
 };
 const NOT_APART = Object.values(APART).map((files) => `--exclude '${files}'`);
 
@@ -110,6 +112,7 @@ const ALONE: readonly Step[] = [
   whole('signals', 60, read.tests, newest('test:signals')),
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
   whole('repetitions', 60, read.tests, newest('test:long', NOT_APART.join(' '))),
+  whole('slow-home', 10, read.tests, newest('test:long', APART.slowHome)),
   whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
   whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),
