@@ -73,7 +73,8 @@ const CONTROLS = [
   },
   {
     fault: reset('n1'),
-    seed: 3,
+    // Few seeds have an announcement on its way at the reset.
+    seed: 31,
     mistake: 'an opener that trusts what it sent before a reconnect',
     plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
     property: IS_ANNOUNCED,
