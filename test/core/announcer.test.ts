@@ -201,6 +201,18 @@ test('in regions, the restart of a member shows in later stamps', async () => {
 });
 
 test.each([
+  { region: undefined, suspectedMs: undefined },
+  { region: 'west', suspectedMs: 2_000 },
+])('in region $region, later stamps date a reconnect at $suspectedMs ms', async ({ region, suspectedMs }) => {
+  const { announcer, during, stamps, store } = await world({ region });
+  Object.defineProperty(store, 'registers', { value: 1 });
+  announcer.onReconnect();
+  await during(2_000);
+  announcer.onChosen([decide('a')]);
+  expect(stamps).toMatchObject([{ suspectedMs }]);
+});
+
+test.each([
   { cluster: 'an empty cluster does not show', registers: 0, ages: [undefined, undefined, undefined] },
   { cluster: 'a used cluster shows after the handover', registers: 1, ages: [undefined, 2_000, 3_000] },
 ])('in later stamps, taking the writes of $cluster', async ({ registers, ages }) => {

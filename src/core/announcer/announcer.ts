@@ -136,11 +136,13 @@ export class Announcer implements Announcing {
   /**
    * The last announcements may be lost. The replies behind them were lost too, so those clients will ask again. In
    * regions, however, a forwarder has replied, and may still get its notice. So the latest decisions count as missed.
+   * Each region may also have had a stand-in meanwhile, so the home takes the writes over without having left them.
    */
   onReconnect(): void {
     this.#areOwnAnnounced = false;
     this.#announced = new SeldomSearchedNames(ANNOUNCED_NAMES);
     this.#absence.onAway();
+    if (this.#isSpread) this.onTakeOver();
     const latest = this.#chosen.splice(0).flatMap(({ decides }) => decides);
     for (const decide of latest.reverse()) if (!isOfSystem(decide.name)) this.#wait(decide, 'missed');
   }

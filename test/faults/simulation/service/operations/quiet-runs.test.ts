@@ -7,7 +7,7 @@ import { sample } from '../../../../support/long.ts';
 import { explainService } from '../command.ts';
 import { ENDS, IS_WATCHED } from './operation-judge.ts';
 import { IS_ANNOUNCED, quietRun, quietRuns } from './quiet-runs.ts';
-import { diskFaults, linkFaults, messageFaults, reset } from './single-faults.ts';
+import { diskFaults, linkFaults, messageFaults, reconnectBesideCut, reset } from './single-faults.ts';
 
 /* A sample of `npm run simulate -- --one-fault`. */
 
@@ -78,6 +78,12 @@ const CONTROLS = [
     mistake: 'an opener that trusts what it sent before a reconnect',
     plant: () => vi.spyOn(Announcer.prototype, 'onReconnect').mockReturnValue(),
     property: IS_ANNOUNCED,
+  },
+  {
+    fault: reconnectBesideCut(),
+    mistake: 'a home that trusts the last announcements of its stand-ins after a reconnect',
+    plant: () => vi.spyOn(Announcer.prototype, 'onTakeOver').mockReturnValue(),
+    property: IS_WATCHED,
   },
 ];
 

@@ -117,6 +117,22 @@ export function linkFaults(member: string): SingleFault[] {
   ];
 }
 
+/**
+ * Returns a double fault: all members lose NATS for a second, so each takes its region's writes. They reconnect while
+ * the link between the two stand-ins is still cut.
+ */
+export function reconnectBesideCut(): SingleFault {
+  const arm = duringWrite(async (world) => {
+    const { nats, regions, members } = world;
+    const isMember = (process: string) => members.some(({ name }) => name === process);
+    const isAway = (process: string) => regions?.of(process) !== regions?.of('n1');
+    void lose(world, 3_000, (from, to) => isAway(from) && isAway(to) && regions?.of(from) !== regions?.of(to));
+    await lose(world, 1_000, (from, to) => isMember(from) && isMember(to));
+    for (const socket of nats.sockets) if (isMember(socket.process.name)) nats.drop(socket);
+  });
+  return { name: 'the members reconnect while a link is cut', endsWithinMs: SLOW_MS, arm };
+}
+
 /** Strikes when the next vote on an opening is on its way, so that the write is chosen and its opener does not know it. */
 function duringWrite(strike: (world: ServiceWorld) => void): SingleFault['arm'] {
   return (world, onStruck) => {
