@@ -6,7 +6,7 @@ import type { QuorumReader } from '../../core/reader/reader.ts';
 import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister, pulledBytes } from '../../formats/journal.ts';
 import type { Choice } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
-import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
+import { type Accepted, type Decision, registerOfEpoch } from '../../protocol/register.ts';
 import { Window } from '../../timing/window.ts';
 import type { Step } from './step.ts';
 
@@ -93,18 +93,37 @@ export class EpochRegisters {
 
   /** Saves the carryover that was chosen. Returns false if it cannot be read at present. */
   async saveCarryover({ carryover }: Choice): Promise<boolean> {
-    const { reader, acceptor } = this.#parts;
+    const { reader } = this.#parts;
     for (const name of carryover) {
       const part = await new Promise<Decision | undefined>((resolve) => {
         reader.read(name, (result) => resolve(result?.outcome === 'decided' ? result.decision : undefined));
       });
       if (part === undefined) return false;
-      const decides = decodePulled(part.proposal.value).registers.flatMap(({ name: register, accepted }): Decide[] =>
-        accepted === null ? [] : [{ type: 'decide', name: register, decision: accepted }],
-      );
-      await acceptor.take(decides);
-      this.#context.reach?.('entering: part saved');
+      await this.#saveParts([part]);
     }
     return true;
+  }
+
+  /**
+   * Saves the carryover that was chosen, from this store's own votes on its parts. Only one value is ever proposed for
+   * a part, so a vote has the value that was decided.
+   * @returns false, with nothing saved, if the store lacks one of these votes.
+   */
+  async saveHeldCarryover({ carryover }: Choice): Promise<boolean> {
+    const held = await this.#context.store.loadForCopy(carryover);
+    const parts = carryover.flatMap((name) => held.get(name)?.accepted ?? []);
+    if (parts.length < carryover.length) return false;
+    await this.#saveParts(parts);
+    return true;
+  }
+
+  async #saveParts(parts: readonly Accepted[]): Promise<void> {
+    const { settings, reach } = this.#context;
+    const registers = parts.flatMap(({ proposal }) => decodePulled(proposal.value).registers);
+    const decides = registers.flatMap(({ name, accepted }): Decide[] =>
+      accepted === null ? [] : [{ type: 'decide', name, decision: accepted }],
+    );
+    while (decides.length > 0) await this.#parts.acceptor.take(decides.splice(0, settings.batchRegistersMax));
+    reach?.('entering: part saved');
   }
 }

@@ -74,6 +74,8 @@ export class Reconfiguration implements ReconfigurationWork {
   readonly #otherEpochs: OtherEpochs;
   #choice: Choice | undefined;
   #transfer: StateTransfer | undefined;
+  /** Whether the copy has yet to look for the carryover in this store. */
+  #mayHoldCarryover = false;
 
   /** @param before the `Reconfiguration` of this process in the previous epoch. */
   constructor(context: MemberContext, parts: ReconfigurationParts, before?: Reconfiguration) {
@@ -176,10 +178,9 @@ export class Reconfiguration implements ReconfigurationWork {
   }
 
   async saveCarryover(step: Step): Promise<Destination | undefined> {
-    const { store, rules } = this.#context;
     const choice = this.#choice;
     step.waitsFor(`waits for a member of epoch ${choice?.number}`);
-    if (!choice?.seals.includes(store.identity.storeId) || !rules.mayEnter(store.identity, choice)) return undefined;
+    if (!this.#mayEnterByItself(choice)) return undefined;
     step.waitsFor(`waits for a majority to tell it what epoch ${choice.number} begins with`);
     for (; !step.signal.aborted; await step.pause()) {
       if (await this.#registers.saveCarryover(choice)) return { epoch: choice, choice };
@@ -189,6 +190,9 @@ export class Reconfiguration implements ReconfigurationWork {
 
   async copy(step: Step): Promise<Destination | undefined> {
     step.waitsFor('waits for its disk');
+    const { store, life } = this.#context;
+    // A store that was not let in may be an old copy of the one whose seal counted.
+    this.#mayHoldCarryover = store.isSealed && life.state === 'serving';
     this.#setCopying(true);
     await this.#parts.acceptor.seal();
     for (let donor = this.#donors.best; donor !== undefined && !step.signal.aborted; donor = this.#donors.best) {
@@ -205,6 +209,20 @@ export class Reconfiguration implements ReconfigurationWork {
 
   enter(destination: Destination): void {
     this.#enter(destination).catch(this.#context.fail);
+  }
+
+  #mayEnterByItself(choice: Choice | undefined): choice is Choice {
+    const { store, rules } = this.#context;
+    if (choice?.number !== store.identity.epoch + 1) return false;
+    return choice.seals.includes(store.identity.storeId) && rules.mayEnter(store.identity, choice);
+  }
+
+  /** Spares a store whose seal counted the copy, if it has voted on the whole carryover. The only donor may be slow. */
+  async #saveHeldCarryover(transfer: StateTransfer): Promise<Destination | undefined> {
+    const choice = await transfer.choice();
+    this.#mayHoldCarryover = false;
+    if (!this.#mayEnterByItself(choice) || !(await this.#registers.saveHeldCarryover(choice))) return undefined;
+    return { epoch: choice, choice };
   }
 
   /** A member that copies can decide nothing, so it leaves the clients' requests to the members of the later epoch. */
@@ -225,6 +243,7 @@ export class Reconfiguration implements ReconfigurationWork {
     const transfer = this.#transfer;
     step.waitsFor(`copies from ${member} to enter epoch ${epoch.number} (commits left: ${transfer.commitsLeft})`);
     try {
+      if (this.#mayHoldCarryover) return await this.#saveHeldCarryover(transfer);
       if (!(await transfer.step())) return undefined;
       this.#context.reach?.('copying: complete');
       return { epoch, choice: await transfer.choice() };

@@ -291,7 +291,7 @@ export const HARMLESS: Reasons = {
   },
   'members/change/epoch-registers.ts': {
     'EpochRegisters.#writePart': [[TYPE_ERROR, `'pulled' ⟶ ""`]],
-    'EpochRegisters.saveCarryover': [
+    'EpochRegisters.#saveParts': [
       [
         'Only registers with an accepted proposal are carried over.',
         'accepted === null ⟶ false',
@@ -317,7 +317,6 @@ export const HARMLESS: Reasons = {
         `'OVERTAKEN' ⟶ ""`,
       ],
     ],
-    'Reconfiguration.saveCarryover': [[BY_MACHINE, 'choice?.seals ⟶ choice.seals']],
     'Reconfiguration.#copyPage': [
       [
         'It is only the wording of a line in the log.',

@@ -189,7 +189,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Coordinator.#isEnough',
       ],
       'change/entering.ts': ['enterEpoch'],
-      'change/epoch-registers.ts': ['EpochRegisters.#writePart', 'EpochRegisters.saveCarryover'],
+      'change/epoch-registers.ts': [
+        'EpochRegisters.#writePart',
+        'EpochRegisters.saveCarryover',
+        'EpochRegisters.saveHeldCarryover',
+        'EpochRegisters.#saveParts',
+      ],
       'known-peers.ts': [
         'KnownPeers.trusts',
         'KnownPeers.noteSender',
@@ -204,6 +209,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'Reconfiguration.saveCarryover',
         'Reconfiguration.copy',
         'Reconfiguration.enter',
+        'Reconfiguration.#mayEnterByItself',
+        'Reconfiguration.#saveHeldCarryover',
         'Reconfiguration.#copyPage',
         'Reconfiguration.#enter',
       ],

@@ -9,6 +9,7 @@ import {
   drainAcrossAnEpoch,
   largeCarryoverOnASlowLink,
   manyUndecidedOnASlowLink,
+  onlyDonorOnASlowLink,
   returnOnASlowLink,
   rivalsOnASlowLink,
   undecidedValuesOnASlowLink,
@@ -18,6 +19,7 @@ import { play, type Scenario } from './scene.ts';
 describe('a majority that is up serves', () => {
   it.each([
     ['when the member that one of them copies from dies', deathOfTheSource, 3],
+    ['when the only member of the next epoch has a slow link', onlyDonorOnASlowLink, 3],
     ['when the home is asked to leave during a change of members', drainAcrossAnEpoch, 3],
     ['when one of them has to copy over a slow link', returnOnASlowLink, 3],
     ['when the members change while one of five is far behind', changeWithOneFarBehind, 5],
@@ -38,7 +40,7 @@ describe('a majority that is up serves', () => {
     expect([...explain(run)]).toEqual([]);
   });
 
-  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552, 87_638, 88_079, 373_596, 678_656])(
+  it.each([...sample([1, 2, 3, 4, 5, 6], 2), 1552, 87_638, 88_079, 356_279, 373_596, 678_656])(
     'while the others keep failing, seed %i',
     async (seed) => {
       const run = await simulateMinority(seed);

@@ -232,6 +232,53 @@ describe('a store that copies from a member of a later epoch', () => {
   });
 });
 
+describe('a sealed store that hears a donor', () => {
+  /** It has a vote on `a`, and one on the only part of the carryover. The donor has `b` too. */
+  async function withVotedPart(choice = CHOICE) {
+    const one = world();
+    await one.store.put(VOTED, 'a');
+    await one.store.put({ ...VOTED, accepted: PART }, '_epoch.1.part');
+    await one.donor.put(DECIDED, 'a', 'b');
+    await one.donor.put(decidedWith(encodeChoice(choice)), `_epoch.${choice.number}`);
+    one.around.finishSealing();
+    const held = () => [one.store.identity.epoch, one.store.states.a, one.store.states.b];
+    return { ...one, held };
+  }
+
+  test('enters with the carryover that it has voted on, and asks only how the epoch was chosen', async () => {
+    const { store, donor, held, askToSeal, hearDonor } = await withVotedPart();
+    await askToSeal(1);
+    await hearDonor();
+    expect([held(), donor.pulls.length]).toEqual([[1, DECIDED, undefined], 1]);
+    expect(store.followed.get('n3')).toEqual({ storeId: 'disk-of-n3', commit: 5 });
+  });
+
+  test.each([
+    ['its seal did not count', { ...CHOICE, seals: CHOICE.seals.slice(1) }],
+    ['it lacks a part', { ...CHOICE, carryover: [...CHOICE.carryover, '_epoch.1.other'] }],
+    ['the donor is an epoch further', { ...CHOICE, number: 2 }],
+  ])('copies if %s', async (_, choice) => {
+    const { held, askToSeal, hearDonor } = await withVotedPart(choice);
+    await askToSeal(1);
+    await hearDonor(choice.number);
+    expect(held()).toEqual([choice.number, DECIDED, DECIDED]);
+  });
+
+  test('copies if it was not let in', async () => {
+    const { context, held, askToSeal, hearDonor } = await withVotedPart();
+    await askToSeal(1);
+    Object.assign(context.life, { state: 'joining' });
+    await hearDonor();
+    expect(held()).toEqual([1, DECIDED, DECIDED]);
+  });
+
+  test('copies if it was not sealed before', async () => {
+    const { held, hearDonor } = await withVotedPart();
+    await hearDonor();
+    expect(held()).toEqual([1, DECIDED, DECIDED]);
+  });
+});
+
 describe('a cancelled step', () => {
   /** The member is saving the carryover when it hears a donor, and its disk then fails. */
   async function withCancelledSave() {

@@ -29,6 +29,26 @@ export const deathOfTheSource: Scenario = async (scene) => {
   await scene.expectService(['n1', 'n3']);
 };
 
+/**
+ * n3 ends the epoch, with a carryover of 1.8 MB, and enters the next one. Its link slows down to 1 Mbit/s before the
+ * others learn of that, so their only donor is slow.
+ */
+export const onlyDonorOnASlowLink: Scenario = async (scene) => {
+  await scene.start();
+  const votes = scene.lose({ to: 'n1' });
+  for (let at = 0; at < 30; at += 1) void scene.beginWrite('n1', `large.${at}`, 'v'.repeat(60_000), `${at}`);
+  await scene.pass(50);
+  scene.host('n1').vanish();
+  votes.end();
+  const decisions = scene.lose({ from: 'n3', kind: 'decide' });
+  scene.change('n3', {});
+  await scene.until(() => scene.host('n3').disk.epoch === 1);
+  scene.world.network.links.limit('n3', 1);
+  decisions.end();
+  scene.host('n1').comeBack();
+  await scene.expectService(['n1', 'n2'], 1_000);
+};
+
 /** The home is asked to leave while a write waits there for a change of members to end. */
 export const drainAcrossAnEpoch: Scenario = async (scene) => {
   await scene.start();
