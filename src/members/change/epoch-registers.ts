@@ -1,3 +1,4 @@
+import { DamagedBlockError } from '../../contract/damaged-block.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
 import { batchBytesMaxOf } from '../../core/message-limits.ts';
@@ -107,11 +108,13 @@ export class EpochRegisters {
   /**
    * Saves the carryover that was chosen, from this store's own votes on its parts. Only one value is ever proposed for
    * a part, so a vote has the value that was decided.
-   * @returns false, with nothing saved, if the store lacks one of these votes.
+   * @returns false, with nothing saved, if the store lacks one of these votes, or cannot read it.
    */
   async saveHeldCarryover({ carryover }: Choice): Promise<boolean> {
-    const held = await this.#context.store.loadForCopy(carryover);
-    const parts = carryover.flatMap((name) => held.get(name)?.accepted ?? []);
+    const held = await this.#context.store.loadForCopy(carryover).catch((cause: unknown) => {
+      if (!(cause instanceof DamagedBlockError)) throw cause;
+    });
+    const parts = carryover.flatMap((name) => held?.get(name)?.accepted ?? []);
     if (parts.length < carryover.length) return false;
     await this.#saveParts(parts);
     return true;

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
 import { GoneError } from '../../../src/follow/source.ts';
 import { encodeChoice } from '../../../src/formats/epoch.ts';
 import { encodePulled, JOURNAL_START } from '../../../src/formats/journal.ts';
@@ -262,6 +263,22 @@ describe('a sealed store that hears a donor', () => {
     await askToSeal(1);
     await hearDonor(choice.number);
     expect(held()).toEqual([choice.number, DECIDED, DECIDED]);
+  });
+
+  test('copies from the same donor if a part is in a damaged block', async () => {
+    const { store, events, held, askToSeal, hearDonor } = await withVotedPart();
+    vi.spyOn(store, 'loadForCopy').mockRejectedValueOnce(new DamagedBlockError('It is damaged.', 'Replace it.', 0));
+    await askToSeal(1);
+    await hearDonor();
+    expect([held(), events]).toEqual([[1, DECIDED, DECIDED], []]);
+  });
+
+  test('stops its member if the disk fails to read a part', async () => {
+    const { store, failures, askToSeal, hearDonor } = await withVotedPart();
+    vi.spyOn(store, 'loadForCopy').mockRejectedValueOnce(new Error('The disk failed.'));
+    await askToSeal(1);
+    await hearDonor();
+    expect([store.identity.epoch, failures]).toEqual([0, [new Error('The disk failed.')]]);
   });
 
   test('copies if it was not let in', async () => {
