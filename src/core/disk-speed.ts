@@ -25,6 +25,11 @@ export class DiskSpeed {
     return this.#slowMs;
   }
 
+  /** Whether the disk is not slow, and its latest save was not either. The verdict takes three saves, however long. */
+  get isQuick(): boolean {
+    return this.#slowMs === 0 && this.#against === undefined;
+  }
+
   /** Whether a majority of the others kept saving long before this disk did. It holds until the disk is quick again. */
   get isOutpaced(): boolean {
     return this.#outpacedOpenings >= IN_A_ROW;

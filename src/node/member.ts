@@ -231,7 +231,7 @@ export class Member {
 
   /** In regions, each member takes the writes of its own clients, and the home is where the operator wants it. */
   get #mayRelieveHome(): boolean {
-    const isFit = this.readiness.canServe && this.#context.disk.speed.slowMs === 0;
+    const isFit = this.readiness.canServe && this.#context.disk.speed.isQuick;
     return this.#inCharge.isNextInLine && isFit && !this.isSpread;
   }
 

@@ -231,6 +231,10 @@ describe('the writes stay at the home', () => {
       },
     },
     {
+      what: 'the disk of its stand-in becomes very slow at the same time',
+      strike: (world) => [world.members[1]?.slowDown(2_400), THROTTLED(world, 'n1')],
+    },
+    {
       what: 'only two of five are quick',
       members: 5,
       strike: (world) => ['n1', 'n4', 'n5'].map((member) => FAR(world, member)),

@@ -26,6 +26,10 @@ describe('each operation ends within a few steps of its majority', () => {
     },
   );
 
+  it('when the home is a little slow, and the disk of its stand-in is very slow', async () => {
+    expect([...explain(await simulateSlowness(934_171))]).toEqual([]);
+  });
+
   it('when the home is about four times as slow as the majority without it', async () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const run = await play(underSlowness([{ diskMs: 2_400 }, {}, { diskMs: 600 }]), { ...AS_SHIPPED, seed });
