@@ -53,16 +53,17 @@ spec:
             - -c
             - |
               trap 'exit 1' TERM
-              until [ -e /data/stele.sqlite ] && [ ! -e "/stopped/n$INDEX" ]; do
+              is_stopped() { [ -e "/stopped/n$INDEX" ]; }
+              # The end of this container would kill a "stele init" that has just made the store.
+              pause() { [ -z "$said" ] || sleep 2; }
+              until [ -e /data/stele.sqlite ] && ! is_stopped && pause && ! is_stopped; do
                 reason="There is no store on this disk, so the member waits. If the cluster is new, run init.sh."
                 reason="$reason If this member had a store, its disk is lost: see docs/RUNBOOK.md#a-disk-is-lost"
-                [ ! -e "/stopped/n$INDEX" ] || reason="The member is stopped. To start it, run: member.sh start n$INDEX"
+                ! is_stopped || reason="The member is stopped. To start it, run: member.sh start n$INDEX"
                 [ "$reason" = "$said" ] || echo "$reason"
                 said=$reason
                 sleep 1
               done
-              # The end of this container would kill a "stele init" that has just made the store.
-              [ -z "$said" ] || sleep 2
           securityContext: &confined
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -106,6 +107,24 @@ test('Kubernetes keeps a majority, and makes no store by itself', () => {
   expect([set.spec.replicas, budget.spec.maxUnavailable]).toEqual([3, 1]);
   const [waiting] = template.spec.initContainers;
   expect(waiting.command.join(' ')).toContain(`until [ -e ${storeFileOf('/data')} ]`);
+});
+
+test('on Kubernetes a member that is stopped again just before it starts keeps waiting', async () => {
+  const [waiting] = template.spec.initContainers;
+  // Each sleep is replaced by what the operator does meanwhile.
+  const script = `
+    mkdir data stopped; touch data/stele.sqlite stopped/n3; INDEX=3 sleeps=0
+    sleep() {
+      case $((sleeps += 1)) in 1 | 4) echo start; rm stopped/n3 ;; 2) echo stop; touch stopped/n3 ;; esac
+    }
+    ${waiting.command.at(-1).replaceAll(/\/(data|stopped)\//g, '$1/')}
+    echo started`;
+  const said = execFileSync('sh', ['-c', script], {
+    cwd: await temporaryDirectory(),
+    encoding: 'utf8',
+    timeout: 5_000,
+  });
+  expect(said.trimEnd().split('\n').slice(1)).toEqual(['start', 'stop', 'start', 'started']);
 });
 
 test.each([

@@ -8,6 +8,11 @@ import type { Site } from './site.ts';
 
 const RESTART = 'sh deploy/kubernetes/restart.sh';
 export const IN_TOOLBOX = 'kubectl exec stele-toolbox-0 --';
+/** The last command fails if the container ends, as it does when the member starts. */
+const STOP_WHILE_STARTING = `
+  sh deploy/kubernetes/member.sh start n3
+  sh deploy/kubernetes/member.sh stop n3
+  kubectl exec stele-3 --container store -- sleep 4`;
 
 /** Lets the CronJob run by its schedule while a member is stopped for a compaction. */
 export async function backups({ cluster, operator, clients }: Site): Promise<void> {
@@ -27,6 +32,7 @@ export async function backups({ cluster, operator, clients }: Site): Promise<voi
     await schedule(daily);
     await until(run, `${IN_TOOLBOX} ls /backups/latest/`, /^n1\.backup\nn2\.backup\n$/);
     assert((await lastSet()) > before, 'The metric has not moved');
+    for (let times = 0; times < 3; times += 1) await run(STOP_WHILE_STARTING);
     await operator.paste(blocksOf(OPERATIONS, 'Give space back')[0], 4);
     await operator.untilWhole();
   });
