@@ -46,6 +46,7 @@ spec:
       initContainers:
         # Waits for a store, and never makes one. An empty disk is either new or a replacement for a lost one, and nothing in
         # here can tell which. So somebody who knows makes the store, once in the life of a member.
+        # It checks twice whether the member is stopped, because `member.sh stop` may succeed during its last pause.
         - name: store
           image: stele
           command:
