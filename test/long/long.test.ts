@@ -102,6 +102,18 @@ test('seeds that have failed run again on every later source, and fail the step 
   expect(runs().at(-1)).toMatchObject({ outcome: 'passed', covered: '3 runs of members', failedSeeds: [41, 42] });
 });
 
+test.each([
+  ['reports a violation', 'echo "VIOLATIONS with seeds 41"; exit 1'],
+  ['only exits with an error', 'exit 1'],
+])('a known seed that %s fails the step, and the other seeds still run', async (_, failure) => {
+  const tool = (flags: string, then: string) =>
+    `sh -c 'echo "1 runs in 1 s: 0 operations"; case "$*" in *"${flags}") ${then};; esac' tool`;
+  const step = { isTimed: true, read: read.simulation };
+  await run({ ...step, command: tool('--seed 7', 'echo "VIOLATIONS with seeds 41, 42"') });
+  await run({ ...step, command: tool('--seed 41', failure) });
+  expect(runs().at(-1)).toMatchObject({ outcome: 'failed', covered: '3 runs of members' });
+});
+
 test('a figure that was worse or inconclusive stays in its row, whatever passes later', async () => {
   const printing = (...lines: string[]) => ({
     read: read.comparison,

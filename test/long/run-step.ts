@@ -24,10 +24,7 @@ export async function runStep(step: Step, { records, logs, signal, source, say }
   const tested = source(step);
   // Each version of the source meets new seeds, and a second run repeats those of the first.
   const seed = Number.parseInt(tested.tree.slice(0, 5), 16) + 1;
-  const again = (runsOf(records, step).at(-1)?.failedSeeds ?? []).map(
-    (failed) => `${step.command} ${step.once ?? '--runs 1'} --seed ${failed} && `,
-  );
-  const command = again.join('') + (isTimed ? `${step.command} --minutes ${minutes} --seed ${seed}` : step.command);
+  const command = commandOf(step, seed, runsOf(records, step).at(-1)?.failedSeeds ?? []);
 
   mkdirSync(join(logs, name), { recursive: true });
   const path = join(logs, name, `${new Date().toISOString().replaceAll(':', '-')}.log`);
@@ -40,6 +37,15 @@ export async function runStep(step: Step, { records, logs, signal, source, say }
   const run = { ...tested, ...(isTimed && { minutes, seed }), tookMinutes, ...result };
   if (nameOf(source(step)) === nameOf(tested)) record(records, step, run);
   else say('Its source has changed meanwhile, so this run does not count.');
+}
+
+/** The seeds that have failed come first. If one still fails, the step goes on, so that it hides no other fault. */
+function commandOf(step: Step, seed: number, known: readonly number[]): string {
+  const { command, isTimed, minutes } = step;
+  const fresh = isTimed ? `${command} --minutes ${minutes} --seed ${seed}` : command;
+  if (known.length === 0) return fresh;
+  const again = known.map((failed) => `${command} ${step.once ?? '--runs 1'} --seed ${failed} || failed=1; `);
+  return `failed=0; ${again.join('')}${fresh} && exit $failed`;
 }
 
 function resultOf(step: Step, output: string, exitCode: number | undefined): Omit<Run, 'tree'> {
