@@ -13,6 +13,7 @@ const SWITCHES = [
   'DRY_RUN',
   'NO_RETIRE',
   'SALVAGE',
+  'ACCEPT_LOSS',
 ].map((name) => `STELE_${name}`);
 /** Without these, `stele retire` retires a whole name. So an empty one stays, and is an error. */
 const MARKS = ['STELE_BEFORE', 'STELE_KEEP'];

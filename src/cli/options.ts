@@ -78,6 +78,11 @@ export function domainOption(): Option {
   return new Option('--jetstream-domain <name>', description).argParser(checked(problemWithDomain));
 }
 
+/** Creates the one flag by which an operator accepts that registers may be lost, and be won again. */
+export function acceptLossOption(although: string): Option {
+  return new Option('--accept-loss', `go on although ${although}`);
+}
+
 export function timeoutOption(awaited: string, defaultMs: number): Option {
   return new Option('--timeout <ms>', `the time to wait for ${awaited}, in milliseconds`)
     .default(defaultMs)

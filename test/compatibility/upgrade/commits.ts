@@ -12,6 +12,7 @@ export const COMMITS = {
   '0.7.0': '0563f246',
   '0.8.0': '8ec8afa2',
   '0.9.0': '243113cc',
+  '0.10.0': '565f30f4',
 } as const;
 
 export type Version = keyof typeof COMMITS;
