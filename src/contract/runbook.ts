@@ -26,6 +26,7 @@ export const RUNBOOK = {
   'not-a-member': 'RUNBOOK.md#a-new-cluster-does-not-serve',
   removed: 'RUNBOOK.md#a-store-is-refused',
 
+  'lost-log': 'RUNBOOK.md#a--wal-file-is-deleted',
   'no-quorum': 'RUNBOOK.md#no-quorum',
   'peer-down': 'RUNBOOK.md#one-member-is-down',
   'cut-off': 'RUNBOOK.md#nats-is-cut-in-two',

@@ -11,6 +11,7 @@ import { Journal, readJournalEnd } from './journal/journal.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import { holdsCommit } from './log/log-frames.ts';
 import { findMissingLog } from './log/missing-log.ts';
+import { readWatermark, requireWatermark } from './log/watermark.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
 import { type PeerRow, readPeers } from './sqlite/peers.ts';
@@ -32,7 +33,7 @@ export interface Checked {
   readonly isClean: boolean;
   /** Undefined if it has to be rebuilt. */
   readonly index: SavedIndex | undefined;
-  /** See `findMissingLog`. It refuses no start: a crash during a stop leaves the same files. */
+  /** See `findMissingLog`. It is only looked for without a watermark, and refuses no start: a crash can leave the same files. */
   readonly missingLog: string | undefined;
 }
 
@@ -54,6 +55,8 @@ export async function checkStore(
     const peers = await readPeers(database, file);
     const progress = await readProgress(database, file);
     const lastCommit = await readJournalEnd(database, file, stored.commits);
+    const watermark = await readWatermark(file, stored.storeId);
+    if (watermark !== undefined) await requireWatermark(file, watermark, { ...stored, commits: lastCommit });
     const journal = await Journal.open(database, file);
     const index = await readIndex(indexFileOf(file), stored.storeId);
     await checkLastKnown(journal, index, lastCommit, file);
@@ -65,7 +68,7 @@ export async function checkStore(
       for await (const { commit } of journal.after(after, upTo)) onProgress({ step: 'check', commit, lastCommit });
     }
     const isClean = progress !== undefined && (await areClean(database, file, stored.incarnation));
-    const missingLog = await findMissingLog(file, lastCommit > stored.commits);
+    const missingLog = watermark === undefined ? await findMissingLog(file, lastCommit > stored.commits) : undefined;
     return { schema, stored, peers, lastCommit, progress, zones, isClean, index, missingLog };
   } finally {
     // The file was only read, so a failing close says nothing about the store.

@@ -19,6 +19,7 @@ import type { Journal } from './journal/journal.ts';
 import { splitIntoCommits } from './journal/split.ts';
 import type { StoreLock } from './lock/store-lock.ts';
 import type { FileGuard } from './log/file-guard.ts';
+import type { WatermarkWriter } from './log/watermark.ts';
 import { PeerBook } from './peer-book.ts';
 import type { Database } from './sqlite/database.ts';
 import type { IdentityRow } from './sqlite/identity.ts';
@@ -34,6 +35,7 @@ export interface StoreParts {
   /** The scrubber of the journal. If that is clean at the start, so are both indexes. */
   readonly scrubber: Scrubber;
   readonly guard: FileGuard;
+  readonly watermark: WatermarkWriter;
   readonly journal: Journal;
   readonly keydir: Keydir;
   readonly indexFile: IndexFile;
@@ -76,6 +78,7 @@ export class Commits {
   readonly #keydir: Keydir;
   readonly #writeQueue: WriteQueue;
   readonly #rules: AppliedRules;
+  readonly #watermark: WatermarkWriter;
   /**
    * The places of the proposals of loaded states. The next state of a register refers to its proposal there instead
    * of repeating it.
@@ -93,6 +96,7 @@ export class Commits {
     this.#keydir = parts.keydir;
     this.#writeQueue = writeQueue;
     this.#rules = parts.rules;
+    this.#watermark = parts.watermark;
     this.#finished = parts.last;
     this.#begun = parts.last;
   }
@@ -118,6 +122,8 @@ export class Commits {
     const extent = this.#begun;
     return this.#writeQueue.run(async () => {
       if (blocks.length > 0) await this.#journal.append(blocks);
+      const raising = blocks.length === 0 ? undefined : this.#watermark.afterCommit(extent.commit);
+      if (raising !== undefined) await raising;
       this.#finished = extent;
     }, bytesOf(blocks));
   }

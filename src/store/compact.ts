@@ -9,6 +9,7 @@ import { unlessDamaged } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { holderOf } from './lock/lock-holder.ts';
 import { StoreLock } from './lock/store-lock.ts';
+import { markAsLeftOpen } from './log/missing-log.ts';
 import { beginFreshLog, verifyLog } from './log/verify-log.ts';
 import { findStore, openForUpkeep } from './open.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
@@ -30,6 +31,8 @@ export interface Compacted {
   readonly member: string;
   readonly bytesBefore: number;
   readonly bytesAfter: number;
+  /** See `Checked.missingLog`. */
+  readonly missingLog: string | undefined;
 }
 
 /**
@@ -43,14 +46,15 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
   try {
     await requireOwner(file);
     const bytesBefore = await size();
-    const { stored, progress } = await whileLocked(file, async (checked) => checked);
+    const { stored, progress, missingLog } = await whileLocked(file, async (checked) => checked);
     if (progress !== undefined) await finishErasing(dataDir);
     await whileLocked(file, async ({ lastCommit }, lock) => {
       await lock.handOverToSqlite();
       await lock.claim();
       await compactAll(file, lastCommit).finally(() => removeCopies(file));
     });
-    return { member: stored.member, bytesBefore, bytesAfter: await size() };
+    if (missingLog !== undefined) await markAsLeftOpen(missingLog);
+    return { member: stored.member, bytesBefore, bytesAfter: await size(), missingLog };
   } catch (error) {
     if (!(error instanceof StoreLockedError)) throw compactFailure(error, file);
     throw new StoreLockedError(

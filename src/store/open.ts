@@ -31,6 +31,7 @@ import { Journal } from './journal/journal.ts';
 import { StoreLock } from './lock/store-lock.ts';
 import { FileGuard } from './log/file-guard.ts';
 import { verifyLog } from './log/verify-log.ts';
+import { WatermarkWriter } from './log/watermark.ts';
 import { migrate, requireRoom } from './migrations/migrate.ts';
 import { isErrno } from './sqlite/codes.ts';
 import { Database, ERASING_PRAGMAS, prepare, prepareToRead, prepareToWrite } from './sqlite/database.ts';
@@ -170,6 +171,7 @@ export async function begin(
       const last = (await journal.block(lastCommit)) ?? { commit: 0, checksum: 0, registers: 0 };
       const identity = { ...stored, incarnation: incarnationAfter(stored.incarnation), commits: lastCommit };
       await writeIncarnation(database, identity, checked);
+      const watermark = await WatermarkWriter.start(lock, file, identity);
       if (progress !== undefined) await shrink({ database, file, scrubber }, SHRINK_AT_START_BYTES);
       const records = new Map([...checked.peers].map(([member, { record }]) => [member, record]));
       const peers = identity.epoch === 0 ? records : peersIn(identity, identity.member, records);
@@ -179,6 +181,7 @@ export async function begin(
         database,
         scrubber,
         guard,
+        watermark,
         journal,
         keydir,
         indexFile,

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { NoStoreError, type SteleError, StoreFailedError } from '../contract/errors.ts';
+import { NoStoreError, type SteleError, StoreCorruptError, StoreFailedError } from '../contract/errors.ts';
 import type { Erasure } from '../contract/status.ts';
 import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
 import { type MemberId, nextIncarnation } from '../protocol/ballot.ts';
@@ -141,7 +141,7 @@ export class SqliteStore implements Store {
     return this.#scanner.damage;
   }
 
-  /** The path of its write-ahead log, if that was missing at the start although the store had not been closed. */
+  /** The path of its write-ahead log, if that may have been lost before the start: see `Checked.missingLog`. */
   get missingLog(): string | undefined {
     return this.#parts.missingLog;
   }
@@ -205,7 +205,7 @@ export class SqliteStore implements Store {
         await this.#eraser.noteIncarnation(incarnation);
         return written;
       });
-      this.#showIdentity(identity);
+      await this.#showIdentity(identity);
     });
     this.#pace.wake(this.#eraser);
     const peers = peersIn({ replicas }, this.#identity.member, this.peers);
@@ -394,7 +394,7 @@ export class SqliteStore implements Store {
     await this.#scanPosition.idle();
     await this.#names.close();
     await this.#snapshots.end();
-    const { database, scrubber, guard, lock, indexFile } = this.#parts;
+    const { database, scrubber, guard, watermark, lock, indexFile } = this.#parts;
     try {
       if (this.#writeQueue.failure === undefined) await this.#commits.flushPeers();
       // The failure may have come from a log that was cut short.
@@ -409,17 +409,18 @@ export class SqliteStore implements Store {
       if (!(error instanceof NoStoreError)) throw error;
     } finally {
       guard.close();
+      watermark.close();
       // Each part is closed even if another fails. The lock comes last, when nothing of the store is open.
       await indexFile
         .close()
         .finally(() => database.close())
         .finally(() => scrubber.close())
-        .finally(() => lock.release());
+        .finally(() => lock.release(guard.loss instanceof StoreCorruptError));
     }
   }
 
   async #writeIdentity(changed: Partial<IdentityRow>): Promise<void> {
-    this.#showIdentity(await this.#putIdentity(changed));
+    await this.#showIdentity(await this.#putIdentity(changed));
   }
 
   async #putIdentity(changed: Partial<IdentityRow>): Promise<IdentityRow> {
@@ -429,7 +430,8 @@ export class SqliteStore implements Store {
   }
 
   /** Takes on an identity that is on disk. */
-  #showIdentity(identity: IdentityRow): void {
+  async #showIdentity(identity: IdentityRow): Promise<void> {
+    await this.#parts.watermark.afterIdentity(identity);
     this.#identity = identity;
     this.#shown = shown(identity);
     this.retired.epoch = identity.epoch;

@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
+import { lockFileOf } from '../../src/store/files.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
 import { accepted, change, fileOf, killedStore, withStore } from './world.ts';
@@ -83,6 +84,9 @@ describe('what a power cut may leave of a log opens:', () => {
 
   test('less than a header', async () => {
     const dataDir = await storeWithLog((log) => log.subarray(0, HEADER_BYTES - 1));
+    // The watermark comes after the first commit of a log, so such a cut leaves none.
+    expect(await codeOf(openStore({ dataDir }))).toBe('STELE_STORE_CORRUPT');
+    await writeFile(lockFileOf(fileOf(dataDir)), '');
     expect(await registersIn(dataDir)).toBe(0);
   });
 

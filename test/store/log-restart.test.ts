@@ -3,6 +3,7 @@ import { cp, open, readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import type { OpenProgress } from '../../src/contract/status.ts';
 import type { Store } from '../../src/ports.ts';
+import { lockFileOf } from '../../src/store/files.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';
 import { accepted, change, edit, fileOf, freshDirectory, freshStore, killedStore, peek, withStore } from './world.ts';
@@ -32,7 +33,8 @@ describe('a start after a kill', () => {
     // The raised incarnation, and nothing else: with salts of its own.
     expect(log.length).toBe(HEADER_BYTES + FRAME_BYTES);
     expect(log.subarray(16, 24).equals(before.subarray(16, 24))).toBe(false);
-    await writeFile(logOf(after), '');
+    // The lock file would show that the incarnation is lost.
+    for (const path of [logOf(after), lockFileOf(fileOf(after))]) await writeFile(path, '');
     await withStore(after, async (store) => expect([store.commits, store.registers]).toEqual([4, 4]));
   });
 

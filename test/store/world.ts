@@ -146,9 +146,13 @@ export const states: fc.Arbitrary<RegisterState> = fc.oneof(
 );
 
 /** Starts one of the programs in `children/`, by itself or as a shell's last command. */
-export function startChild(program: string, dataDir: string, options: { shellBefore?: string } = {}) {
+export function startChild(
+  program: string,
+  dataDir: string,
+  options: { shellBefore?: string; argument?: string } = {},
+) {
   const path = fileURLToPath(new URL(`./children/${program}.ts`, import.meta.url));
-  const command = [process.execPath, compiled(path), dataDir];
+  const command = [process.execPath, compiled(path), dataDir].concat(options.argument ?? []);
   // `exec` makes the program the very process that was started: a kill reaches it, not a shell around it.
   const child = spawn('/bin/sh', ['-c', `${options.shellBefore ?? ':'}; exec "$@"`, 'sh', ...command], {
     stdio: ['pipe', 'pipe', 'inherit'],

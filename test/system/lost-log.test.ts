@@ -7,7 +7,7 @@ import { longTest } from '../support/long.ts';
 import { undo } from '../support/undo.ts';
 
 const SERVING = '"state":"serving"';
-const OLD_COPY = 'has seen a later state of this store';
+const LOST_VOTES = 'stele.sqlite-wal is missing';
 
 /** Starts three members, wins some registers, and deletes every log. */
 async function clusterWithoutLogs(frozen?: string) {
@@ -24,8 +24,8 @@ async function clusterWithoutLogs(frozen?: string) {
   const restartAndWriteAgain = async (refusedMax = 0) => {
     const started = cluster.members.map((member) => cluster.start(member));
     const logged = (text: string) => started.filter(({ log }) => log().includes(text)).length;
-    await expect.poll(() => logged(SERVING) + logged(OLD_COPY)).toBe(started.length);
-    expect(logged(OLD_COPY)).toBeLessThanOrEqual(refusedMax);
+    await expect.poll(() => logged(SERVING) + logged(LOST_VOTES)).toBe(started.length);
+    expect(logged(LOST_VOTES)).toBeLessThanOrEqual(refusedMax);
     const results = await Promise.all(names.map((name) => registers.write(name, 'second')));
     return results.map(({ outcome, value }) => `${outcome}: ${value}`);
   };
@@ -41,7 +41,7 @@ test('members whose logs are deleted stop, and no register is won again', async 
   expect(new Set(await restartAndWriteAgain())).toEqual(new Set(['lost: first']));
 });
 
-/** A write waits only for a majority. The third member may be killed before it can notice, and is then an old copy. */
+/** A write waits only for a majority. The third member may be killed before it can notice, and is then refused. */
 async function killAtFirstWrite(frozen?: string) {
   const { cluster, restartAndWriteAgain } = await clusterWithoutLogs(frozen);
   const hasty = createRegisters(cluster.connection, { timeoutMs: 3_000 });
@@ -57,5 +57,22 @@ longTest('no register is won again if all members are killed at the first write 
 longTest('a member that is killed before it can notice its lost log is refused, and the others serve', async () => {
   const { cluster, outcomes } = await killAtFirstWrite('n2');
   expect(outcomes).toEqual(new Set(['lost: first']));
-  expect(cluster.process('n2').log()).toContain(OLD_COPY);
+  expect(cluster.process('n2').log()).toContain(LOST_VOTES);
+});
+
+test('a killed member whose log is deleted does not help a member that was away to a second value', async () => {
+  const cluster = await startCluster();
+  undo.add(() => cluster.stop());
+  await cluster.ready();
+  await cluster.kill('n3');
+  const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
+  await registers.write('owner', 'first');
+  await Promise.all(['n1', 'n2'].map(cluster.kill));
+  for (const name of ['stele.sqlite-wal', 'stele-index.sqlite-wal']) rmSync(join(cluster.dataDir('n1'), name));
+  const [n1] = ['n1', 'n3'].map((member) => cluster.start(member));
+  await expect.poll(() => n1?.log()).toMatch(new RegExp(`${SERVING}|RUNBOOK.md#a--wal-file-is-deleted`));
+  expect(n1?.log()).not.toContain(SERVING);
+  expect(await n1?.exit).toBe(4);
+  cluster.start('n2');
+  expect(await registers.write('owner', 'second')).toMatchObject({ outcome: 'lost', value: 'first' });
 });

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
-import { printLine } from '../output.ts';
+import { printLine, say } from '../output.ts';
 
 const MORE = `
 A store reuses the space of erased registers, but its files rarely shrink. This erases what is
@@ -34,8 +34,10 @@ export function addCompactCommand(program: Command): void {
 
 async function compact(directory: string, { json }: { readonly json?: true }): Promise<number> {
   const { compactStore } = await import('../../store/compact.ts');
+  const { describeMissingLog } = await import('../../store/verify.ts');
   const left = () => 'The store is intact. Its next start, or this command, deletes the unfinished copy.';
   const compacted = await interruptible(left, () => compactStore(directory));
+  if (compacted.missingLog !== undefined) say(`stele: warning: ${describeMissingLog(compacted.missingLog)}`);
   const [before, after] = [compacted.bytesBefore, compacted.bytesAfter].map((bytes) => (bytes / MIB_BYTES).toFixed(1));
   const sentence = `The store of ${compacted.member} in ${directory} took ${before} MiB, and now takes ${after} MiB.`;
   await printLine(json ? JSON.stringify(compacted) : sentence);

@@ -6,7 +6,7 @@ import { Progress } from '../progress.ts';
 
 const MORE = `
 For the directory of a stopped member, this reads every commit with its checksum and checks every
-state. It warns if the store was not closed and its -wal file is missing. A file is checked as a
+state. A store that has lost votes with its -wal file counts as damaged. A file is checked as a
 backup. Nothing is changed.
 
 Examples:

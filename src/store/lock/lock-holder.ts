@@ -5,7 +5,7 @@ import { lockFileOf } from '../files.ts';
 // A line such as "1: POSIX ADVISORY WRITE 4711 08:01:131090 1073741824 1073742335": the process, then device and
 // inode. The process is 0 or less if this container does not see it.
 const LOCK_LINE = /^\d+: POSIX +ADVISORY +WRITE +([1-9]\d*) +[0-9a-f]+:[0-9a-f]+:(\d+) /;
-const NAME = /^process ([1-9]\d{0,9}) on (\S{1,255}) since (\d{1,16})\n$/;
+const NAME = /^process ([1-9]\d{0,9}) on (\S{1,255}) since (\d{1,16})\n/;
 
 /** Describes this process for the lock file: its id, its machine or container, and its start. */
 export function ownName(): string {

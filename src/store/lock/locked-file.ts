@@ -1,4 +1,4 @@
-import { close, fchmod, fstat, ftruncate, open, writeSync } from 'node:fs';
+import { close, fchmod, fstat, fsync, ftruncate, open, write } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { StoreFailedError, StoreLockedError } from '../../contract/errors.ts';
@@ -56,9 +56,17 @@ export class LockedFile {
     else fileLocks().unlock(this.#descriptor, offset, length);
   }
 
+  /** Overwrites the start of the file. */
   async write(text: string): Promise<void> {
+    await promisify(write)(this.#descriptor, text, 0);
+  }
+
+  async empty(): Promise<void> {
     await promisify(ftruncate)(this.#descriptor, 0);
-    if (text !== '') writeSync(this.#descriptor, text, 0);
+  }
+
+  async sync(): Promise<void> {
+    await promisify(fsync)(this.#descriptor);
   }
 
   async close(): Promise<void> {

@@ -1,10 +1,13 @@
-import { rename } from 'node:fs/promises';
-import { closingOnFailure, ifThere, lockFileOf } from '../files.ts';
+import { readFile, rename } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { closingOnFailure, exists, ifThere, lockFileOf, logOf, syncToDisk } from '../files.ts';
 import { ownName } from './lock-holder.ts';
 import { LockedFile } from './locked-file.ts';
 
 /** The bytes of a database that SQLite locks (https://sqlite.org/src/file?name=src/os.h, `PENDING_BYTE`). */
 const SQLITE_BYTES = { offset: 2 ** 30, length: 512 };
+/** The lock file of an open store has two lines: its holder and a note. They fill one sector, and are overwritten in place. */
+const SECTOR_BYTES = 512;
 
 /**
  * The lock of a store, held until it is released or the process ends. It covers a separate file and a byte of the
@@ -19,6 +22,7 @@ export class StoreLock {
   readonly #store: LockedFile;
   #own: LockedFile | undefined;
   #isClaimed = false;
+  #note = '';
 
   private constructor(file: string, store: LockedFile, own: LockedFile | undefined) {
     this.#file = file;
@@ -61,20 +65,40 @@ export class StoreLock {
   }
 
   /**
-   * Writes a description of this process into the lock file. It creates the file if needed, so it runs when nothing
-   * can refuse the start any more.
+   * Writes a description of this process into the lock file, and keeps its note. It creates the file if needed, so it
+   * runs when nothing can refuse the start any more.
    */
   async claim(): Promise<void> {
     this.#own ??= await this.#make();
+    this.#note = await readNote(this.#file);
     this.#isClaimed = true;
-    await this.#own.write(ownName());
+    await this.#write(ownName());
   }
 
-  /** Releases the lock, once SQLite has closed the store. */
-  async release(): Promise<void> {
-    if (this.#isClaimed) await this.#own?.write('').catch(() => undefined);
+  /** Replaces the note in a claimed lock file, and resolves once it is on disk. */
+  async writeNote(line: string): Promise<void> {
+    this.#note = line;
+    await this.#write(ownName());
+    await this.#own?.sync();
+  }
+
+  /**
+   * Releases the lock, once SQLite has closed the store. The note stays while the file may lack commits of the log.
+   * @param isLogLost whether the log is gone although the file lacks its commits.
+   */
+  async release(isLogLost = false): Promise<void> {
+    if (this.#isClaimed) await this.#disclaim(isLogLost).catch(() => undefined);
     await this.#store.close();
     await this.#own?.close();
+  }
+
+  async #disclaim(isLogLost: boolean): Promise<void> {
+    // SQLite leaves a log that it could not copy into the file, as on a full disk.
+    await (isLogLost || (await exists(logOf(this.#file))) ? this.#write('\n') : this.#own?.empty());
+  }
+
+  async #write(holder: string): Promise<void> {
+    await this.#own?.write(`${holder}${this.#note}\n`.padEnd(SECTOR_BYTES));
   }
 
   /** Locks the lock file, if there is one. */
@@ -91,7 +115,13 @@ export class StoreLock {
     return await closingOnFailure(own, async () => {
       await own.lock(this.#file);
       await rename(`${path}.new`, path);
+      await syncToDisk(dirname(path), 'directory');
       return own;
     });
   }
+}
+
+/** Reads the note in the lock file of a store. It is empty if there is none. */
+export async function readNote(file: string): Promise<string> {
+  return (await ifThere(readFile(lockFileOf(file), 'utf8')))?.split('\n')[1] ?? '';
 }

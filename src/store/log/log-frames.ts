@@ -63,6 +63,8 @@ export async function viewOf(handle: FileHandle, at: number, length: number): Pr
 
 export const HEADER_BYTES = 32;
 export const FRAME_HEADER_BYTES = 24;
+/** The place of both salts in the header. */
+export const SALT = { at: 16, bytes: 8 };
 const MAGIC = 0x377f0682;
 
 /** The running checksum of a log. */

@@ -7,6 +7,7 @@ import { openFailure } from '../failures.ts';
 import { exists, indexFileOf, logOf, storeFileOf } from '../files.ts';
 import { lastKnownTo, readOwnerOfIndex } from '../index/saved-index.ts';
 import { wasLeftOpen } from '../log/missing-log.ts';
+import { readWatermark } from '../log/watermark.ts';
 import { findStore } from '../open.ts';
 import { requireDrivers } from '../sqlite/driver.ts';
 import type { IdentityRow } from '../sqlite/identity.ts';
@@ -90,7 +91,8 @@ async function examine(
   // An index that knows another block for a commit is newer than the journal, or older, and has another history.
   const isOwnIndex = blocks.find(lastKnown.commit)?.block.wasWrittenAs(lastKnown) !== false;
   const commitsAtIdentity = identity?.commits ?? 0;
-  const commits = Math.max(blocks.lastCommit, certainEnd ?? 0, commitsAtIdentity, lastKnown.commit);
+  const noted = (await readWatermark(file, storeId))?.commits ?? 0;
+  const commits = Math.max(blocks.lastCommit, certainEnd ?? 0, commitsAtIdentity, lastKnown.commit, noted);
   const gaps = blocks.gapsUpTo(commits);
   const evidence = new IndexEvidence(isOwnIndex ? index : undefined, gaps);
   const states = new LatestStates(blocks, gaps, evidence, (block) => applyNotes(survey.peers, block));

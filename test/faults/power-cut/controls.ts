@@ -8,6 +8,7 @@ import {
   type Explore,
   endAtSyncs,
   endInCompaction,
+  loseLog,
   retiring,
   tearHeaders,
 } from './explore.ts';
@@ -195,6 +196,27 @@ export const CONTROLS: readonly Control[] = [
     name: 'a start that does not wait for its log to be empty',
     edits: [{ file: 'store/log/verify-log.ts', from: "await syncToDisk(logOf(file), 'file');", to: ';' }],
     explore: tearHeaders,
+  },
+  {
+    name: 'a watermark that is not synced',
+    edits: [{ file: 'store/lock/store-lock.ts', from: 'await this.#own?.sync();', to: '' }],
+    explore: loseLog,
+  },
+  {
+    name: 'a watermark that is raised for the first log only',
+    edits: [{ file: 'store/log/watermark.ts', from: ' && last === this.#salt', to: '' }],
+    explore: (lab, _, ...others) => loseLog(lab, 8, ...others),
+  },
+  {
+    name: 'a watermark that is raised before its commit',
+    edits: [
+      {
+        file: 'store/commits.ts',
+        from: 'await this.#journal.append(blocks);',
+        to: '{ await this.#watermark.afterCommit(extent.commit); await this.#journal.append(blocks); }',
+      },
+    ],
+    explore: cutEverywhere,
   },
   {
     name: 'a torn header that is taken for damage',

@@ -1,4 +1,5 @@
 import type { Dice } from '../simulation/dice.ts';
+import { ONLY_NOTES } from './life.ts';
 import {
   BEGINNING,
   CUTS,
@@ -95,6 +96,26 @@ export const tearHeaders: Explore = async (lab, saves, dice, tally) => {
     const places = operations.flatMap((one, at) => (isLogHeader(one) ? [at + 1] : []));
     const violation = await cutAt({ lab, moment, operations, dice, tally }, places, ['half a header']);
     if (violation !== undefined) return violation;
+  }
+  return undefined;
+};
+
+/**
+ * Kills a store's first process before every sync, or cuts the power there, and then deletes the log. The store must
+ * refuse to start, or have all its votes. The watermark does not cover a log that has only notes about peers.
+ */
+export const loseLog: Explore = async (lab, saves, dice, tally) => {
+  const operations = await lifeOf(lab, BEGINNING, saves, tally);
+  if ('problem' in operations) return operations;
+  const places = operations.flatMap(({ type }, at) => (type === 'sync' ? at : type === 'say' ? at + 1 : []));
+  for (const at of inTime(lab, places, dice)) {
+    for (const ending of ['kill', 'nothing'] as const) {
+      const left = ended(movedOn(BEGINNING, operations.slice(0, at)), ending, dice, whereIs(operations, at));
+      tally[ending === 'kill' ? 'kills' : 'cuts'] += 1;
+      left.disk.apply({ type: 'remove', path: 'data/n1/stele.sqlite-wal' });
+      const after = await lifeOf(lab, { ...left, story: [...left.story, 'the log is deleted'] }, 0, tally);
+      if ('problem' in after && !new RegExp(`^(STELE_STORE_CORRUPT|${ONLY_NOTES})`).test(after.problem)) return after;
+    }
   }
   return undefined;
 };

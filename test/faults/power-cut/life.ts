@@ -17,6 +17,9 @@ export interface Source {
   readonly compactStore: (dataDir: string) => Promise<unknown>;
 }
 
+/** Begins the problem of a store that has all its votes, but has lost notes about a peer. */
+export const ONLY_NOTES = 'it has forgotten how far a peer was';
+
 /** What a process is to do with a store. */
 export interface LifeOrder {
   /** Makes it write a backup and exports of this many pages, instead of using a store. */
@@ -93,8 +96,8 @@ async function problemWith(store: Store, promises: Promises): Promise<string | u
   if (enrolled && !store.enrolled) return 'it is not enrolled any more';
   const last = saved.length === 0 ? -1 : Math.max(...saved);
   const noted = store.peers.get('n2')?.commits ?? -1;
-  if (last >= 0 && noted < last + 1) return `${noted} commits of a peer after ${last + 1} had been saved`;
-  return await problemWithRegisters(store, promises, last);
+  const ofPeer = last >= 0 && noted < last + 1 ? `${ONLY_NOTES}: ${noted} commits after ${last + 1}` : undefined;
+  return (await problemWithRegisters(store, promises, last)) ?? ofPeer;
 }
 
 async function problemWithRegisters(store: Store, promises: Promises, last: number): Promise<string | undefined> {

@@ -11,6 +11,7 @@ import {
   endAtSyncs,
   endInCompaction,
   liveAndDie,
+  loseLog,
   newTally,
   repeating,
   retiring,
@@ -37,7 +38,8 @@ or at any byte, or in another order, names of files among it. Each is opened aga
 missing, no incarnation may come back, and no store may refuse to start. Processes are also killed, which loses nothing by
 itself, and then the power is cut; several times over. Two rounds of three use a copy of the source in which the log
 begins again after a few pages. Some stores list their names, retire some and erase them: no other register may be lost,
-and no file may keep what was reported as erased. Some are compacted. Backups and exports are cut too: each must have
+and no file may keep what was reported as erased. Some are compacted. Some lose their log after the cut, and
+must refuse to start if it had a vote. Backups and exports are cut too: each must have
 all that was reported, and be whole once it has its name.
 
 The scenarios of three rounds share the minutes. One that needs more than its share cuts at a random sample of its operations.
@@ -99,9 +101,10 @@ function scenariosOf(seed: number) {
     cutNextStart,
     cutMigration,
     endInCompaction,
+    loseLog,
     lives,
   };
-  const erasing = { cutEverywhere, endAtSyncs, endInCompaction, lives, compactingLives: compacting(lives) };
+  const erasing = { cutEverywhere, endAtSyncs, endInCompaction, loseLog, lives, compactingLives: compacting(lives) };
   return [
     ...Object.entries(plain).map(([title, explore]) => ({ title, explore, edits: seed % 3 === 0 ? [] : HURRIED })),
     ...Object.entries(erasing).map(([title, explore]) => ({

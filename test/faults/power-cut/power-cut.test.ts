@@ -3,7 +3,7 @@ import { IS_LONG } from '../../support/long.ts';
 import { need } from '../../support/programs.ts';
 import { CONTROLS, HURRIED } from './controls.ts';
 import { cutCopies } from './copies.ts';
-import { cutEverywhere, cutMigration, cutNextStart, liveAndDie, newTally, tearHeaders } from './explore.ts';
+import { cutEverywhere, cutMigration, cutNextStart, liveAndDie, loseLog, newTally, tearHeaders } from './explore.ts';
 import { catchControl, exploreWith } from './laboratory.ts';
 import { Recorder } from './recorder.ts';
 
@@ -27,6 +27,13 @@ describe.runIf(process.platform === 'linux')('a power cut', { timeout: TIMEOUT_M
   ])('%s loses nothing that was acknowledged, and no store refuses to start for it', async (name, explore, saves) => {
     const tally = newTally();
     expect(await exploreWith(recorder, { name, edits: HURRIED, explore, saves, seed: 1 }, tally)).toBeUndefined();
+    expect(tally.cuts).toBeGreaterThan(0);
+  });
+
+  test('after which the log is deleted leaves a store that is whole or refuses to start', async () => {
+    const tally = newTally();
+    const way = { name: 'losing the log', edits: HURRIED, explore: loseLog, saves: 3, seed: 1 };
+    expect(await exploreWith(recorder, way, tally)).toBeUndefined();
     expect(tally.cuts).toBeGreaterThan(0);
   });
 
