@@ -3,7 +3,8 @@
 #
 #   npm install && deploy/groups/start.sh [DIRECTORY]
 #
-# PORT is the port of the NATS server. In production, run each member as docs/DEPLOY.md says, with the --prefix below.
+# PORT is the port of the NATS server. In production, run each member as docs/DEPLOY.md says, with the --prefix and
+# --group below.
 
 set -eu
 here=$(dirname "$0")
@@ -29,7 +30,8 @@ trap 'set +e; kill $members; wait $members; kill $nats; wait $nats' EXIT
 trap 'exit 0' INT TERM
 for group in 0 1 2; do
   for id in n1 n2 n3; do
-    node "$stele" node --data "$data/$group/$id" --nats "nats://127.0.0.1:$port" --prefix stele.$group --log-level warn &
+    node "$stele" node --data "$data/$group/$id" --nats "nats://127.0.0.1:$port" \
+      --prefix stele.$group --group $group/3 --log-level warn &
     members="$members $!"
   done
 done

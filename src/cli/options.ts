@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from '../admin/cluster/answers.ts';
 import { firstNotAllowed } from '../contract/characters.ts';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
+import { problemWithGroup } from '../contract/group.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
 import { say } from './output.ts';
@@ -71,6 +72,11 @@ export function addServiceFlags(command: Command, prefixOption = ONE_PREFIX): vo
 function problemWithInboxPrefix(prefix: string): string | undefined {
   const isSubject = /^[^\s.*>]+(\.[^\s.*>]+)*$/.test(prefix);
   return isSubject ? undefined : 'It must be a subject without wildcards, such as _INBOX.orders.';
+}
+
+export function groupOption(): Option {
+  const description = 'the share of the names if there are several groups, such as 2/3: see docs/SCALE.md';
+  return new Option('--group <number/count>', description).argParser(checked(problemWithGroup));
 }
 
 export function domainOption(): Option {

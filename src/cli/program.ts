@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, type Option } from 'commander';
 import { firstForeignByte } from '../admin/files/byte-lines.ts';
 import { VERSION } from '../version.ts';
+import { addAssignCommand } from './commands/assign.ts';
 import { addBackupCommand } from './commands/backup.ts';
 import { addCompactCommand } from './commands/compact.ts';
 import { addCompletionCommand } from './commands/completion.ts';
@@ -70,6 +71,7 @@ export function createProgram(): Command {
   addBackupCommand(program);
   addVerifyCommand(program);
   addCompactCommand(program);
+  addAssignCommand(program);
   addRestoreCommand(program);
   addExportCommand(program);
   addImportCommand(program);

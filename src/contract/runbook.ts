@@ -27,6 +27,7 @@ export const RUNBOOK = {
   removed: 'RUNBOOK.md#a-store-is-refused',
 
   'lost-log': 'RUNBOOK.md#a--wal-file-is-deleted',
+  misplaced: 'RUNBOOK.md#a-member-is-on-the-wrong-prefix',
   'no-quorum': 'RUNBOOK.md#no-quorum',
   'peer-down': 'RUNBOOK.md#one-member-is-down',
   'cut-off': 'RUNBOOK.md#nats-is-cut-in-two',

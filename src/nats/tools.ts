@@ -1,4 +1,5 @@
 import type { Msg } from 'nats';
+import { type Group, problemWithShare } from '../contract/group.ts';
 import { jsonIn } from '../contract/json-bytes.ts';
 import { refused } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
@@ -77,7 +78,7 @@ export function serveChanges(
  * @returns a function that stops it.
  */
 export function serveRetiring(
-  options: CommandOptions,
+  options: CommandOptions & { readonly group?: Group | undefined },
   retire: (request: RetireRequest, done: (result: RetireResult) => void) => void,
 ): () => void {
   const { retireOf, queue, mayAnswerOn } = options.subjects;
@@ -86,8 +87,10 @@ export function serveRetiring(
     // Any user can name this subject as the reply subject of a request to some service, or to JetStream. The answers that
     // arrive that way have no inbox of their own.
     if (!mayAnswerOn(reply) || !subject.startsWith(retireOf(''))) return;
-    const request = retireRequestIn(subject.slice(retireOf('').length), message);
+    const name = subject.slice(retireOf('').length);
+    const [request, ofOthers] = [retireRequestIn(name, message), problemWithShare(name, options.group)];
     if (typeof request === 'string') answer(refused(400, `${request} Nothing was retired.`));
+    else if (ofOthers !== undefined) answer(refused(403, ofOthers));
     else retire(request, answer);
   };
   return serveCommand(options, retireOf('>'), handle, queue);

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { SteleError } from '../contract/errors.ts';
+import type { Group } from '../contract/group.ts';
 import { runbookOf } from '../contract/runbook.ts';
 import { asError } from '../contract/thrown.ts';
 import { Announcer } from '../core/announcer/announcer.ts';
@@ -31,6 +32,7 @@ import { reportDamage, reportHungDisk, reportMissingLog } from './wiring/disk.ts
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { wirePeers } from './wiring/peers.ts';
+import { recordPlacement } from './wiring/placement.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { reportLongCommits, reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
@@ -40,6 +42,7 @@ import { type Endings, endAll, type Wiring } from './wiring/wiring.ts';
 interface ParsedNodeOptions {
   readonly connection: NatsConnection;
   readonly prefix: string;
+  readonly group?: Group | undefined;
   readonly dataDir: string;
   readonly settings: Settings;
   readonly store: Store;
@@ -63,6 +66,8 @@ export interface Machine {
   readonly schema?: () => Promise<number>;
   /** See `SqliteStore.missingLog`. */
   readonly missingLog?: string | undefined;
+  /** Saves the prefix and the group beside the store. Absent if they are there. */
+  readonly recordPlacement?: (() => Promise<void>) | undefined;
   /** Watches whether the store is deleted. Returns a function that stops watching. */
   readonly watchDeletion: (onDeleted: (error: SteleError) => void) => () => void;
 }
@@ -82,7 +87,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
 
 /** Connects a member to its store, to NATS and to its listeners, and starts it. */
 export async function assemble(
-  { store, dataDir, settings, isObserver, jetstreamDomain, onRule, ...nats }: ParsedNodeOptions,
+  { store, dataDir, settings, isObserver, jetstreamDomain, onRule, group, ...nats }: ParsedNodeOptions,
   endings: Endings,
   machine: Machine,
 ): Promise<SteleNode> {
@@ -156,7 +161,8 @@ export async function assemble(
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   reportMissingLog(wiring, machine.missingLog);
-  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight, heldWrites });
+  if (machine.recordPlacement !== undefined) recordPlacement(wiring, machine.recordPlacement);
+  const service = await wireService(wiring, { group, tracer, metrics, queueCheck, queueWeight, heldWrites });
   const { subscriptions } = service;
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {

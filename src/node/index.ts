@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { BadInputError, NatsUnfitError } from '../contract/errors.ts';
+import { parseGroup, problemWithGroup } from '../contract/group.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import type { OpenProgress } from '../contract/status.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
@@ -15,6 +16,7 @@ import type { KnownCluster } from '../protocol/membership.ts';
 import type { RuleReport } from '../retire/rule-reporter.ts';
 import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
+import { PlacementCheck } from '../store/placement.ts';
 import { assemble, realMachine } from './assemble.ts';
 import type { Nats2Connection } from './earlier-connection.ts';
 import { requireNoUnknownMember, requireSafeMigration } from './earlier-releases.ts';
@@ -41,8 +43,13 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
   readonly nats: Nats;
   /** The directory that `stele init` or `initStore` made for this member. */
   readonly dataDir: string;
-  /** The prefix of the service's subjects, the same for all members. Defaults to `register`. */
+  /**
+   * The prefix of the service's subjects, the same for all members. Defaults to `register`. A store that has served one
+   * prefix refuses another.
+   */
   readonly prefix?: string;
+  /** The share of the names if there are several groups, such as `'2/3'`. The member records it, and refuses other names. */
+  readonly group?: string | undefined;
   /** The JetStream domain of the stream of decisions, if it is across a leaf node. By default that of the server. */
   readonly jetstreamDomain?: string | undefined;
   /** Settings that differ from the defaults. An undefined one keeps its default. */
@@ -64,7 +71,8 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
 /**
  * Runs a member of a cluster in this process. If it throws, everything is closed again, and the same directory can be
  * retried.
- * @throws BadInputError for a setting out of bounds, an invalid prefix, or a `nats` that is no connection.
+ * @throws BadInputError for a setting out of bounds, an invalid prefix, a `nats` that is no connection, or a store that
+ * has served another prefix or group.
  * @throws ConnectionClosedError for a connection that is closed or draining.
  * @throws NatsUnfitError if the NATS server lacks headers, or its `max_payload` is too small.
  * @throws DriverMissingError, NoStoreError, StoreLockedError, StoreVersionError, StoreCorruptError, StoreFailedError
@@ -83,6 +91,7 @@ export async function createNode({
   nats,
   dataDir: givenDir,
   prefix = DEFAULT_PREFIX,
+  group: givenGroup,
   jetstreamDomain,
   settings,
   observer = false,
@@ -90,7 +99,7 @@ export async function createNode({
   onRule,
 }: NodeOptions<GivenConnection>): Promise<SteleNode> {
   const all = parseSettings(settings);
-  const problem = problemWithPrefix(prefix) ?? problemWithDomain(jetstreamDomain);
+  const problem = problemWithPrefix(prefix) ?? problemWithGroup(givenGroup) ?? problemWithDomain(jetstreamDomain);
   if (problem !== undefined) throw new BadInputError(problem);
   if (typeof givenDir !== 'string' || givenDir === '') {
     throw new BadInputError('The option dataDir is not a directory. Use the one that "stele init" created.');
@@ -101,15 +110,18 @@ export async function createNode({
   const beforeMigration = (own: KnownCluster) => requireSafeMigration(nats, own, prefix);
   // The process may change its working directory. Errors of the opening name the directory as it was given.
   const dataDir = resolve(givenDir);
-  const store = await openStore({ dataDir: givenDir, onProgress, beforeMigration });
+  const placement = new PlacementCheck(dataDir, { prefix, group: parseGroup(givenGroup) });
+  const beforeReuse = (storeId: string) => placement.compare(storeId);
+  const store = await openStore({ dataDir: givenDir, onProgress, beforeMigration, beforeReuse });
   const endings: Endings = [];
   try {
     if (observer) requireNonVoter(store);
     else if (!store.enrolled) await requireNoUnknownMember(nats, store, prefix);
+    const { group, record } = await placement.settle(store);
     return await assemble(
-      { connection: nats, prefix, dataDir, settings: all, store, isObserver: observer, jetstreamDomain, onRule },
+      { connection: nats, prefix, group, dataDir, settings: all, store, isObserver: observer, jetstreamDomain, onRule },
       endings,
-      realMachine(dataDir, store),
+      { ...realMachine(dataDir, store), recordPlacement: record },
     );
   } catch (error) {
     await endAll(endings);

@@ -8,9 +8,10 @@ import { setBack } from './failures.ts';
 import { exists, indexFileOf, logOf, rollbackOf } from './files.ts';
 import { completeUpTo, lastKnownTo, readIndex, type SavedIndex } from './index/saved-index.ts';
 import { Journal, readJournalEnd } from './journal/journal.ts';
-import type { StoreLock } from './lock/store-lock.ts';
+import { StoreLock } from './lock/store-lock.ts';
 import { holdsCommit } from './log/log-frames.ts';
 import { findMissingLog } from './log/missing-log.ts';
+import { verifyLog } from './log/verify-log.ts';
 import { readWatermark, requireWatermark } from './log/watermark.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { type IdentityRow, readIdentity } from './sqlite/identity.ts';
@@ -73,6 +74,20 @@ export async function checkStore(
   } finally {
     // The file was only read, so a failing close says nothing about the store.
     await database.close().catch(() => undefined);
+  }
+}
+
+/** Checks the store of a stopped member as a start does, and keeps its lock during `use`. */
+export async function whileLocked<Result>(
+  file: string,
+  use: (checked: Checked, lock: StoreLock) => Promise<Result>,
+): Promise<Result> {
+  const lock = await StoreLock.take(file);
+  try {
+    await verifyLog(logOf(file), file);
+    return await use(await checkStore(file, lock), lock);
+  } finally {
+    await lock.release();
   }
 }
 

@@ -1,16 +1,24 @@
-import { rename, stat } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreFailedError, StoreLockedError } from '../contract/errors.ts';
-import { type Checked, checkStore } from './check.ts';
+import { whileLocked } from './check.ts';
 import { compactFailure } from './failures.ts';
-import { copyOf, createPrivate, databasesOf, diskUsageOf, exists, logOf, removeCopies, syncToDisk } from './files.ts';
+import {
+  copyOf,
+  createPrivate,
+  databasesOf,
+  diskUsageOf,
+  exists,
+  removeCopies,
+  requireOwner,
+  syncToDisk,
+} from './files.ts';
 import { unlessDamaged } from './index/saved-index.ts';
 import { Journal } from './journal/journal.ts';
 import { holderOf } from './lock/lock-holder.ts';
-import { StoreLock } from './lock/store-lock.ts';
 import { markAsLeftOpen } from './log/missing-log.ts';
-import { beginFreshLog, verifyLog } from './log/verify-log.ts';
+import { beginFreshLog } from './log/verify-log.ts';
 import { findStore, openForUpkeep } from './open.ts';
 import { Database, prepareToRead } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
@@ -44,7 +52,7 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
   const file = await findStore(dataDir);
   const size = () => diskUsageOf(dirname(file)).then(({ journalBytes, indexBytes }) => journalBytes + indexBytes);
   try {
-    await requireOwner(file);
+    await requireOwner(file, `stele compact ${dirname(file)}`);
     const bytesBefore = await size();
     const { stored, progress, missingLog } = await whileLocked(file, async (checked) => checked);
     if (progress !== undefined) await finishErasing(dataDir);
@@ -60,37 +68,6 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
     throw new StoreLockedError(
       `${(await holderOf(file)) ?? 'Another process'} has the store ${file} open. Nothing was changed. Stop its member while the others serve, or wait for the command that works on it; then run this again.`,
     );
-  }
-}
-
-/** Its message has the remedy. The runbook's entry for its code is about a full disk. */
-class OtherOwnerError extends StoreFailedError {
-  override readonly name = StoreFailedError.name;
-
-  override get runbook(): undefined {
-    return undefined;
-  }
-}
-
-/** The member could not use the new files of another user. */
-async function requireOwner(file: string): Promise<void> {
-  const [{ uid }, user] = [await stat(file), process.geteuid?.()];
-  if (user === undefined || user === uid) return;
-  throw new OtherOwnerError(
-    `${file} belongs to user ${uid}, and this process runs as user ${user}. The member could not open the files that it would write. Nothing was changed. Run it as the owner: sudo -u '#${uid}' stele compact ${dirname(file)}`,
-  );
-}
-
-async function whileLocked<Result>(
-  file: string,
-  use: (checked: Checked, lock: StoreLock) => Promise<Result>,
-): Promise<Result> {
-  const lock = await StoreLock.take(file);
-  try {
-    await verifyLog(logOf(file), file);
-    return await use(await checkStore(file, lock), lock);
-  } finally {
-    await lock.release();
   }
 }
 

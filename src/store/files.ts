@@ -102,6 +102,24 @@ export async function requireWritable(file: string): Promise<void> {
   for (const path of filesOf(file)) await ifThere(access(path, constants.R_OK | constants.W_OK));
 }
 
+/** Its message has the remedy. The runbook's entry for its code is about a full disk. */
+class OtherOwnerError extends StoreFailedError {
+  override readonly name = StoreFailedError.name;
+
+  override get runbook(): undefined {
+    return undefined;
+  }
+}
+
+/** Checks that a command runs as the owner of a store, whose member could not use the new files of another user. */
+export async function requireOwner(file: string, command: string): Promise<void> {
+  const [{ uid }, user] = [await stat(file), process.geteuid?.()];
+  if (user === undefined || user === uid) return;
+  throw new OtherOwnerError(
+    `${file} belongs to user ${uid}, and this process runs as user ${user}. The member could not open the files that it would write. Nothing was changed. Run it as the owner: sudo -u '#${uid}' ${command}`,
+  );
+}
+
 /** Creates an empty private file. SQLite gives the same mode to the files beside it. */
 export async function createPrivate(path: string): Promise<void> {
   const handle = await open(path, 'wx', PRIVATE_FILE);

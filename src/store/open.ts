@@ -56,6 +56,8 @@ export interface OpenStoreOptions {
    * it was.
    */
   readonly beforeMigration?: (own: KnownCluster) => Promise<void>;
+  /** Called for a store that has saved anything, before it is written to. If it throws, the store stays as it was. */
+  readonly beforeReuse?: (storeId: string) => Promise<void>;
 }
 
 /** The progress of reading a journal. */
@@ -103,6 +105,7 @@ async function open(options: OpenStoreOptions, incarnationAfter: typeof nextInca
     // delete the rest.
     await verifyLog(logOf(file), file);
     const checked = await checkStore(file, lock, onProgress);
+    if (checked.lastCommit > 0) await options.beforeReuse?.(checked.stored.storeId);
     await requireRoom(file, checked);
     if (checked.schema !== SCHEMA_VERSION) await beforeMigration?.(clusterIn(checked));
     const parts = await begin(file, lock, checked, cacheBytesMax, onProgress, incarnationAfter);

@@ -36,7 +36,7 @@ export async function startGroups(users?: string): Promise<Groups> {
   for (const group of GROUPS) {
     const dataDir = join(directory, String(group));
     await initStore({ dataDir, member: 'n1', members: ['n1'] });
-    const node = await createNode({ nats: connection, dataDir, prefix: `stele.${group}` });
+    const node = await createNode({ nats: connection, dataDir, prefix: `stele.${group}`, group: `${group}/3` });
     undo.add(() => node.drain());
     node.subscribe((event) => event.type === 'decided' && decided[group]?.add(event.name));
     await vi.waitUntil(() => node.status().takesWrites, { timeout: SERVING_TIMEOUT_MS });

@@ -5,7 +5,7 @@ import type { GivenSettings } from '../../settings.ts';
 import { action, EXIT, exitCodeOf, runbookIn, sentenceOf } from '../failure.ts';
 import { parseAddress, problemWithAddress, type Running, serveHttp } from '../http.ts';
 import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, domainOption, type ServiceFlags } from '../options.ts';
+import { addServiceFlags, checked, domainOption, groupOption, type ServiceFlags } from '../options.ts';
 import { patiently } from '../patience.ts';
 
 /** Matches a setting, such as `operationTimeoutMs=3000`. */
@@ -58,7 +58,8 @@ Exit codes:
   0    stopped on request
   1    failed while running: a disk, or a connection to NATS that was closed for good. A restart may
        help
-  2    bad usage or input, such as a file of credentials or certificates that cannot be read
+  2    bad usage or input, such as a file of credentials or certificates that cannot be read; or
+       the store has served another prefix or group (see stele assign)
   3    NATS cannot serve this member: it has no headers, or it ended the member's service because a
        permission is missing. Fix NATS, then restart the member
   4    the store cannot be used: it is missing, open in another process, corrupt or of a later
@@ -84,6 +85,7 @@ export function addNodeCommand(program: Command): void {
     )
     .option('--setting <name=value>', 'change a setting of docs/SETTINGS.md; can be repeated', settingsIn)
     .option('--observer', 'only answer reads, without a vote; needs the store of a learner')
+    .addOption(groupOption())
     .addOption(domainOption())
     .addOption(levels.choices(['debug', 'info', 'warn', 'error', 'silent']).default('info'))
     .addOption(formats.choices(['text', 'json']))
@@ -100,6 +102,7 @@ interface NodeFlags extends ServiceFlags {
   readonly http?: string;
   readonly setting?: GivenSettings;
   readonly observer?: true;
+  readonly group?: string;
   readonly logLevel: LevelWithSilent;
   readonly logFormat?: 'text' | 'json';
 }
@@ -139,12 +142,13 @@ async function runNode(flags: NodeFlags): Promise<number> {
     if (typeof nats === 'string') return EXIT.ok;
     running.hasReachedNats = true;
     reserveWholeMessages(nats);
-    const { data: dataDir, prefix, jetstreamDomain, observer = false } = flags;
+    const { data: dataDir, prefix, group, jetstreamDomain, observer = false } = flags;
     const member = await patiently(log, signal, () =>
       createNode({
         nats,
         dataDir,
         prefix,
+        group,
         jetstreamDomain,
         settings,
         observer,

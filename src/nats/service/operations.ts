@@ -1,4 +1,5 @@
 import type { FrameEntry } from '../../contract/frame.ts';
+import { type Group, problemWithShare } from '../../contract/group.ts';
 import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
 import {
   type ListRequest,
@@ -45,6 +46,8 @@ export interface OperationsOptions {
   readonly hasDuplicates?: (() => boolean) | undefined;
   /** The scope: names must be equal to it or below it. Any name is allowed by default. */
   readonly scope?: string;
+  /** The share that names must belong to, if there are groups. */
+  readonly group?: Group | undefined;
   /** The trace that the writes belong to, as header lines: see `traceIn`. */
   readonly trace?: string | undefined;
   readonly tracer?: Tracing | undefined;
@@ -102,10 +105,11 @@ export class Operations {
 
   /** Lists registers, if the pattern matches names in the scope only. */
   async list(request: ListRequest): Promise<ListResult> {
-    const { scope, member, onFailure } = this.#options;
+    const { member, onFailure } = this.#options;
     const problem = problemWithPattern(request.pattern);
     if (problem !== undefined) return refused(400, problem);
-    if (scope !== undefined && !isWithin(scope, request.pattern)) return outside(scope, request.pattern);
+    const refusal = this.#refusalOfPlace(request.pattern);
+    if (refusal !== undefined) return refusal;
     try {
       return await member.list(request);
     } catch (error) {
@@ -169,8 +173,15 @@ export class Operations {
   #refusalOfName(name: unknown): Refused | undefined {
     const problem = problemWithName(name);
     if (problem !== undefined) return refused(400, problem);
-    const { scope } = this.#options;
-    return scope === undefined || isWithin(scope, String(name)) ? undefined : outside(scope, String(name));
+    return this.#refusalOfPlace(String(name));
+  }
+
+  #refusalOfPlace(nameOrPattern: string): Refused | undefined {
+    const { scope, group } = this.#options;
+    if (scope !== undefined && !isWithin(scope, nameOrPattern)) return outside(scope, nameOrPattern);
+    // A pattern that begins with a wildcard belongs to no group.
+    const problem = group && !/^[*>]/.test(nameOrPattern) ? problemWithShare(nameOrPattern, group) : undefined;
+    return problem === undefined ? undefined : refused(403, problem);
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Msg, MsgHdrs, NatsConnection } from 'nats';
 import { NatsUnfitError } from '../../contract/errors.ts';
+import type { Group } from '../../contract/group.ts';
 import { type MemberApi, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { SERVICE_NAME, subjectsOf } from '../../contract/subjects.ts';
@@ -26,6 +27,8 @@ import { UnderWay } from './under-way.ts';
 export interface RegisterServiceOptions {
   readonly connection: NatsConnection;
   readonly prefix?: string;
+  /** The share of the names, if there are groups. Other names are refused. */
+  readonly group?: Group | undefined;
   readonly member: MemberApi;
   readonly settings: { readonly valueBytesMax: number } & Partial<Settings>;
   /** Creates an operation id for a write that has none. It must never return the same id twice, anywhere. */
@@ -101,6 +104,7 @@ export async function startRegisterService(options: RegisterServiceOptions): Pro
   const { valueBytesMax } = settings;
   const operations = new Operations({
     member,
+    group: options.group,
     valueBytesMax,
     payloadBytesMax,
     newOpId,

@@ -1,3 +1,4 @@
+import type { Group } from '../../contract/group.ts';
 import { createOpIds } from '../../contract/op-ids.ts';
 import type { RetireResult } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
@@ -15,6 +16,7 @@ import { Subscriptions } from '../subscriptions.ts';
 import type { Wiring } from './wiring.ts';
 
 interface ServiceParts {
+  readonly group: Group | undefined;
   readonly tracer: Tracer;
   readonly metrics: MemberMetrics;
   readonly queueCheck: QueueCheck;
@@ -33,14 +35,15 @@ export interface WiredService {
 
 export async function wireService(
   { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
-  { tracer, metrics, queueCheck, queueWeight, heldWrites }: ServiceParts,
+  { group, tracer, metrics, queueCheck, queueWeight, heldWrites }: ServiceParts,
 ): Promise<WiredService> {
   const { connection, prefix } = nats;
-  const tools = { connection, subjects: subjectsOf(prefix), queueWeight, onFailure };
+  const tools = { connection, subjects: subjectsOf(prefix), queueWeight, group, onFailure };
   endings.push(serveTrace(tools, tracer, (samples) => metrics.reportOf(samples, sharedNow())));
   const service = await KeptService.start({
     ...nats,
     member,
+    group,
     clock,
     tracer,
     isObserver,
