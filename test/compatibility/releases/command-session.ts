@@ -77,7 +77,7 @@ export async function runSession(main: string): Promise<Session> {
     '{"register":"logs.5","value":5}\n{"register":"orders.1","value":"carol"}\n',
   );
   await record('import ~/lines', 'compact ~/a1', 'init --id b1 --members b1 --data ~/b1 # again');
-  await record('init --learner --id n3 --data ~/n3');
+  await record('init --learner --id n3 --data ~/n3', 'assign ~/b1 --prefix orders --accept-loss');
   cluster.start('n3', join(directory, 'n3'));
   await record('members add n3');
   await stop('n3');
