@@ -1,4 +1,5 @@
 import { type ComponentChildren, render } from 'preact';
+import { refusalOfToken } from './live/access.ts';
 import { loadEarlier } from './live/earlier.ts';
 import { openLive } from './live/live-source.ts';
 import { App } from './parts/app.tsx';
@@ -13,6 +14,8 @@ import { ReadingPlayer } from './tour/reading-player.ts';
 import { Report } from './tour/report.tsx';
 
 followMedia();
+// A browser does not load an address again that differs only in its token.
+addEventListener('hashchange', () => location.reload());
 const recording = document.getElementById('recording')?.textContent;
 const run = runOf(location.search);
 if (recording) showRecording(recording);
@@ -35,13 +38,20 @@ async function showScenario(scenario: ScenarioRun): Promise<void> {
 
 /** Shows the cluster that serves this page. A page from a file, or from a host of plain files, has none. */
 async function showCluster(): Promise<void> {
-  const source =
-    location.protocol === 'file:'
-      ? undefined
-      : await loadEarlier()
-          .then(openLive)
-          .catch(() => undefined);
-  if (source !== undefined) return show(new Player(source));
+  if (location.protocol !== 'file:') {
+    await loadEarlier();
+    const source = await openLive().catch(() => undefined);
+    if (source !== undefined) return show(new Player(source));
+    const refusal = await refusalOfToken();
+    // A simulated cluster could be taken for the real one.
+    if (refusal !== undefined)
+      return render(
+        <main>
+          <p role="alert">{refusal}</p>
+        </main>,
+        document.body,
+      );
+  }
   view.notice.value = 'No cluster serves this page, so it runs one by itself.';
   await showScenario(FIRST_RUN);
 }

@@ -1,5 +1,6 @@
 import { signal } from '@preact/signals';
 import type { EarlierRegisters } from '../../src/formats/recording.ts';
+import { WITH_TOKEN } from './access.ts';
 
 /** How long the page waits for the list before it starts to watch. */
 const WAIT_MS = 500;
@@ -9,11 +10,11 @@ export const earlier = signal<EarlierRegisters | undefined>(undefined);
 
 /** Asks for those registers. Call it before watching, or members report the page's own reads to it. */
 export async function loadEarlier(): Promise<void> {
-  const loading = fetch('earlier')
+  const loading = fetch('earlier', { headers: WITH_TOKEN })
     .then(async (answer) => {
       earlier.value = (await answer.json()) as EarlierRegisters;
     })
-    // No cluster serves this page, as `openLive` finds out.
+    // No cluster serves this page to this reader, as `openLive` finds out.
     .catch(() => undefined);
   await Promise.race([loading, new Promise((resolve) => setTimeout(resolve, WAIT_MS))]);
 }

@@ -1,6 +1,7 @@
 import { trimmed } from '../../src/formats/recording.ts';
 import type { RecordedEvent, RecordingHeader } from '../recording.ts';
 import type { Action, Source } from '../source.ts';
+import { TOKEN, WITH_TOKEN } from './access.ts';
 
 /** What the server sends first. */
 interface Greeting {
@@ -12,12 +13,10 @@ interface Greeting {
 
 /**
  * Opens the recording of the cluster that this page came from.
- * @returns a source once the server has said what there is. Rejects if there is no such server.
+ * @returns a source once the server has said what there is. Rejects if there is no such server, or it refuses.
  */
 export function openLive(): Promise<Source> {
-  // Whoever has the whole address may act. The part behind the # never leaves the browser by itself.
-  const token = location.hash.slice(1);
-  const stream = new EventSource('events');
+  const stream = new EventSource(`events?token=${encodeURIComponent(TOKEN)}`);
   return new Promise((resolve, reject) => {
     stream.addEventListener('error', () => {
       // Otherwise the browser tries again by itself.
@@ -25,7 +24,7 @@ export function openLive(): Promise<Source> {
     });
     stream.addEventListener(
       'greeting',
-      (greeting: MessageEvent<string>) => resolve(new LiveSource(stream, JSON.parse(greeting.data) as Greeting, token)),
+      (greeting: MessageEvent<string>) => resolve(new LiveSource(stream, JSON.parse(greeting.data) as Greeting)),
       { once: true },
     );
   });
@@ -34,14 +33,12 @@ export function openLive(): Promise<Source> {
 class LiveSource implements Source {
   readonly header: RecordingHeader;
   readonly #mayAct: boolean;
-  readonly #token: string;
   readonly #listeners = new Set<() => void>();
   #events: RecordedEvent[] = [];
 
-  constructor(stream: EventSource, { header, mayAct, eventsMax }: Greeting, token: string) {
+  constructor(stream: EventSource, { header, mayAct, eventsMax }: Greeting) {
     this.header = header;
-    this.#mayAct = mayAct && token !== '';
-    this.#token = token;
+    this.#mayAct = mayAct;
     // The server begins again with what it has kept.
     stream.addEventListener('greeting', () => {
       this.#events = [];
@@ -69,7 +66,7 @@ class LiveSource implements Source {
   }
 
   async act(action: Action): Promise<void> {
-    const headers = { 'content-type': 'application/json', authorization: `Bearer ${this.#token}` };
+    const headers = { 'content-type': 'application/json', ...WITH_TOKEN };
     const answer = await fetch('act', { method: 'POST', headers, body: JSON.stringify(action) });
     if (!answer.ok) throw new Error(await answer.text());
   }

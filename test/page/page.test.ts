@@ -7,6 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundle } from '../../scripts/build-page.ts';
 import { type Running, run, start } from '../cli/support.ts';
 import { freePort, temporaryDirectory } from '../support/host.ts';
+import { undo } from '../support/undo.ts';
 import { launchChromium } from './browser.ts';
 
 let dev: Running;
@@ -146,11 +147,34 @@ test('nothing that needs Node gets into the page', async () => {
   await expect(bundle('../src/store/files.ts')).rejects.toThrow(/node:/);
 });
 
-test('the page of stele page may only look', async () => {
+/** Returns the status of each request for names and values that lacks the token of the address. */
+function statusesWithoutToken(address: URL): Promise<number[]> {
+  const guessed = 'x'.repeat(address.hash.length - 1);
+  const answers = ['earlier', 'events'].flatMap((path) => [
+    fetch(new URL(path, address)),
+    fetch(new URL(`${path}?token=${guessed}`, address)),
+    fetch(new URL(path, address), { headers: { authorization: `Bearer ${guessed}` } }),
+  ]);
+  return Promise.all(answers.map(async (answer) => (await answer).status));
+}
+
+test('nobody sees names or values without the token', async () => {
+  expect(new Set(await statusesWithoutToken(url))).toEqual(new Set([403]));
+});
+
+test('the page of stele page needs a token of its own, and may only look', async () => {
   const looking = start(['page', '--http', '127.0.0.1:0'], env);
-  const [address] = await looking.untilPrinted(/http:\S+/);
-  expect(await (await fetch(address)).text()).toContain('<title>stele</title>');
-  const headers = { authorization: `Bearer ${url.hash.slice(1)}` };
+  undo.add(() => looking.process.kill('SIGKILL'));
+  const address = new URL((await looking.untilPrinted(/http:\S+(?=\n)/))[0]);
+  expect(new Set(await statusesWithoutToken(address))).toEqual(new Set([403]));
+  const tab = await browser.newPage();
+  undo.add(() => tab.close());
+  await tab.goto(`${address.origin}/${url.hash}`);
+  await tab.getByRole('alert').getByText('Open the whole address').waitFor();
+  await tab.goto(address.href);
+  await tab.getByText('A running cluster').waitFor();
+  await tab.getByRole('listitem').filter({ hasText: 'seats.1A carol' }).last().waitFor();
+  const headers = { authorization: `Bearer ${address.hash.slice(1)}` };
   expect(await fetch(new URL('act', address), { method: 'POST', headers, body: '{}' })).toMatchObject({ status: 403 });
   looking.process.kill('SIGTERM');
   expect(await looking.ended).toMatchObject({ code: 0 });

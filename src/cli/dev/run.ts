@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -168,10 +167,9 @@ async function openPage(connection: NatsConnection, network: Network, roster: Ro
     if (type === 'cut' || type === 'heal') server?.recorder.add(partitionOf(network, roster));
   };
   const watched = { connection, prefix, members: roster.members, stageAfterSilence: roster.stageAfterSilence };
-  const token = randomBytes(18).toString('base64url');
   let server: PageServer | undefined;
   try {
-    server = await servePage({ host: LOOPBACK, port: 0 }, watched, { token, act });
+    server = await servePage({ host: LOOPBACK, port: 0 }, watched, act);
   } catch (error) {
     if (!(error instanceof BadInputError)) throw error;
     say(`stele: ${error.message} The cluster runs without it.`);

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { timingSafeEqual } from 'node:crypto';
+import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
@@ -46,33 +46,31 @@ const ACTION: z.ZodType<Action> = z.object({
   value: z.string().exactOptional(),
 });
 
-/** The actions of a page on its cluster. */
-export interface ClusterActions {
-  /** The token that is required for actions. */
-  readonly token: string;
-  /**
-   * Runs an action.
-   * @throws SteleError with a sentence for the reader.
-   */
-  act(action: Action): Promise<void>;
-}
+/**
+ * Runs an action of a page on its cluster.
+ * @throws SteleError with a sentence for the reader.
+ */
+type Act = (action: Action) => Promise<void>;
 
 export interface PageServer {
+  /** The address, with the token behind the #. */
   readonly url: string;
   readonly recorder: Recorder;
   close(): Promise<void>;
 }
 
 /**
- * Serves the page of a running cluster. The cluster is watched only while a browser is connected.
- * @param stage absent if the page may only watch.
+ * Serves the page of a running cluster. The cluster is watched only while a browser is connected. Every user of this
+ * machine can reach the port, so everything but the page itself, which has no data, needs a token.
+ * @param act absent if the page may only watch.
  * @throws BadInputError if it cannot listen there, or if there is no page.
  */
 export async function servePage(
   { host, port }: Address,
   watched: Omit<RecorderOptions, 'onEvents'>,
-  stage?: ClusterActions,
+  act?: Act,
 ): Promise<PageServer> {
+  const token = randomBytes(18).toString('base64url');
   const html = await readBuiltPage();
   const audience = new Audience((isAnybodyThere) => (isAnybodyThere ? recorder.start() : recorder.stop()));
   const recorder = new Recorder({ ...watched, onEvents: (events) => audience.tell(events) });
@@ -81,7 +79,7 @@ export async function servePage(
       return refuse(response, 503, `${TRACE_LIMITS.pageClientsMax} pages are open already. Close one, and try again.`);
     }
     response.writeHead(200, { ...SAFE, 'content-type': 'text/event-stream' });
-    const greeting = { header: recorder.header, mayAct: stage !== undefined, eventsMax: TRACE_LIMITS.traceEventsMax };
+    const greeting = { header: recorder.header, mayAct: act !== undefined, eventsMax: TRACE_LIMITS.traceEventsMax };
     response.write(
       `event: greeting\ndata: ${JSON.stringify(greeting)}\n\ndata: ${JSON.stringify(recorder.events)}\n\n`,
     );
@@ -98,17 +96,23 @@ export async function servePage(
   const server = createServer((request, response) => {
     if (!isOurs(request, host))
       return refuse(response, 403, 'This page is not served under that name. Use the address that was printed.');
-    switch (`${request.method} ${request.url?.replace(/\?.*$/s, '')}`) {
-      case 'GET /':
-        return void response
-          .writeHead(200, { ...SAFE, ...policyOf(html), 'content-type': 'text/html; charset=utf-8' })
-          .end(html);
+    const [path, query] = (request.url ?? '').split('?');
+    const route = `${request.method} ${path}`;
+    if (route === 'GET /') {
+      return void response
+        .writeHead(200, { ...SAFE, ...policyOf(html), 'content-type': 'text/html; charset=utf-8' })
+        .end(html);
+    }
+    // A browser cannot give an EventSource a header.
+    const given = request.headers.authorization?.replace(/^Bearer /, '') ?? new URLSearchParams(query).get('token');
+    if (!isSame(given ?? '', token)) return refuse(response, 403, NO_TOKEN);
+    switch (route) {
       case 'GET /events':
         return follow(response);
       case 'GET /earlier':
         return void sendEarlier(response);
       case 'POST /act':
-        return void act(request, response, stage);
+        return void answerAction(request, response, act);
       default:
         return refuse(response, 404, 'There is nothing here. The page is at /.');
     }
@@ -123,8 +127,10 @@ export async function servePage(
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   };
-  return { url: stage === undefined ? `${origin}/` : `${origin}/#${stage.token}`, recorder, close };
+  return { url: `${origin}/#${token}`, recorder, close };
 }
+
+const NO_TOKEN = 'Open the whole address that stele printed, with the part behind the #. It is new at each start.';
 
 const SAFE = {
   'cache-control': 'no-store',
@@ -148,24 +154,13 @@ function isOurs({ headers }: IncomingMessage, host: string): boolean {
   return isIP(name) !== 0 || name === 'localhost' || name === host;
 }
 
-async function act(
-  request: IncomingMessage,
-  response: ServerResponse,
-  stage: ClusterActions | undefined,
-): Promise<void> {
-  const { origin, host, authorization = '' } = request.headers;
-  if (stage === undefined || (origin !== undefined && origin !== `http://${host}`)) {
+async function answerAction(request: IncomingMessage, response: ServerResponse, act: Act | undefined): Promise<void> {
+  const { origin, host } = request.headers;
+  if (act === undefined || (origin !== undefined && origin !== `http://${host}`)) {
     return refuse(response, 403, 'Nothing was done: only the page of "stele dev" itself may act on its cluster.');
   }
-  if (!isSame(authorization, `Bearer ${stage.token}`)) {
-    return refuse(
-      response,
-      403,
-      'Nothing was done: open the whole address that "stele dev" printed, with the part behind the #.',
-    );
-  }
   try {
-    await stage.act(ACTION.parse(JSON.parse(await bodyOf(request))));
+    await act(ACTION.parse(JSON.parse(await bodyOf(request))));
     response.writeHead(204, SAFE).end();
   } catch (error) {
     refuse(response, 400, asError(error).message);
