@@ -6,7 +6,7 @@ import { type Refused, refused } from './outcomes.ts';
 
 /* Requests to retire registers, and the refusal of a retired name. */
 
-export { numberIn, type Retirement, Retirements, timeIn };
+export { numberIn, periodIn, type Retirement, Retirements, timeIn };
 
 /** The code with which a write or a read of a retired name is refused. */
 export const RETIRED_CODE = 410;
