@@ -7,6 +7,7 @@ import { parseRetirement, problemWithRepeats, type Retirement } from '../../cont
 import { asError } from '../../contract/thrown.ts';
 import { firstForeignByte } from '../files/byte-lines.ts';
 import { faultInJson } from './json-fault.ts';
+import { problemWithEncoding, problemWithOrigin } from './other-stores.ts';
 
 /** A register in a line of an export. */
 export interface ExportedRegister {
@@ -41,6 +42,7 @@ const MARK = Buffer.from('\ufeff');
 type Fields = Readonly<Record<string, unknown>>;
 
 const NO_NAME = 'it needs a field "register" with the name, such as "orders.17".';
+const FORM = 'its fields must be "register", then "value" for JSON or "base64" for bytes, and optionally "opId".';
 const LIST = "it begins a list. `jq -c '.[]'` makes a line of each of its registers.";
 
 /**
@@ -52,7 +54,7 @@ export function parseLine(line: Buffer): Line | string | undefined {
   const bytes = line.subarray(0, MARK.length).equals(MARK) ? line.subarray(MARK.length) : line;
   const json = parseJsonBytes(bytes);
   if (json === undefined) return problemWithText(bytes);
-  if (Array.isArray(json.value)) return LIST;
+  if (Array.isArray(json.value)) return problemWithOrigin(Object(json.value[0])) ?? LIST;
   if (typeof json.value !== 'object' || json.value === null) return NO_NAME;
   let repeated: string | undefined;
   const [valueText] = memberSlices(json.text, 'value', (_, field) => {
@@ -61,7 +63,7 @@ export function parseLine(line: Buffer): Line | string | undefined {
   if (repeated !== undefined) return `it has the field ${shownField(repeated)} more than once. Delete one.`;
   const fields = json.value as Fields;
   if ('retire' in fields && !('register' in fields)) return ruleOf(fields, json.text);
-  return problemWithSpelling(fields) ?? registerOf(fields, valueText);
+  return problemWithOrigin(fields) ?? problemWithFields(fields) ?? registerOf(fields, valueText);
 }
 
 /** The bytes at the start of a long line in which its name is looked for. */
@@ -87,6 +89,13 @@ function ruleOf({ retire: name, ...mark }: Fields, text: string): Retirement | s
   return typeof rule === 'string' ? `it has the field "retire", but is no rule either. ${rule}` : rule;
 }
 
+/** Describes a misspelt field or a missing name. Another program wrote such a line, perhaps with base64 in it. */
+function problemWithFields(fields: Fields): string | undefined {
+  const problem = problemWithSpelling(fields) ?? (fields.register === undefined ? NO_NAME : undefined);
+  const encoding = problem === undefined ? undefined : problemWithEncoding(fields);
+  return encoding === undefined ? problem : `${FORM} ${encoding}`;
+}
+
 function problemWithSpelling(fields: Fields): string | undefined {
   try {
     assertNoMisspelt(fields, 'write');
@@ -110,7 +119,6 @@ function registerOf(
   { register: name, opId, base64 }: Fields,
   valueText: string | undefined,
 ): ExportedRegister | string {
-  if (name === undefined) return NO_NAME;
   // Many languages write null for an absent field.
   const problem = problemWithName(name) ?? (opId === undefined || opId === null ? undefined : problemWithId(opId));
   const bytes = problem ?? bytesIn(valueText, base64 ?? undefined);
