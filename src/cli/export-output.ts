@@ -1,28 +1,18 @@
 import { fstatSync, ftruncateSync } from 'node:fs';
 import { type FileHandle, open, realpath, rm } from 'node:fs/promises';
 import { readLines } from '../admin/export/lines.ts';
-import { isRule, LINE_BYTES_MAX, type Line, parseLine } from '../admin/export/parse-line.ts';
+import { LINE_BYTES_MAX, parseLine } from '../admin/export/parse-line.ts';
+import { Written } from '../admin/export/written.ts';
 import { diskFailure } from '../admin/files/disk-failure.ts';
 import { systemReason } from '../admin/files/system-reason.ts';
 import { giveName, syncNameIfPossible } from '../admin/files/whole-file.ts';
 import { BadInputError } from '../contract/errors.ts';
-import { Retirements } from '../contract/retirement.ts';
 import { exists, sync } from '../store/files.ts';
 import { type JobLock, lockForJob } from '../store/lock/job-lock.ts';
 import { say, writeAll, writeOut } from './output.ts';
 
 /** The beginnings of the lines that an export writes. */
 const LINE_STARTS = ['{"register":', '{"retire":'];
-
-/** The registers and rules that earlier exports have written to an output. */
-interface Written {
-  readonly names: Set<string>;
-  readonly rules: Retirements;
-}
-
-function nothingWritten(): Written {
-  return { names: new Set(), rules: new Retirements() };
-}
 
 /**
  * Reads what a file has, and removes an incomplete last line.
@@ -42,11 +32,10 @@ async function writtenIn(file: FileHandle, path: string): Promise<Written> {
   ) {
     throw new BadInputError(`${path} does not end with a register, so nothing was written to it.`);
   }
-  const written = nothingWritten();
-  const add = (line: Line) => (isRule(line) ? written.rules.apply([line]) : written.names.add(line.name));
-  for await (const line of readLines(path, 'The file was not changed.', wholeBytes)) add(line);
+  const written = new Written();
+  for await (const line of readLines(path, 'The file was not changed.', wholeBytes)) written.add(line);
   if (typeof last === 'object') {
-    add(last);
+    written.add(last);
     addLines(file, path, '\n');
   } else await file.truncate(wholeBytes);
   return written;
@@ -95,18 +84,22 @@ async function save(handle: FileHandle, path: string, file: string): Promise<voi
 }
 
 /** The output of an export. */
-export interface Output extends Written {
+export interface Output {
+  readonly written: Written;
   /** The message after an interruption. */
   readonly ifInterrupted: string;
   write(lines: string): Promise<void>;
+  /** Takes back the lines of this export, if the output is a file. */
+  undo(): Promise<void>;
   /** Marks the output as complete. */
   finish(): Promise<void>;
   close(): Promise<void>;
 }
 
-const STANDARD_OUTPUT: Omit<Output, keyof Written> = {
+const STANDARD_OUTPUT: Omit<Output, 'written'> = {
   ifInterrupted: 'The output is incomplete.',
   write: writeOut,
+  undo: async () => undefined,
   finish: async () => undefined,
   close: async () => undefined,
 };
@@ -117,7 +110,7 @@ const STANDARD_OUTPUT: Omit<Output, keyof Written> = {
  * @throws BadInputError if the file has anything but lines of an export. It is left unchanged.
  */
 export async function openOutput(file: string | undefined): Promise<Output> {
-  if (file === undefined) return { ...STANDARD_OUTPUT, ...nothingWritten() };
+  if (file === undefined) return { ...STANDARD_OUTPUT, written: new Written() };
   const isNew = !(await exists(file));
   const path = isNew ? `${file}.part` : file;
   const handle = await open(path, 'a+', 0o600).catch((error: unknown) => {
@@ -132,10 +125,15 @@ export async function openOutput(file: string | undefined): Promise<Output> {
         `Another stele export is writing ${path}. Nothing was changed. Wait for it, or choose another name.`,
       );
     }
+    const written = isStream ? new Written() : await writtenIn(handle, path);
+    const { size } = await handle.stat();
     return {
-      ...(isStream ? nothingWritten() : await writtenIn(handle, path)),
+      written,
       ifInterrupted: `${path} has the registers found so far. Run the same command again to continue.`,
       write: async (lines) => (isStream ? await handle.appendFile(lines) : addLines(handle, path, lines)),
+      async undo() {
+        if (!isStream) await handle.truncate(size);
+      },
       async finish() {
         if (!isStream) await save(handle, path, file);
       },

@@ -39,6 +39,7 @@ const FAILURES: Readonly<Record<string, Meaning>> = {
   STELE_RETIRED: [EXIT.retired, 'refused', 410],
   STELE_UNKNOWN: [EXIT.unavailable, 'unknown', 504],
   STELE_UNAVAILABLE: [EXIT.unavailable, 'unavailable', 504],
+  STELE_WAIT_TIMEOUT: [EXIT.unavailable, 'unavailable', 504],
   STELE_NATS_UNREACHABLE: [EXIT.unavailable, 'refused', 503],
   STELE_NATS_TURNED_AWAY: [EXIT.unavailable, 'refused', 403],
   STELE_NATS_UNFIT: [EXIT.unavailable, 'refused', 503],

@@ -45,6 +45,11 @@ export function listenForShutdown(atOnce: () => void = () => undefined): Shutdow
   return { signal, requested, request };
 }
 
+/** Returns the exit code for the origin of a request to stop. Undefined unless that is a signal. */
+export function exitCodeOfSignal(who: string): number | undefined {
+  return EXIT_CODES[who];
+}
+
 /**
  * Runs `work`. A signal ends the process at once, but in order.
  * @param leave called on a signal. It removes unfinished results synchronously, and describes what is left.

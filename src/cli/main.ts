@@ -10,6 +10,8 @@ const foreign = problemWithBytes(process.argv.slice(2), process.env);
 // A list of processes must not show a password.
 if (process.argv.some((argument) => argument.includes('@'))) process.title = 'stele';
 onReaderGone(() => undefined);
+// A message that nobody reads must not end a command with 1, which means lost or empty.
+process.stderr.on('error', () => undefined);
 const program = createProgram();
 try {
   if (foreign !== undefined) program.error(`error: ${foreign}`);

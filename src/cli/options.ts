@@ -4,7 +4,6 @@ import { firstNotAllowed } from '../contract/characters.ts';
 import { problemWithDomain } from '../contract/decisions-stream.ts';
 import { problemWithPrefix } from '../contract/names.ts';
 import { DEFAULT_PREFIX } from '../contract/subjects.ts';
-import { say } from './output.ts';
 
 export const DEFAULT_NATS_PORT = 4222;
 /** The number of members of a new cluster of `stele dev`. */
@@ -108,10 +107,17 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   };
 }
 
-/** Parses the name of a file that a command writes. It warns of `-`, which means standard output to many other tools. */
+/** Parses the name of a file that a command writes. It refuses `-`, which means standard output to many other tools. */
 export function outputFile(path: string): string {
-  if (path === '-') say('stele: warning: "-" is not standard output here. This command writes a file named "-".');
-  return path;
+  if (path !== '-') return path;
+  throw new InvalidArgumentError('"-" is not standard output here. Name a file; ./- is the one called "-".');
+}
+
+/** Like `checked`, for a name or a pattern. It refuses `-`: that is a valid name, but is typed for a standard stream. */
+export function checkedName(problemWith: (text: string) => string | undefined): (text: string) => string {
+  const dash =
+    '"-" is not standard input or output here. Name the registers; only the library and an import take one called "-".';
+  return checked((text) => (text === '-' ? dash : problemWith(text)));
 }
 
 /** Creates a parser for a text that must be valid. */

@@ -1,20 +1,32 @@
 import { fstatSync, writeSync } from 'node:fs';
+import { systemReason } from '../admin/files/system-reason.ts';
+import { UnavailableError } from '../contract/errors.ts';
 import { decodeUtf8, parseJsonBytes } from '../contract/json-bytes.ts';
 
 /**
  * Writes to standard output. Resolves when the system has the data, or nobody reads it any more.
  * @throws StoreFailedError if the output is a file, and the disk is full or fails.
+ * @throws UnavailableError if it cannot be written for another reason.
  */
 export async function writeOut(data: string | Uint8Array): Promise<void> {
   try {
     if (isFile()) writeAll(process.stdout.fd, Buffer.from(data));
     else await pass(data);
   } catch (error) {
+    if (isReaderGone(error)) return;
     const { diskFailure } = await import('../admin/files/disk-failure.ts');
     const failure = diskFailure('Standard output', error, 'It is incomplete.');
-    // Any other error means that the reader has left.
     if (failure !== error) throw failure;
+    const reason = systemReason(error) ?? String(error);
+    throw new UnavailableError(`Standard output could not be written: ${reason}. Check where it leads.`, error);
   }
+}
+
+/** The errors of a pipe or a socket without a reader, and that of each later write. */
+const READER_GONE = ['EPIPE', 'ECONNRESET', 'EOF', 'ERR_STREAM_DESTROYED'];
+
+function isReaderGone(error: unknown): boolean {
+  return READER_GONE.includes(String((error as NodeJS.ErrnoException).code));
 }
 
 let isStdoutFile: boolean | undefined;
@@ -47,9 +59,9 @@ export function say(line: string): void {
 
 /** Calls back when nobody reads standard output any more, as in `stele watch | head`. */
 export function onReaderGone(callback: () => void): void {
-  process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {
-    // The writer gets the error of a full disk.
-    if (code !== 'ENOSPC') callback();
+  process.stdout.on('error', (error) => {
+    // The writer gets any other error.
+    if (isReaderGone(error)) callback();
   });
 }
 

@@ -46,11 +46,34 @@ describe('stele watch', () => {
     expect(await running.ended).toMatchObject({ code: 0, stdout: 'leader.epoch-9  alice  3/n1/7\n' });
   });
 
-  test.each(['leader.epoch-9', 'leader.>'])('of %s ends with 0 when it is told to', async (pattern) => {
-    const running = watch([pattern], world.server.url);
+  test.each([
+    ['leader.epoch-9', 'SIGINT', 130],
+    ['leader.epoch-9', 'SIGTERM', 143],
+    ['leader.> --count 1', 'SIGHUP', 129],
+    ['leader.>', 'SIGINT', 0],
+  ] as const)('of %s ends at %s with %i', async (line, signal, code) => {
+    const running = watch(line.split(' '), world.server.url);
     await running.untilPrinted(/Ctrl-C ends it/);
-    running.process.kill('SIGTERM');
-    expect(await running.ended).toMatchObject({ code: 0, stdout: '' });
+    running.process.kill(signal);
+    expect(await running.ended).toMatchObject({ code, stdout: '' });
+  });
+
+  test.each([
+    ['leader.epoch-9', 3, /--timeout.*before the decision of leader\.epoch-9/],
+    ['leader.> --count 2', 3, /--timeout.*before decision 1 of 2/],
+    ['leader.>', 0, /watching/],
+    ['leader.epoch-9 --count 2', 2, /has one decision/],
+  ])('of %s with a --timeout ends with %i', async (line, code, why) => {
+    const { ended } = watch([...line.split(' '), '--timeout', '50'], world.server.url);
+    expect(await ended).toMatchObject({ code, stdout: '', stderr: expect.stringMatching(why) });
+  });
+
+  test('fails if its output is closed before the count is reached, and ignores the timeout of other commands', async () => {
+    const running = start(['watch', 'a.>', '--count', '2', '--nats', world.server.url], { STELE_TIMEOUT: '1' });
+    running.process.stdout?.destroy();
+    await running.untilPrinted(/Ctrl-C ends it/);
+    decide('a.1');
+    expect(await running.ended).toMatchObject({ code: 3, stderr: expect.stringContaining('the end of its output') });
   });
 
   test('of a pattern says, also in JSON, where decisions may be missing, and goes on', async () => {
@@ -96,6 +119,9 @@ describe('stele watch --from', () => {
 
     const { stdout } = await watch(['--from', '4', '--count', '1', '--json'], url).ended;
     expect(JSON.parse(stdout)).toMatchObject({ register: 'orders.3', value: 'alice', sequence: 4 });
+
+    // No member runs here, so this is the value in the stream.
+    expect(await watch(['orders.2', '--from', 'start'], url).ended).toMatchObject({ code: 0, stdout: lines[1] });
   });
 
   test('names the command that creates the stream where there is none: exit code 3', async () => {

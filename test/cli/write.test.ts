@@ -56,7 +56,6 @@ describe('a value of standard input is kept to the byte', () => {
     ['web-1\r\n', 'ends with a line break (CR LF)'],
     ['web-1\r', 'ends with a line break (CR)'],
     ['\ufeffweb-1', 'begins with a byte order mark'],
-    ['', 'has no bytes'],
   ])('%j, and standard error says that it %s', async (input, remark) => {
     const { code, stderr } = await write(input);
     expect({ code, value: `${heldBy('n')}` }).toEqual({ code: 0, value: input });

@@ -26,6 +26,7 @@ export interface Cluster {
 
 /** Receives an export. */
 export interface ExportTarget {
+  /** Is asked about each register that is not retired, at least once. */
   isWanted(name: string): boolean;
   write(registers: readonly ExportedRegister[]): Promise<void>;
   /** Receives all rules of retirement: before the first register, and again after the last one. */
@@ -47,7 +48,7 @@ export async function copyDecided(
   const found = new Set<string>();
   const rules = new Retirements();
   const lacking = (names: readonly string[]) =>
-    names.filter((name) => !found.has(name) && !isOfSystem(name) && isWanted(name) && !rules.covers(name));
+    names.filter((name) => !found.has(name) && !isOfSystem(name) && !rules.covers(name) && isWanted(name));
   const take: Target['take'] = (decides) => {
     for (const { name } of decides) found.add(name);
     return write(

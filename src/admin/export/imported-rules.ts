@@ -16,8 +16,8 @@ const PROBE = '{"probe":true}';
 
 interface ImportTarget extends Cluster {
   readonly registers: RegisterClient;
-  /** Reads the input again. Empty if it can be read only once. */
-  readonly linesOfFile: () => AsyncIterable<Line | LongLine> | readonly Line[];
+  /** Reads the input again. Undefined if it can be read only once. */
+  readonly linesOfFile: (() => AsyncIterable<Line | LongLine> | readonly Line[]) | undefined;
   /** Whether the rules may erase registers that the cluster has. */
   readonly mayErase: boolean;
   /** The user and the machine, for the record of each rule. */
@@ -101,9 +101,15 @@ export class ImportedRules {
     return rules;
   }
 
-  /** @throws BadInputError if the rules would cover a register of the input that they were not meant to. */
+  /** @throws BadInputError if the rules may cover a register of the input that they were not meant to. */
   async #requireLiveInput(meant: Retirements, actual: Retirements, meaning: string): Promise<void> {
-    for await (const line of this.#target.linesOfFile()) {
+    const { linesOfFile } = this.#target;
+    if (linesOfFile === undefined) {
+      throw new BadInputError(
+        `In this cluster the rules may retire live registers of the input, and a pipe cannot be checked for them. ${meaning} Import from a file. To retire them for ever, use --yes. To ignore all rules, use --no-retire.`,
+      );
+    }
+    for await (const line of linesOfFile()) {
       if (isRule(line) || meant.covers(line.name) || !actual.covers(line.name)) continue;
       throw new BadInputError(
         `In this cluster the rules would retire ${line.name}, which the input has as a live register. ${meaning} To retire it for ever, use --yes. To ignore all rules, use --no-retire.`,

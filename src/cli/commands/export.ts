@@ -1,17 +1,15 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
 import { answersOf } from '../../admin/cluster/answers.ts';
-import type { ExportedRegister } from '../../admin/export/parse-line.ts';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import { matcherOf, problemWithPattern } from '../../contract/patterns.ts';
-import type { Retirements } from '../../contract/retirement.ts';
+import { problemWithPattern } from '../../contract/patterns.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import {
   addServiceFlags,
-  checked,
+  checkedName,
   OPERATION_TIMEOUT_MS,
   outputFile,
   type ServiceFlags,
@@ -31,7 +29,9 @@ Retired registers are left out. The rules that retire names of the pattern are l
 
 With --to, an export can be interrupted: run it again to keep the lines of the file and add the
 missing ones, including registers decided since. Until it is complete, the name of a new file ends
-with .part.
+with .part. A file that contradicts the cluster, as it can after a restore, is refused.
+
+A name is one register, and 'orders.>' is everything below orders. \`stele retire orders\` erases both.
 
 This user needs permission to publish on $SRV.STATS.register and _register.*.pull, and to read.
 
@@ -42,7 +42,9 @@ Examples:
 
 Exit codes:
   0  the output has every decided register that matches
-  2  bad usage or input; or the file of --to holds something else, and was left unchanged
+  1  the pattern is a name, and there is no such register
+  2  bad usage or input; or nothing matches, but would with or without .> at the end; or the file
+     of --to holds something else, and was left unchanged
   3  some may be missing: fewer than a majority of the members answered, NATS cannot be reached or
      does not permit it, the output was closed, or the disk is full`;
 
@@ -55,7 +57,12 @@ export function addExportCommand(program: Command): void {
   const command = program
     .command('export')
     .description('Print all decided registers, as lines of JSON')
-    .argument('[pattern]', 'a name, with * for one token and > for all further ones', checked(problemWithPattern), '>')
+    .argument(
+      '[pattern]',
+      'a name, with * for one token and > for all further ones',
+      checkedName(problemWithPattern),
+      '>',
+    )
     .option('--to <file>', 'the file to add the lines to (default: standard output)', outputFile)
     .addOption(timeoutOption('each read', OPERATION_TIMEOUT_MS))
     .addHelpText('after', MORE)
@@ -66,29 +73,21 @@ export function addExportCommand(program: Command): void {
 async function exportRegisters(pattern: string, flags: ExportFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { copyDecided } = await import('../../admin/export/export.ts');
+  const { Selection } = await import('../../admin/export/selection.ts');
   const { openOutput } = await import('../export-output.ts');
-  const { formatRule, rulesToWrite } = await import('../../admin/export/rule-lines.ts');
-  const { formatLine } = await import('../../admin/export/lines.ts');
   const output = await openOutput(flags.to);
   onReaderGone(() => process.exit(EXIT.unavailable));
   const progress = new Progress();
-  let count = 0;
-  let ruleCount = 0;
+  const selection = new Selection(pattern, output, (count, share) => progress.show(count, share));
   const exportAll = async (registers: Registers, connection: NatsConnection) => {
-    const statuses = () => statusesOf(connection, flags);
-    const matches = matcherOf(pattern);
-    const isWanted = (name: string) => matches(name) && !output.names.has(name);
-    const onProgress = (share: number) => progress.show(count, share);
-    const write = async (batch: readonly ExportedRegister[]) => {
-      await output.write(batch.map(formatLine).join(''));
-      count += batch.length;
-    };
-    const writeRules = async (all: Retirements) => {
-      const rules = rulesToWrite(all, pattern, output.rules);
-      if (rules.length > 0) await output.write(rules.map(formatRule).join(''));
-      ruleCount += rules.length;
-    };
-    await copyDecided({ connection, registers, statuses }, { isWanted, write, writeRules, onProgress });
+    try {
+      await copyDecided({ connection, registers, statuses: () => statusesOf(connection, flags) }, selection);
+      selection.requireNoSlip();
+    } catch (error) {
+      if (error instanceof BadInputError) await output.undo();
+      throw error;
+    }
+    if (selection.isOfEmptyRegister) return EXIT.otherwise;
     await output.finish();
     return EXIT.ok;
   };
@@ -97,9 +96,15 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
       .finally(() => progress.end())
       .finally(() => output.close());
   const code = await interruptible(() => output.ifInterrupted, work);
-  say(`stele: registers exported: ${count}${ruleCount === 0 ? '' : `; rules of retirement: ${ruleCount}`}`);
-  let retired = 0;
-  for (const name of output.names) retired += Number(output.rules.covers(name));
+  if (code !== EXIT.ok) {
+    say(`empty: ${pattern} has not been written, so nothing was exported`);
+    return code;
+  }
+  const { registers, rules, advice } = selection;
+  say(`stele: registers exported: ${registers}${rules === 0 ? '' : `; rules of retirement: ${rules}`}`);
+  // Whoever types * has chosen a depth.
+  if (advice !== undefined && !pattern.includes('*')) say(`stele: ${advice}`);
+  const retired = output.written.countRetired();
   if (retired > 0) {
     say(`stele: ${flags.to} still has the values of retired registers (${retired}). An export to a new file has none.`);
   }

@@ -5,7 +5,7 @@ import type { ExportedRegister, Line, LongLine } from '../../admin/export/parse-
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many/each.ts';
-import { RetiredError, UnavailableError } from '../../contract/errors.ts';
+import { BadInputError, RetiredError, UnavailableError } from '../../contract/errors.ts';
 import type { Retirement } from '../../contract/retirement.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
@@ -20,6 +20,7 @@ const MORE = `
 The input is the output of \`stele export\`. Each register is written with the operation id of its
 line, so it is safe to run an import again, after an interruption or at any time. A file is checked
 whole first: if a line is invalid, nothing is written. Standard input is checked line by line.
+Empty input is refused. docs/GUIDE.md shows how to convert the keys of Consul and etcd.
 
 A line has the fields of a write in a batch (docs/SERVICE.md): "register", "value" or "base64", and
 optionally "opId". The value is stored exactly as it is written: 1.10 stays 1.10. A line is
@@ -72,6 +73,7 @@ interface ImportFlags extends ServiceFlags {
 }
 
 const NOTHING = 'Nothing was written.';
+const EMPTY = `The input is empty, as after an export that has failed. ${NOTHING} Check the command that made it.`;
 const THE_FIRST = 'The lines before it were imported.';
 
 async function importRegisters(file: string, flags: ImportFlags): Promise<number> {
@@ -87,9 +89,11 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
   const waiting: Retirement[] = [];
   const counts: Counts = { won: 0, there: 0, conflict: 0, refused: 0, unknown: 0 };
   const soFar = () => `${showCounts(counts)} Run it again to continue: written registers stay.`;
+  let isEmpty = true;
   async function* registersOf(rules: ImportedRules): AsyncGenerator<ExportedRegister | LongLine> {
     let meaning = NOTHING;
     for await (const line of readImport(file, `${THE_FIRST} Fix the line, then run it again.`, payloadBytes)) {
+      isEmpty = false;
       if (!isRule(line)) {
         if (waiting.length > 0) await rules.apply(waiting.splice(0), meaning);
         meaning = THE_FIRST;
@@ -109,6 +113,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
       await printLine(lineOf(restored, flags));
     }
     progress.end();
+    if (isEmpty) throw new BadInputError(EMPTY);
     await rules.apply(waiting, count === 0 ? NOTHING : 'Its registers were imported, but not its last rules.');
   };
   return await withRegisters(flags, async (registers, connection) => {
@@ -118,7 +123,7 @@ async function importRegisters(file: string, flags: ImportFlags): Promise<number
     const target = { registers, connection, subjects: subjectsOf(flags.prefix), timeoutMs: flags.timeout };
     const rules = new ImportedRules({
       ...target,
-      linesOfFile,
+      linesOfFile: isPipe ? undefined : linesOfFile,
       mayErase: flags.yes === true,
       sender: localSender(),
       tell: say,

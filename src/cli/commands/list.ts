@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
 import type { FailedOutcome, RegisterClient } from '../../client/index.ts';
+import { BadInputError } from '../../contract/errors.ts';
 import { problemWithName } from '../../contract/names.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
 import {
   addServiceFlags,
   checked,
+  checkedName,
   OPERATION_TIMEOUT_MS,
   type ServiceFlags,
   timeoutOption,
@@ -29,7 +31,7 @@ Examples:
 
 Exit codes:
   0  every register that matches was printed, or the output was closed
-  2  bad usage or input
+  2  bad usage or input; or a name without a wildcard has registers only below it
   3  some may be missing: no quorum answered in time, NATS cannot be reached or does not permit it,
      or a value is larger than NATS carries`;
 
@@ -46,7 +48,12 @@ export function addListCommand(program: Command): void {
   const command = program
     .command('list')
     .description('List decided registers')
-    .argument('[pattern]', 'a name, with * for one token and > for all that follow', checked(problemWithPattern), '>')
+    .argument(
+      '[pattern]',
+      'a name, with * for one token and > for all that follow',
+      checkedName(problemWithPattern),
+      '>',
+    )
     .option('--values', 'print their values too')
     .option('--limit <n>', 'print at most this many', wholeNumber(1, 1e12))
     .option('--after <name>', 'begin after this name', checked(problemWithName))
@@ -62,15 +69,29 @@ async function list(pattern: string, { values, limit, after, ...flags }: ListFla
   onReaderGone(() => process.exit(EXIT.ok));
   return await withRegisters(flags, async (registers) => {
     let code: number = EXIT.ok;
+    let isEmpty = true;
     for await (const item of registers.list(pattern, { values, limit, after })) {
+      isEmpty = false;
       if (item.outcome !== 'failed') await printLine(lineOf(item, flags));
       else {
         say(`stele: ${sentenceOf(item.error)}`);
         code = EXIT.unavailable;
       }
     }
+    if (isEmpty && after === undefined) await requireNoneBelow(registers, pattern);
     return code;
   });
+}
+
+/** @throws BadInputError if the pattern is a name with registers below it, which an empty list would seem to deny. */
+async function requireNoneBelow(registers: RegisterClient, pattern: string): Promise<void> {
+  const below = `${pattern}.>`;
+  if (problemWithName(pattern) !== undefined || problemWithPattern(below) !== undefined) return;
+  for await (const { name } of registers.list(below, { limit: 1 })) {
+    throw new BadInputError(
+      `No register is called ${pattern}, but some are below it, such as ${name}. To list those, use '${below}'.`,
+    );
+  }
 }
 
 function lineOf(item: Exclude<Item, FailedOutcome>, { json }: ServiceFlags): string {

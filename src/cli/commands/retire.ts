@@ -7,7 +7,7 @@ import { asSender, parseRetirement, problemWithRetiredName } from '../../contrac
 import { subjectsOf } from '../../contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import { addServiceFlags, checkedName, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
 import { isConfirmed } from '../retirement/confirm.ts';
 import { describePreview } from '../retirement/preview.ts';
@@ -17,11 +17,15 @@ import { meaningOf } from '../retirement/words.ts';
 const MORE = `
 A retired name can never be written or read again, and its value is erased. This cannot be undone,
 so the command first counts the registers, warns of what looks like a slip, and asks. With --yes it
-warns and goes on, even if it cannot count. Repeating it is harmless.
+warns and goes on. Repeating it is harmless.
 
 A mark covers <name>.<token> and all names below that, if the token is before the mark. A time mark
 covers dates (2026-10, 2026-10-31, 2026-10-31T23) that have ended by then, UUIDv7s and ULIDs.
 docs/RETIRE.md has more.
+
+A time mark is refused if most ids below the name have impossible times: they are random, and some
+look old by chance. So it needs the count, unless the disks are too full for that or this user may
+not list. Other rules go on without it.
 
 This user needs permission to publish on $RETIRE.register.@.<name>, and to list the registers. The
 members need permission to subscribe to $RETIRE.register.@.>.
@@ -37,8 +41,8 @@ Examples:
 Exit codes:
   0  retired: a majority of the members has the rule; with --dry-run: counted
   1  the answer to the question was not yes: nothing was retired
-  2  bad usage or input, a mark in the future, too many rules, or neither a terminal nor --yes:
-     nothing was retired
+  2  bad usage or input, a mark in the future or over random ids, too many rules, or neither a
+     terminal nor --yes: nothing was retired
   3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
      member or an observer runs a release before 0.2.0,
      or NATS cannot be reached or does not permit it`;
@@ -58,7 +62,7 @@ export function addRetireCommand(program: Command): void {
   const command = program
     .command('retire')
     .description('Close names for ever, and erase their values')
-    .argument('<name>', 'the name, such as orders.2024', checked(problemWithRetiredName))
+    .argument('<name>', 'the name, such as orders.2024', checkedName(problemWithRetiredName))
     .option('--before <mark>', 'only the names below it before this number, stem and number, or time', once)
     .option('--keep <duration>', 'only the names below it with a time older than this, from now on', once)
     .option('--by <sender>', 'the sender, for the record; kept for ever (default: user@host)', asSender)
@@ -144,27 +148,45 @@ function checkedRule(name: string, mark: Mark): Retirement {
 /** Part of the answer of a member whose disk has no room to list registers. */
 const NO_INDEX = 'cannot write its index of names';
 
-/** Prints the count and the warnings. Retiring goes on without them, because it is the way out of a full disk. */
+/**
+ * Prints the count and the warnings.
+ * @throws BadInputError if the rule would erase registers by chance.
+ */
 async function showPreview(
   registers: RegisterClient,
   rule: Retirement,
   mark: Mark,
   flags: RetireFlags,
 ): Promise<RetirePreview | undefined> {
-  try {
-    const preview = await registers.retire(rule.name, { ...mark, dryRun: true });
-    await tell(describePreview(preview), flags);
-    for (const warning of preview.warnings ?? []) say(`stele: warning: ${warning}`);
-    return preview;
-  } catch (error) {
-    const mayGoOn = flags.dryRun ? String(error).includes(NO_INDEX) : flags.yes || process.stdin.isTTY;
-    if (!mayGoOn || !(RefusedError.is(error) || UnavailableError.is(error))) throw error;
-    const isDenied = RefusedError.is(error) && error.status === 403;
-    say(
-      isDenied
-        ? 'stele: NATS does not permit this user to list the registers, so they are not counted.'
-        : `stele: warning: It could not count the registers, and goes on without. ${error.message}`,
+  const preview = await registers
+    .retire(rule.name, { ...mark, dryRun: true })
+    .catch((error: unknown) => goOnUncounted(error, rule, flags));
+  if (preview === undefined) return undefined;
+  if (preview.danger !== undefined) throw new BadInputError(`${preview.danger} Nothing was retired.`);
+  await tell(describePreview(preview), flags);
+  for (const warning of preview.warnings ?? []) say(`stele: warning: ${warning}`);
+  return preview;
+}
+
+/**
+ * Says that the registers were not counted. Retiring goes on, because it is the way out of a full disk. But only the
+ * count shows whether a time mark is safe, so that stops if another try can get it.
+ * @throws the error, if retiring must not go on.
+ */
+function goOnUncounted(error: unknown, { kind }: Retirement, { dryRun, yes }: RetireFlags): undefined {
+  if (!(RefusedError.is(error) || UnavailableError.is(error))) throw error;
+  const isDiskFull = error.message.includes(NO_INDEX);
+  const isDenied = RefusedError.is(error) && error.status === 403;
+  if (!(dryRun ? isDiskFull : yes || process.stdin.isTTY)) throw error;
+  if ((kind === 'time' || kind === 'keep') && !isDiskFull && !isDenied) {
+    throw new UnavailableError(
+      `The registers could not be listed, so it is not known whether their ids have times. Nothing was retired. Run it again, or retire by name. ${error.message}`,
+      error,
     );
-    return undefined;
   }
+  say(
+    isDenied
+      ? 'stele: NATS does not permit this user to list the registers, so they are not counted.'
+      : `stele: warning: It could not count the registers, and goes on without. ${error.message}`,
+  );
 }

@@ -1,10 +1,12 @@
-import { type Command, InvalidArgumentError } from 'commander';
-import type { Decided, Decisions, Registers, Watch, WatchGap } from '../../client/index.ts';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { Decided, RegisterClient, WatchGap } from '../../client/index.ts';
+import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import { problemWithName } from '../../contract/names.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
+import { after } from '../../timing/timers.ts';
 import { action, EXIT } from '../failure.ts';
-import { listenForShutdown } from '../interruption.ts';
-import { addServiceFlags, checked, domainOption, type ServiceFlags, wholeNumber } from '../options.ts';
+import { exitCodeOfSignal, listenForShutdown } from '../interruption.ts';
+import { addServiceFlags, checkedName, domainOption, type ServiceFlags, wholeNumber } from '../options.ts';
 import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
 const MORE = `
@@ -19,39 +21,56 @@ missed nothing.
 
 With --from, it reads the stream that \`stele stream create\` makes, and misses none: first the
 earlier decisions, each once, then the new ones. --json adds the "sequence" of each, from which
---from can continue later.
+--from can continue later. With a name, it prints the stream's decision of that register.
 
 Examples:
   stele watch                        # every decision
   stele watch 'orders.>'             # those of orders.17, orders.eu.18, …
   stele watch 'orders.*' --json      # one JSON object a line
   stele watch leader.epoch-9         # wait for this decision
+  stele watch approvals.17 --timeout 600000 && deploy
   stele watch --from start           # all earlier decisions, then the new ones
 
 Exit codes:
-  0  ended: by Ctrl-C or SIGTERM, because its output was closed, after --count decisions, or after
-     the decision of the given name
-  2  bad usage or input
-  3  NATS cannot be reached, rejected this user, does not permit it to watch, or has no stream of
-     decisions
-  6  the given name is retired`;
+  0    the decision of the given name, or --count decisions, were printed. Without a name or a
+       count: it was ended by a signal or --timeout, or its output was closed
+  2    bad usage or input
+  3    a name or a count was still awaited at --timeout, or when the output was closed; or NATS
+       cannot be reached, rejected this user, does not permit it to watch, or has no stream of
+       decisions
+  6    the given name is retired; with --from, it waits instead
+  129  SIGHUP while a name or a count was awaited; 130: SIGINT; 143: SIGTERM`;
 
 interface WatchFlags extends ServiceFlags {
   readonly count?: number;
+  readonly timeout?: number;
   readonly from?: 'start' | 'now' | number;
 }
 
+/** The longest time of a timer, which is 24 days. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+
 export function addWatchCommand(program: Command): void {
+  // STELE_TIMEOUT is set for single operations, and must not end a watch.
+  const timeout = new Option('--timeout <ms>', 'stop after this time, in milliseconds (default: never)')
+    .env('STELE_WATCH_TIMEOUT')
+    .argParser(wholeNumber(1, TIMEOUT_MS_MAX));
   const command = program
     .command('watch')
     .description('Print decisions as they happen')
-    .argument('[pattern]', 'a name, with * for one token and > for all further ones', checked(problemWithPattern), '>')
+    .argument(
+      '[pattern]',
+      'a name, with * for one token and > for all further ones',
+      checkedName(problemWithPattern),
+      '>',
+    )
     .option('--count <n>', 'stop after this many decisions', wholeNumber(1, Number.MAX_SAFE_INTEGER))
     .option(
       '--from <place>',
       'begin with the first decision (start), the next one (now), or a sequence in the stream',
       place,
     )
+    .addOption(timeout)
     .addOption(domainOption())
     .option('--json', 'print each decision as JSON')
     .addHelpText('after', MORE)
@@ -65,47 +84,71 @@ function place(text: string): 'start' | 'now' | number {
   return wholeNumber(1, Number.MAX_SAFE_INTEGER)(text);
 }
 
-async function watch(pattern: string, flags: WatchFlags): Promise<number> {
+async function watch(pattern: string, { timeout, ...flags }: WatchFlags): Promise<number> {
+  const isName = problemWithName(pattern) === undefined;
+  const awaited = flags.count ?? (isName ? 1 : undefined);
+  if (isName && awaited !== 1) {
+    throw new BadInputError(
+      `${pattern} is one register, which has one decision, so --count cannot be reached. For those below it, use '${pattern}.>'.`,
+    );
+  }
   const { signal, request } = listenForShutdown();
-  onReaderGone(() => request('nobody reads its output'));
+  onReaderGone(() => request('the end of its output'));
   const { withRegisters } = await import('../connect/connection.ts');
   return await withRegisters(flags, async (registers, connection) => {
     void tellOfConnection(connection.status());
-    if (problemWithName(pattern) === undefined) {
-      await printOne(registers, pattern, flags, signal);
-    } else {
-      const { from } = flags;
-      const items = from === undefined ? registers.watch(pattern, {}) : registers.decisions({ pattern, from });
-      signal.addEventListener('abort', () => items.stop());
-      if (signal.aborted) items.stop();
-      await connection.flush();
-      say(`stele: watching ${pattern}; Ctrl-C ends it.`);
-      await printAll(items, flags);
-    }
-    return EXIT.ok;
+    if (timeout !== undefined)
+      after(
+        timeout,
+        () => request(`--timeout, after ${timeout} ms`),
+        () => undefined,
+      );
+    const items = itemsOf(registers, pattern, flags, signal);
+    if (!isName) await connection.flush();
+    say(`stele: ${isName ? 'waiting for' : 'watching'} ${pattern}; Ctrl-C ends it.`);
+    const printed = await printAll(items, awaited, flags);
+    if (awaited === undefined || printed === awaited) return EXIT.ok;
+    const who = String(signal.reason);
+    const before = isName ? `the decision of ${pattern}` : `decision ${printed + 1} of ${awaited}`;
+    const code = exitCodeOfSignal(who);
+    if (code === undefined) throw new UnavailableError(`Stopped by ${who}, before ${before}. Waiting again is safe.`);
+    say(`stele: stopped by ${who}, before ${before}.`);
+    return code;
   });
 }
 
-async function printOne(registers: Registers, name: string, flags: WatchFlags, signal: AbortSignal): Promise<void> {
-  say(`stele: waiting for ${name}; Ctrl-C ends it.`);
+type Items = AsyncIterable<Decided | WatchGap>;
+
+/** Returns the decisions to print. They end when `signal` is aborted. */
+function itemsOf(registers: RegisterClient, pattern: string, { from }: WatchFlags, signal: AbortSignal): Items {
+  if (from === undefined && problemWithName(pattern) === undefined) return decisionOf(registers, pattern, signal);
+  const items = from === undefined ? registers.watch(pattern, {}) : registers.decisions({ pattern, from });
+  signal.addEventListener('abort', () => items.stop());
+  if (signal.aborted) items.stop();
+  return items;
+}
+
+async function* decisionOf(registers: RegisterClient, name: string, signal: AbortSignal): Items {
   try {
-    await printDecision(await registers.waitFor(name, { signal }), flags);
+    yield await registers.waitFor(name, { signal });
   } catch (error) {
     if (!signal.aborted) throw error;
   }
 }
 
-async function printAll(items: Watch | Decisions, flags: WatchFlags): Promise<void> {
+/** Prints items up to a number of decisions, and returns how many decisions there were. */
+async function printAll(items: Items, count: number | undefined, flags: WatchFlags): Promise<number> {
   let printed = 0;
   for await (const item of items) {
-    if ('type' in item && item.type === 'gap') {
-      await printGap(item, flags);
-    } else {
+    if ('bytes' in item) {
       await printDecision(item, flags);
       printed += 1;
-      if (printed === flags.count) break;
+      if (printed === count) break;
+    } else {
+      await printGap(item, flags);
     }
   }
+  return printed;
 }
 
 async function printDecision(decided: Decided & { sequence?: number }, { json }: WatchFlags): Promise<void> {

@@ -2,7 +2,14 @@ import type { Command } from 'commander';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithName, problemWithOpId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
+import {
+  addServiceFlags,
+  checked,
+  checkedName,
+  OPERATION_TIMEOUT_MS,
+  type ServiceFlags,
+  timeoutOption,
+} from '../options.ts';
 import { jsonLine, printLine, printValue, say } from '../output.ts';
 
 /** The largest `max_payload` that a NATS server can have. */
@@ -15,7 +22,7 @@ printed. If the outcome is unknown, the message has the operation id: run the sa
 won.
 
 Bytes that are not UTF-8 must come from standard input. A line break at its end is part of the
-value; a note on standard error says so.
+value; a note on standard error says so. Empty input is refused: for a value without bytes, pass ''.
 
 Examples:
   stele write orders.17 alice                     # the bytes of "alice"
@@ -36,7 +43,7 @@ export function addWriteCommand(program: Command): void {
   const command = program
     .command('write')
     .description('Write a register, if it is empty')
-    .argument('<name>', 'the name of the register, such as orders.17', checked(problemWithName))
+    .argument('<name>', 'the name of the register, such as orders.17', checkedName(problemWithName))
     .argument('<value>', 'the value; - reads standard input')
     .option('--op-id <id>', 'the operation id; repeat it to settle an unknown outcome', checked(problemWithOpId))
     .addOption(timeoutOption('the outcome', OPERATION_TIMEOUT_MS))
@@ -53,7 +60,7 @@ interface WriteFlags extends ServiceFlags {
 
 async function write(name: string, text: string, flags: WriteFlags): Promise<number> {
   const value = text === '-' ? await readInput() : Buffer.from(text);
-  for (const remark of remarksOn(value, text === '-')) say(`stele: ${remark}`);
+  for (const remark of remarksOn(value)) say(`stele: ${remark}`);
   const { withRegisters } = await import('../connect/connection.ts');
   return await withRegisters(flags, async (registers) => {
     const { outcome, bytes, ballot, opId, winner } = await registers.write(name, value, flags);
@@ -82,7 +89,10 @@ async function readInput(): Promise<Buffer> {
     }
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks);
+  if (bytes > 0) return Buffer.concat(chunks);
+  throw new BadInputError(
+    "Standard input is empty, as after a command before it has failed. Nothing was written. For a value without bytes, pass '' instead of -.",
+  );
 }
 
 const LINE_BREAKS: Readonly<Record<string, string>> = {
@@ -92,8 +102,7 @@ const LINE_BREAKS: Readonly<Record<string, string>> = {
 };
 
 /** Warns of a value that is probably a mistake, because it cannot be corrected later. */
-function* remarksOn(value: Buffer, isInput: boolean): Generator<string> {
-  if (isInput && value.length === 0) yield 'Standard input is empty, so the value has no bytes.';
+function* remarksOn(value: Buffer): Generator<string> {
   if (value.toString('utf8', 0, 3) === '\ufeff') {
     yield 'The value begins with a byte order mark (U+FEFF), which is part of it. Save its file as UTF-8 without one.';
   }

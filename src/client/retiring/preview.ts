@@ -3,7 +3,7 @@ import type { Retirement } from '../../contract/retirement.ts';
 import type { RetirePreview } from '../outcomes.ts';
 import type { Outlook } from './request.ts';
 import { Survey } from './survey.ts';
-import { warningsOf } from './warnings.ts';
+import { dangerOf, warningsOf } from './warnings.ts';
 
 /** Counts the decided registers that a rule covers, by the clock of this machine, and says what looks wrong. */
 export async function previewOf(
@@ -15,7 +15,8 @@ export async function previewOf(
   for (const pattern of patternsOf(rule)) for await (const name of list(pattern)) survey.add(name);
   const { covered, examples } = survey;
   const warnings = warningsOf(rule, survey, outlook);
-  return { covered, examples, ...(warnings.length > 0 && { warnings }) };
+  const danger = dangerOf(rule, survey);
+  return { covered, examples, ...(warnings.length > 0 && { warnings }), ...(danger !== undefined && { danger }) };
 }
 
 function patternsOf({ kind, name }: Retirement): readonly string[] {

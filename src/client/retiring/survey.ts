@@ -1,7 +1,17 @@
-import { coverOf, type MarkOutlook, markAt, numberIn, type Retirement, timeIn } from '../../contract/retirement.ts';
+import {
+  coverOf,
+  type MarkOutlook,
+  markAt,
+  numberIn,
+  periodIn,
+  type Retirement,
+  timeIn,
+} from '../../contract/retirement.ts';
 
 const EXAMPLES_MAX = 10;
 const DAY_MS = 86_400_000;
+/** How far the clock of a generator of ids may be ahead. */
+const AHEAD_MS_MAX = 365 * DAY_MS;
 
 /** The properties of a name for which a survey keeps an example. */
 type Trait =
@@ -12,6 +22,10 @@ type Trait =
   | 'timed'
   /** Its token looks like an id from before the mark, but no generator has made it. */
   | 'doubtful'
+  /** Its token has the shape of an id, and a time that no generator has given it. */
+  | 'impossible'
+  /** Its token has the shape of an id, whose time the mark compares. */
+  | 'comparedId'
   /** It is covered, and more than a day old. */
   | 'old'
   /** It is older than the keep, but the members' mark has not reached it. */
@@ -25,6 +39,9 @@ export class Survey {
   readonly first: { [One in Trait]?: string } = {};
   /** The name with the highest number that a mark of numbers compares. */
   highest: { readonly name: string; readonly number: number } | undefined;
+  /** The number of tokens with the shape of a ULID or a UUIDv7, and of those with an impossible time. */
+  readonly ids = { all: 0, impossible: 0 };
+  #lastToken = '';
   readonly #mark: Retirement;
   readonly #covers: (name: string) => boolean;
   readonly #reachedMs: number;
@@ -39,6 +56,7 @@ export class Survey {
     this.#nowMs = nowMs;
   }
 
+  /** Adds the next name of a list, which is sorted. */
   add(name: string): void {
     const mark = this.#mark;
     this.first.any ??= name;
@@ -49,6 +67,17 @@ export class Survey {
     const [token = ''] = name.slice(mark.name.length + 1).split('.', 1);
     if (mark.kind === 'number') this.#addNumber(name, token, mark.stem);
     if (mark.kind === 'time') this.#addTime(name, token, mark.before, mark.isStrict === true);
+    if (mark.kind === 'time' && token !== this.#lastToken) this.#addId(name, token, mark.isStrict === true);
+    this.#lastToken = token;
+  }
+
+  #addId(name: string, token: string, isStrict: boolean): void {
+    if (timeIn(token, false) === undefined || periodIn(token) !== undefined) return;
+    this.ids.all += 1;
+    if (timeIn(token, isStrict) !== undefined) this.first.comparedId ??= name;
+    if ((timeIn(token, true) ?? Number.POSITIVE_INFINITY) <= this.#nowMs + AHEAD_MS_MAX) return;
+    this.ids.impossible += 1;
+    this.first.impossible ??= name;
   }
 
   #addNumber(name: string, token: string, stem: string): void {

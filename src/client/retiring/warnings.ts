@@ -3,7 +3,7 @@ import { parseRetirement, type Retirement } from '../../contract/retirement.ts';
 import type { Outlook } from './request.ts';
 import type { Survey } from './survey.ts';
 
-/* Finds the signs of a slip in a request to retire. Each can be right too, so none is an error. */
+/* Finds the signs of a slip in a request to retire. A warning can be about a rule that is right too. */
 
 type NumberMark = Extract<Retirement, { kind: 'number' }>;
 
@@ -20,6 +20,7 @@ const UNIX_TIME = /^([1-3]\d{9})(?:\d{3})?$/;
 export function warningsOf(rule: Retirement, survey: Survey, outlook: Outlook): string[] {
   if (rule.kind === 'keep' && rule.keepMs === null) return [];
   const warnings = [
+    dangerOf(rule, survey),
     outlook.refusal && `The members would refuse it: ${outlook.refusal}`,
     survey.covered === 0 && whyNone(rule, survey),
     ...(rule.kind === 'number' ? [numberForTime(rule, survey), pastTheEnd(rule, survey)] : []),
@@ -27,6 +28,15 @@ export function warningsOf(rule: Retirement, survey: Survey, outlook: Outlook): 
     ...(rule.kind === 'keep' ? [minutesForMonths(rule.keepMs ?? 0, survey), lag(rule.name, survey, outlook)] : []),
   ];
   return warnings.filter((warning) => typeof warning === 'string');
+}
+
+/**
+ * Describes a time mark over ids that are random. Some of those look like an id of the past by chance, and only the
+ * impossible times of the others show that.
+ */
+export function dangerOf({ name }: Retirement, { ids, first }: Survey): string | undefined {
+  if (first.comparedId === undefined || 2 * ids.impossible <= ids.all) return undefined;
+  return `The ids below ${name} only look like ULIDs or UUIDv7s: ${ids.impossible} of the ${ids.all} with that shape have an impossible time, such as ${first.impossible}. A time mark would erase others by chance, whatever their age. Retire them by name, and write new ones as <scope>.<day>.<id> in another scope.`;
 }
 
 function whyNone(rule: Retirement, { first: { any, comparable } }: Survey): string {
