@@ -5,6 +5,9 @@ const SAME_KEYSTROKE_MS = 300;
 /** The exit codes of commands that a signal ended, as in a shell. */
 const EXIT_CODES: Readonly<Record<string, number>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
+/** The origin of a request to stop if nobody reads standard output any more. */
+export const END_OF_OUTPUT = 'the end of its output';
+
 export interface Shutdown {
   /** Aborted by the first request to stop. */
   readonly signal: AbortSignal;

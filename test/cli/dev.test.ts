@@ -206,6 +206,13 @@ test('a warning of a member that starts comes before the summary', async () => {
   expect((await dev.ended).stderr).toMatch(/^n1 \| .*decideDelayMs/m);
 });
 
+test('a cluster that stops because its output is closed was not asked to stop (1)', async () => {
+  const data = join(await temporaryDirectory(), 'cluster');
+  const dev = start(['dev', '--port', String(await freePort()), '--data', data, '--nodes', '1']);
+  dev.process.stdout?.destroy();
+  expect(await dev.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('nobody reads standard output') });
+});
+
 test('a new store in the directory runs at once, and the next run has the members of now', async () => {
   const data = join(await temporaryDirectory(), 'cluster');
   const port = await freePort();

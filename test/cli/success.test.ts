@@ -82,8 +82,10 @@ describe('an output that nobody reads', () => {
     ['list', 'stdout', 0],
     ['read users.bob', 'stdout', 0],
     ['export', 'stdout', 3],
-    ['write unread v', 'stderr', 0],
-  ] as const)('ends %s (%s) with %i', async (line, output, code) => {
+    // The line break causes a remark before the write.
+    ['write unread v\n', 'stderr', 0],
+    ['page --http 127.0.0.1:0', 'stdout', 3],
+  ] as const)('ends %j (%s) with %i', async (line, output, code) => {
     const running = start(line.split(' '), env);
     running.process[output]?.destroy();
     expect(await running.ended).toMatchObject({ code });

@@ -22,7 +22,7 @@ Examples:
 
 Exit codes:
   0    stopped on request
-  1    something could not be started, such as a missing nats-server
+  1    something could not be started, such as a missing nats-server; or the output was closed
   2    bad usage or input: a port in use, a directory that is not writable or has a cluster of
        another size
   3    the NATS server that was started does not answer

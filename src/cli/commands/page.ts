@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
+import { UnavailableError } from '../../contract/errors.ts';
 import { action, EXIT } from '../failure.ts';
 import { type Address, parseAddress, problemWithAddress } from '../http.ts';
-import { listenForShutdown } from '../interruption.ts';
+import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
 
@@ -24,7 +25,7 @@ Exit codes:
   0  stopped on request
   2  bad usage or input: an address that cannot be used
   3  no member answered; or NATS cannot be reached or trusted, rejected this user, or does not
-     permit the request`;
+     permit the request; or the output was closed`;
 
 interface PageFlags extends ServiceFlags {
   readonly http: string;
@@ -45,7 +46,7 @@ export function addPageCommand(program: Command): void {
 
 async function page(flags: PageFlags): Promise<number> {
   const { signal, requested, request } = listenForShutdown();
-  onReaderGone(() => request('nobody reads its output'));
+  onReaderGone(() => request(END_OF_OUTPUT));
   const { withConnection } = await import('../connect/connection.ts');
   const { lookAt } = await import('../../admin/cluster/present.ts');
   const { servePage } = await import('../page/server.ts');
@@ -57,8 +58,10 @@ async function page(flags: PageFlags): Promise<number> {
     const server = await servePage(parseAddress(flags.http) as Address, watched);
     await printLine(server.url);
     say('stele: serving the page there; Ctrl-C ends it.');
-    await requested;
+    const who = await requested;
     await server.close();
+    if (who === END_OF_OUTPUT)
+      throw new UnavailableError('Stopped, because nobody reads the address on standard output.');
     return EXIT.ok;
   });
 }

@@ -5,7 +5,7 @@ import { problemWithName } from '../../contract/names.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
 import { after } from '../../timing/timers.ts';
 import { action, EXIT } from '../failure.ts';
-import { exitCodeOfSignal, listenForShutdown } from '../interruption.ts';
+import { END_OF_OUTPUT, exitCodeOfSignal, listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checkedName, domainOption, type ServiceFlags, wholeNumber } from '../options.ts';
 import { jsonLine, onReaderGone, printLine, say, showValue } from '../output.ts';
 
@@ -93,7 +93,7 @@ async function watch(pattern: string, { timeout, ...flags }: WatchFlags): Promis
     );
   }
   const { signal, request } = listenForShutdown();
-  onReaderGone(() => request('the end of its output'));
+  onReaderGone(() => request(END_OF_OUTPUT));
   const { withRegisters } = await import('../connect/connection.ts');
   return await withRegisters(flags, async (registers, connection) => {
     void tellOfConnection(connection.status());

@@ -13,7 +13,7 @@ import { requireDrivers } from '../../store/sqlite/driver.ts';
 import { connectClient } from '../connect/connection.ts';
 import { forgetNats } from '../environment.ts';
 import { EXIT } from '../failure.ts';
-import { listenForShutdown } from '../interruption.ts';
+import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
 import { type PageServer, servePage } from '../page/server.ts';
 import { ensureNatsServer, Network } from './network.ts';
@@ -54,12 +54,14 @@ export async function runDev(options: DevOptions): Promise<number> {
     started.nats?.kill();
     for (const member of started.roster?.processes ?? []) member.kill();
   });
-  onReaderGone(() => request('nobody reads its output'));
+  onReaderGone(() => request(END_OF_OUTPUT));
   try {
     return await serve(options, started, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
-    return EXIT.ok;
+    if (signal.reason !== END_OF_OUTPUT) return EXIT.ok;
+    say('stele: nobody reads standard output any more, so the cluster stops.');
+    return EXIT.otherwise;
   } finally {
     if (signal.aborted) say('\nStopping the members, then NATS…');
     const members = started.roster?.processes ?? [];
