@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +13,7 @@ import { requireDrivers } from '../../store/sqlite/driver.ts';
 import { connectClient } from '../connect/connection.ts';
 import { forgetNats } from '../environment.ts';
 import { EXIT } from '../failure.ts';
-import { listenForShutdown } from '../interruption.ts';
+import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';
 import { onReaderGone, printLine, say } from '../output.ts';
 import { type PageServer, servePage } from '../page/server.ts';
 import { ensureNatsServer, Network } from './network.ts';
@@ -55,12 +54,14 @@ export async function runDev(options: DevOptions): Promise<number> {
     started.nats?.kill();
     for (const member of started.roster?.processes ?? []) member.kill();
   });
-  onReaderGone(() => request('nobody reads its output'));
+  onReaderGone(() => request(END_OF_OUTPUT));
   try {
     return await serve(options, started, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
-    return EXIT.ok;
+    if (signal.reason !== END_OF_OUTPUT) return EXIT.ok;
+    say('stele: nobody reads standard output any more, so the cluster stops.');
+    return EXIT.otherwise;
   } finally {
     if (signal.aborted) say('\nStopping the members, then NATS…');
     const members = started.roster?.processes ?? [];
@@ -168,10 +169,9 @@ async function openPage(connection: NatsConnection, network: Network, roster: Ro
     if (type === 'cut' || type === 'heal') server?.recorder.add(partitionOf(network, roster));
   };
   const watched = { connection, prefix, members: roster.members, stageAfterSilence: roster.stageAfterSilence };
-  const token = randomBytes(18).toString('base64url');
   let server: PageServer | undefined;
   try {
-    server = await servePage({ host: LOOPBACK, port: 0 }, watched, { token, act });
+    server = await servePage({ host: LOOPBACK, port: 0 }, watched, act);
   } catch (error) {
     if (!(error instanceof BadInputError)) throw error;
     say(`stele: ${error.message} The cluster runs without it.`);
