@@ -328,6 +328,8 @@ export interface Ports {
   /** Asks NATS for more of the requests that this member takes, or for its usual share again: see `QueueWeight`. */
   readonly takeWeight?: ((takes: boolean) => void) | undefined;
   readonly announcer?: Announcing | undefined;
+  /** Returns what the member knows of the stream of decisions, for its backups: see `Pulled.stream`. */
+  readonly knownStream?: (() => Promise<Pulled['stream']>) | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */
   readonly reach?: ((point: Point) => void) | undefined;

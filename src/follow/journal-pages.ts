@@ -11,7 +11,7 @@ import {
   type PulledRegister,
   pulledBytes,
 } from '../formats/journal.ts';
-import type { Respond, Store, Transport } from '../ports.ts';
+import type { Ports, Respond, Store, Transport } from '../ports.ts';
 import { NO_EPOCH, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
@@ -38,6 +38,7 @@ interface PagesContext {
   readonly credentials: () => Credentials;
   /** Only a running member has these. */
   readonly wallClock?: () => number;
+  readonly knownStream?: Ports['knownStream'];
   readonly emit?: Emit;
   readonly lifetime?: Pick<Lifetime, 'hasEnded'>;
   readonly fail: (cause: unknown) => void;
@@ -80,9 +81,10 @@ export class JournalPages {
    * @throws DamagedBlockError rather than leave a register out.
    */
   async read(pull: Pull, filter: PageFilter = {}): Promise<Pulled> {
+    const { store, transport, knownStream } = this.#context;
+    const stream = pull.withReplicas ? await knownStream?.() : undefined;
     const page = await this.#read(pull, filter);
     // Counted last: a rule that was applied meanwhile may have taken registers from the page.
-    const { store, transport } = this.#context;
     const { entries } = store.retired;
     // Only a page without registers has room for rules.
     const skipped = page.registers.length === 0 ? pull.table : undefined;
@@ -92,7 +94,7 @@ export class JournalPages {
       ...page,
       ...(entries > 0 && { retirements: entries }),
       ...(skipped !== undefined && { table: tablePageOf(store.retired, skipped, transport.payloadBytesMax) }),
-      ...(pull.withReplicas && page.registers.length === 0 && { replicas: replicasOf(store) }),
+      ...(pull.withReplicas && page.registers.length === 0 && { replicas: replicasOf(store), stream }),
     };
   }
 

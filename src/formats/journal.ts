@@ -104,6 +104,14 @@ export interface TablePage {
   readonly next?: number | undefined;
 }
 
+/** The stream of decisions, as a member or a backup has found it. */
+export interface KnownStream {
+  /** A sequence that the stream had reached. */
+  readonly lastSequence: number;
+  /** In a backup of the stream: the sequences without a message, unless the members have explained them. */
+  readonly gaps?: number | undefined;
+}
+
 /** One page of a member's journal. */
 export interface Pulled {
   readonly type: 'pulled';
@@ -125,6 +133,8 @@ export interface Pulled {
   readonly table?: TablePage | undefined;
   /** The members that the sender knows, each with its enrolled store or `UNKNOWN_STORE`. Only empty pages have them. */
   readonly replicas?: readonly Replica[] | undefined;
+  /** Comes with `replicas`. Null if the member knows of no stream. Observers and releases up to 0.10.0 do not say. */
+  readonly stream?: KnownStream | null | undefined;
   readonly registers: readonly PulledRegister[];
 }
 
@@ -173,6 +183,7 @@ const HEAD = z.object({
   retirements: z.optional(WHOLE),
   table: z.optional(z.object({ rules: z.string(), next: z.optional(WHOLE) })),
   replicas: z.optional(z.array(z.object({ member: TOKEN, storeId: TOKEN }))),
+  stream: z.optional(z.nullable(z.object({ lastSequence: WHOLE, gaps: z.optional(WHOLE) }))),
 });
 
 /** The first byte, and the checksum of everything after it. */
@@ -232,8 +243,9 @@ function partsOf(accepted: Accepted | null) {
   return { ballot: formatBallot(accepted.ballot), ...accepted.proposal };
 }
 
-export function encodePulled({ sender, next, end, retirements, table, replicas, registers }: Pulled): Uint8Array {
-  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements, table, replicas }));
+export function encodePulled(page: Pulled): Uint8Array {
+  const { sender, next, end, retirements, table, replicas, stream, registers } = page;
+  const head = new TextEncoder().encode(JSON.stringify({ sender, next, end, retirements, table, replicas, stream }));
   const registersAt = CHECKED_AT + 2 + head.length + 2;
   const bytes = new Uint8Array(registers.reduce((sum, register) => sum + pulledBytes(register), registersAt));
   const view = new DataView(bytes.buffer);

@@ -124,6 +124,7 @@ export async function assemble(
     ? { passOn }
     : {
         announcer,
+        knownStream: () => stream.known(),
         takeWeight: (takes: boolean): void => queueWeight.set(takes),
         readRouting: { passOn, takeReads: (takes: boolean): void => subscriptions.set('takesReads', takes) },
       };

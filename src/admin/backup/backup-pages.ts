@@ -36,10 +36,10 @@ export class EntriesOfBackup {
 
 /**
  * Pulls the journal of a member up to its present end, and then the rules that have arrived meanwhile. An empty first
- * page names the stores of the cluster and the time, unless the member runs a release before 0.5.0.
+ * page names the stores of the cluster, the time and the stream, as far as the member's release tells them.
  */
 export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
-  const { type, sender, replicas, end } = await source({
+  const { type, sender, replicas, end, stream } = await source({
     type: 'pull',
     after: JOURNAL_START,
     names: [],
@@ -47,7 +47,7 @@ export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
     withReplicas: true,
     withTime: true,
   });
-  if (replicas !== undefined) yield { type, sender, replicas, end, next: JOURNAL_START, registers: [] };
+  if (replicas !== undefined) yield { type, sender, replicas, end, stream, next: JOURNAL_START, registers: [] };
   const entries = new EntriesOfBackup();
   let last: Pulled | undefined;
   for await (const page of new JournalFollower(source, { withProposals: true }).pages()) {

@@ -1,5 +1,6 @@
 import { runbookOf } from '../../contract/runbook.ts';
 import type { Announcer } from '../../core/announcer/announcer.ts';
+import type { Pulled } from '../../formats/journal.ts';
 import type { DecisionPublisher } from '../../nats/decision-publisher.ts';
 import { NatsDecisionsStream, type NatsDecisionsStreamOptions } from '../../nats/decisions-stream.ts';
 import { type Finding, MissingStream } from '../../nats/missing-stream.ts';
@@ -27,6 +28,8 @@ export interface WiredStream {
   readonly erasedEntries: () => number | undefined;
   /** See `MissingStream`. */
   readonly isMissing: () => boolean;
+  /** See `Pulled.stream`. */
+  readonly known: () => Promise<Pulled['stream']>;
   /** Starts the work, when a voter first serves. It ends when the member begins to leave. */
   readonly start: () => void;
 }
@@ -71,7 +74,11 @@ export function wireStream(
   member.listeners.on('state', ({ state }) => {
     if (state !== 'joining' && state !== 'serving') lifetime.end();
   });
+  let lastStored: number | undefined;
+  const known = async () =>
+    (await memory.recall()) ? { lastSequence: lastStored ?? (await memory.read())?.lastSequence ?? 0 } : null;
   const onStored = (name: string, sequence: number) => {
+    lastStored = sequence;
     keeper.onStored(name, sequence);
     eraser.onStored(name, sequence);
   };
@@ -84,5 +91,5 @@ export function wireStream(
     lifetime.run(eraser.run());
   };
   const isMissing = () => missing.isMissing;
-  return { publisher: stream.publisher, erasedEntries: () => eraser.erasedEntries, isMissing, start };
+  return { publisher: stream.publisher, erasedEntries: () => eraser.erasedEntries, isMissing, known, start };
 }
