@@ -70,7 +70,9 @@ async function contentsOf(dataDir: string) {
 
 async function restored(...files: string[]) {
   const dataDir = join(await temporaryDirectory(), 'a1');
-  expect(await run(['restore', ...files, '--id', 'a1', '--members', 'a1', '--data', dataDir])).toMatchObject({
+  expect(
+    await run(['restore', ...files, '--id', 'a1', '--members', 'a1', '--data', dataDir, '--accept-loss']),
+  ).toMatchObject({
     code: 0,
   });
   return await contentsOf(dataDir);

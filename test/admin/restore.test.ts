@@ -12,7 +12,7 @@ import { temporaryDirectory } from '../support/host.ts';
 
 const REPLICAS = ['n1', 'n2', 'n3'].map((member) => ({ member, storeId: member }));
 
-type Source = Partial<Pulled['sender']> & Partial<Pick<Pulled, 'registers' | 'replicas' | 'end'>>;
+type Source = Partial<Pulled['sender']> & Partial<Pick<Pulled, 'registers' | 'replicas' | 'end' | 'stream'>>;
 
 function decision(name: string, opId: string, value: Uint8Array = Buffer.from('v')): PulledRegister {
   return {
@@ -30,10 +30,17 @@ const observer = (...registers: PulledRegister[]): Source => ({ ...member('o1', 
 async function restore(...sources: readonly Source[]) {
   const directory = await temporaryDirectory();
   const files = sources.map((_, at) => join(directory, `${at}.backup`));
-  for (const [at, { registers = [], replicas = REPLICAS, end, ...own }] of sources.entries()) {
+  for (const [at, { registers = [], replicas = REPLICAS, end, stream, ...own }] of sources.entries()) {
     const sender = { cluster: 'c', member: 'm', storeId: 's', epoch: 0, incarnation: 1, session: 'x', commits: 1 };
     async function* pages(): AsyncGenerator<Pulled> {
-      yield { type: 'pulled', sender: { ...sender, ...own }, next: { commit: 1, skip: 0 }, replicas, end, registers };
+      const head = {
+        sender: { ...sender, ...own },
+        next: { commit: own.commits ?? 1, skip: 0 },
+        replicas,
+        end,
+        stream,
+      };
+      yield { type: 'pulled', ...head, registers };
     }
     await writeBackup(files[at] ?? '', pages(), () => undefined);
   }
@@ -76,7 +83,7 @@ test('streams that differ give every member the same value, in whatever order it
 
 test('journals that contradict each other make no store, and each conflict is named', async () => {
   const of = (opId: string) => ['a', 'b'].map((name) => decision(name, opId));
-  expect(await restore(member('n1', ...of('x')), observer(...of('y')), stream())).toEqual({
+  expect(await restore(member('n1', ...of('x')), member('n2'), observer(...of('y')), stream())).toEqual({
     said: [expect.stringContaining('conflict: register a'), expect.stringContaining('conflict: register b')],
     error: expect.stringContaining('nothing was created'),
   });
@@ -96,13 +103,16 @@ test.each<[string, Source[], string]>([
   ['an empty new store', [member('n1'), { member: 'n2', storeId: 'new', commits: 0 }], 'the votes of n1 of'],
   ['one member of an earlier release', [{ ...member('n1'), replicas: [] }], 'of n1 alone'],
   ['the stream', [stream()], 'None of these backups is of a member'],
-])('backups of less than a majority are restored with a warning: %s', async (_, sources, why) => {
+])('backups of less than a majority are in doubt: %s', async (_, sources, why) => {
   expect(await restore(...sources)).toMatchObject({ error: undefined, said: [expect.stringContaining(why)] });
 });
 
 /** Dates a backup, on the first day of 2030. */
 function madeAt(time: string, source: Source): Source {
-  const timeMs = Date.parse(`2030-01-01T${time}Z`);
+  return dated(Date.parse(`2030-01-01T${time}Z`), source);
+}
+
+function dated(timeMs: number, source: Source): Source {
   return { ...source, end: { commit: 1, openingsAfter: 1, incarnation: 1, opening: 0, registers: 0, timeMs } };
 }
 
@@ -114,7 +124,7 @@ test.each<[string, Source[], string]>([
   ['its twin and an old one', [madeAt('12:00', N1), madeAt('12:00', N1), madeAt('03:00', N2)], '2030-01-01T03:00:00Z'],
   ['an old majority', [madeAt('12:00', observer()), madeAt('03:00', N1), madeAt('03:00', N2)], '2030-01-01T03:00:00Z'],
   ['one without a time', [madeAt('12:00', N1), N2], 'a backup that does not record its time'],
-])('a fresh backup beside %s is restored with a warning', async (_, sources, time) => {
+])('a fresh backup beside %s is in doubt', async (_, sources, time) => {
   const said = [expect.stringContaining(`covered only up to ${time}. Acknowledged writes may be missing`)];
   expect(await restore(...sources)).toMatchObject({ error: undefined, said });
 });
@@ -125,4 +135,42 @@ test('old backups beside those of a fresh majority cause no warning', async () =
 
 test('the only member of a cluster is a majority', async () => {
   expect((await restore({ ...member('n1'), replicas: REPLICAS.slice(0, 1) })).said).toEqual([]);
+});
+
+const ago = (minutes: number, source: Source) => dated(Date.now() - 60_000 * minutes, source);
+/** Returns the backups of a majority that knows the stream up to sequence 5. */
+const withStream = (minutes: number) => [N1, N2].map((one) => ago(minutes, { ...one, stream: { lastSequence: 5 } }));
+const upTo = (lastSequence: number, gaps = 0) => ({
+  ...stream(),
+  commits: lastSequence,
+  stream: { lastSequence, gaps },
+});
+const RULE = decision(retirementEntryOf(1), 'rule', encodeEntry([{ kind: 'name', name: 'a' }]));
+
+test.each<[string, Source[], string]>([
+  [
+    'one member has seen it',
+    [
+      { ...N1, stream: { lastSequence: 0 } },
+      { ...N2, stream: null },
+    ],
+    'no backup of it',
+  ],
+  ['a later backup does not say', [...withStream(9), ago(1, N1), ago(1, N2)], 'no backup of it'],
+  ['the members know of later messages', [...withStream(1), ago(2, upTo(4))], 'ends at sequence 4'],
+  ['they do, and its backup has no time', [...withStream(1), upTo(4)], 'ends at sequence 4'],
+  ['its backup is of last night', [...withStream(600), ago(599, upTo(5))], 'over an hour ago'],
+  ['no rule explains its gaps', [...withStream(2), ago(1, upTo(5, 2))], 'lacks 2 of its messages'],
+])('the stream is in doubt if %s', async (_, sources, why) => {
+  expect((await restore(...sources)).said).toEqual([expect.stringContaining(why)]);
+});
+
+test.each<[string, Source[]]>([
+  ['it was deleted since', [...withStream(9), ...[N1, N2].map((one) => ago(1, { ...one, stream: null }))]],
+  ['it has a new backup beside an old one', [...withStream(600), ago(601, upTo(4)), ago(1, upTo(9))]],
+  ['it has not grown since its backup', [...withStream(1), ago(2, upTo(5))]],
+  ['it was created again, and is shorter', [...withStream(600), ago(1, upTo(3))]],
+  ['a rule explains its gaps', [...withStream(2), ago(1, upTo(5, 2)), observer(RULE)]],
+])('the stream is not in doubt if %s', async (_, sources) => {
+  expect(await restore(...sources)).toMatchObject({ error: undefined, said: [] });
 });

@@ -100,7 +100,7 @@ describe('a signal leaves nothing behind', () => {
 
   test('of a restore, nor of a new cluster out of what is left of one', async () => {
     const [file, store] = [await largeBackup(), join(directory, 'old', 'n1')];
-    const restore = ['restore', file, '--id', 'n1', '--members', 'n1', '--data', store];
+    const restore = ['restore', file, '--id', 'n1', '--members', 'n1', '--data', store, '--accept-loss'];
     const interrupted = async (args: readonly string[], place: string) => {
       const running = start(args, {
         HELD: place,
@@ -115,7 +115,7 @@ describe('a signal leaves nothing behind', () => {
     expect((await run(restore)).code).toBe(0);
 
     const members = ['a1', 'a2', 'a3'].map((id) => join(directory, 'new', id));
-    const rewrite = ['members', 'rewrite', '--from', store, '--to', ...members];
+    const rewrite = ['members', 'rewrite', '--accept-loss', '--from', store, '--to', ...members];
     await interrupted(rewrite, members[1] as string);
     expect(await readdir(join(directory, 'new'))).toEqual([]);
     expect(await run(rewrite)).toMatchObject({ code: 0, stdout: expect.stringContaining('with 30000 registers') });
@@ -204,7 +204,8 @@ describe.runIf(isRoot)('a full disk is named, and nothing half is left', () => {
 
   test('by a restore: exit code 1. With room enough, a disk can be the directory itself', async () => {
     const file = await largeBackup();
-    const restore = (data: string) => run(['restore', file, '--id', 'n1', '--members', 'n1', '--data', data]);
+    const restore = (data: string) =>
+      run(['restore', file, '--id', 'n1', '--members', 'n1', '--data', data, '--accept-loss']);
     const small = await smallDisk(1_048_576);
     expect(await restore(small)).toMatchObject({ code: 1, stderr: why });
     expect(await readdir(small)).toEqual([]);

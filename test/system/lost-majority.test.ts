@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -44,10 +45,10 @@ async function backUpAlone(id: string, dataDir: string): Promise<void> {
 }
 
 /** Follows the page from the backups to a cluster that serves. */
-async function makeNewCluster(): Promise<void> {
+async function makeNewCluster(restore = RESTORE): Promise<void> {
   const storeOf = (id: string) => join(directory, 'new', id);
   await Promise.all(
-    MEMBERS.map((id) => runShown(RESTORE.replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id)))),
+    MEMBERS.map((id) => runShown(restore.replace('--id n1', `--id ${id}`).replace(NEW_STORE, storeOf(id)))),
   );
   for (const id of MEMBERS) cluster.start(id, storeOf(id));
   await cluster.ready();
@@ -62,16 +63,17 @@ const read = (prefix: string, count: number) => {
   const registers = createRegisters(cluster.connection, { timeoutMs: 60_000 });
   return Promise.all(Array.from({ length: count }, (_, at) => registers.read(`${prefix}.${at}`)));
 };
+const refusal = (why: string) => ({ code: 2, stderr: expect.stringMatching(new RegExp(`${why}.*--accept-loss`, 's')) });
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at);
 
 test('two of three disks are gone for good: the page makes a new cluster out of the third', async () => {
   for (const id of MEMBERS) await cluster.kill(id);
   for (const id of ['n1', 'n2']) await rm(cluster.dataDir(id), { recursive: true });
 
-  const withoutBackups = REWRITE.replace(' --backups ./*.backup', '');
-  expect(await runShown(withoutBackups.replace('/mnt/n3', cluster.dataDir('n3')))).toMatch(
-    /with 500 registers.*n1, n2 are lost/s,
-  );
+  const rewrite = REWRITE.replace(' --backups ./*.backup', '').replace('/mnt/n3', cluster.dataDir('n3')).trim();
+  await expect(runShown(rewrite)).rejects.toMatchObject(refusal('n1, n2 are lost'));
+  expect(existsSync(join(directory, 'new'))).toBe(false);
+  expect(await runShown(`${rewrite} --accept-loss`)).toMatch(/with 500 registers.*n1, n2 are lost/s);
   for (const id of MEMBERS) cluster.start(id, join(directory, 'new', id));
   await cluster.ready();
   expect(await read('old', 500)).toEqual(numbers(500));
@@ -82,7 +84,9 @@ test('two of three disks are gone for good: the page makes a new cluster out of 
 test('the page makes a new cluster out of the backup of one member', async () => {
   for (const id of MEMBERS) await cluster.kill(id);
   await backUpAlone('n3', cluster.dataDir('n3'));
-  await makeNewCluster();
+  await expect(runShown(RESTORE.replace(NEW_STORE, 'new'))).rejects.toMatchObject(refusal('no majority'));
+  expect(existsSync(join(directory, 'new'))).toBe(false);
+  await makeNewCluster(`${RESTORE} --accept-loss`);
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(new Set((await write('old', 500)).map(({ outcome }) => outcome))).toEqual(new Set(['lost']));
 });
@@ -107,7 +111,8 @@ test('members that all come from snapshots of different moments do not serve, an
   expect(await exitOf(newest as never)).toBe(0);
 
   for (const id of MEMBERS) await backUpAlone(id, snapshotOf(id));
-  await makeNewCluster();
+  // On a busy machine, these backups can be over a minute apart.
+  await makeNewCluster(`${RESTORE} --accept-loss`);
   // All that was written before the second of the three snapshots.
   expect(await read('old', 500)).toEqual(numbers(500));
   expect(await read('after-n1', 20)).toEqual(numbers(20));

@@ -81,7 +81,7 @@ describe('the stopped members of a cluster with a backup', () => {
   test('the last store gives the registers after the backup, despite damage before them', async () => {
     const { from, to, rewrite } = await copiesOf(cluster, ['n3']);
     damageText(from[0] ?? '', textOf('orders.100'));
-    const { stdout } = await run([...rewrite, '--salvage', '--backups', backup, '--json']);
+    const { stdout } = await run([...rewrite, '--salvage', '--backups', backup, '--json', '--accept-loss']);
     expect(JSON.parse(stdout)).toMatchObject({
       registers: NAMES.length,
       loss: { isNone: false, lacksMajority: true, doubt: { unnamed: 0, mayBeMore: false, rules: [] } },
@@ -125,18 +125,25 @@ describe('the killed members of a cluster', () => {
     const { from, to } = await copiesOf(cluster, MEMBERS);
     for (const dataDir of from) alter(dataDir, 'stele.sqlite-wal', (bytes) => flip(bytes, 17, 1));
     const older = MEMBERS.map((id) => `${cluster.dataDir(id)}.old`);
-    const { stdout } = await run(['members', 'rewrite', '--salvage', '--from', ...from, ...older, '--to', ...to]);
+    const salvage = ['members', 'rewrite', '--salvage', '--from', ...from, ...older, '--to', ...to];
+    const stderr = expect.stringMatching(/n1.old proves nothing.*In doubt.*--accept-loss/s);
+    expect(await run(salvage)).toMatchObject({ code: 2, stdout: '', stderr });
+    expect(existsSync(dirname(to[0] ?? ''))).toBe(false);
+    const { stdout } = await run([...salvage, '--accept-loss']);
     expect(stdout).toMatch(/with 1200 registers.*n1.old proves nothing.*Acknowledged writes may be missing/s);
   });
 
-  test('each command names a log that a copy lacks, and none refuses the store', async () => {
+  test('each command names a log that a copy lacks, and a rewrite needs the flag', async () => {
     const { from, to, rewrite } = await copiesOf(cluster, MEMBERS);
     for (const dataDir of from) without(['stele.sqlite-wal'])(dataDir);
     const named = expect.stringContaining(`${from[0]}/stele.sqlite-wal`);
     expect(await run(['verify', from[0] ?? ''])).toMatchObject({ code: 0, stderr: named });
-    expect(await run(rewrite)).toMatchObject({ code: 0, stderr: named, stdout: named });
+    for (const flags of [[], [], ['--salvage']]) {
+      expect(await run([...rewrite, ...flags])).toMatchObject({ code: 2, stderr: named });
+    }
+    expect(await run([...rewrite, '--accept-loss'])).toMatchObject({ code: 0, stderr: named, stdout: named });
     rmSync(dirname(to[0] ?? ''), { recursive: true });
-    const salvaged = await run([...rewrite, '--salvage']);
+    const salvaged = await run([...rewrite, '--salvage', '--accept-loss']);
     expect(salvaged).toMatchObject({ code: 0, stdout: named });
     expect(salvaged.stdout).toContain('Acknowledged writes may be missing');
     const members = MEMBERS.map((id, at) => cluster.start(id, from[at]));

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
@@ -52,7 +53,12 @@ test('a restore that forgot the stream is told to keep it, and a second one gets
     stderr: expect.stringMatching(/^[^\n]*"register.decided.foreign" is not a member's decision[^\n]*\n$/),
   });
   expect((await stele('verify ~/stream')).stdout).toContain(`a backup with ${LATE.size} decisions of the stream`);
-  expect(await restore('~/stream ~/new', 'second')).toMatchObject({
+  expect(await stele('restore ~/stream ~/new --id n1 --members n1 --data ~/refused')).toMatchObject({
+    code: 2,
+    stderr: expect.stringMatching(/conflict: register late\.7.*would lack 1 decision of the stream.*--accept-loss/s),
+  });
+  expect(existsSync(join(directory, 'refused'))).toBe(false);
+  expect(await restore('~/stream ~/new --accept-loss', 'second')).toMatchObject({
     code: 0,
     stderr: expect.stringMatching(/^stele: conflict: register late\.7 .*"second".*"first:late\.7".*\n$/),
   });

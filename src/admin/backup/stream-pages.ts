@@ -2,7 +2,13 @@ import type { StoredMsg } from 'nats';
 import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
 import { problemWithName, problemWithOpId } from '../../contract/names.ts';
 import type { Subjects } from '../../contract/subjects.ts';
-import { type Pulled, type PulledRegister, pulledBytes } from '../../formats/journal.ts';
+import {
+  JOURNAL_START,
+  type KnownStream,
+  type Pulled,
+  type PulledRegister,
+  pulledBytes,
+} from '../../formats/journal.ts';
 import { NO_BALLOT, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 
@@ -22,19 +28,22 @@ export function isOfStream({ cluster }: { readonly cluster: string }): boolean {
   return cluster === NO_CLUSTER;
 }
 
-export interface StreamMessages {
+export interface StreamMessages extends KnownStream {
   /** At most 4,096 messages in each, which is the limit for a page. */
   readonly batches: AsyncIterable<readonly StoredMsg[]>;
-  readonly lastSequence: number;
+  /** The time at which the stream had `lastSequence`, in milliseconds since 1970. */
+  readonly timeMs: number;
   readonly subjects: Pick<Subjects, 'nameIn'>;
   /** Receives each message that no member can have published. It is left out. */
   readonly onForeign: (message: StoredMsg) => void;
 }
 
-/** Converts the messages of the stream of decisions into the pages of a backup. */
+/** Converts the messages of the stream of decisions into the pages of a backup. An empty first page describes the stream. */
 export async function* streamPages(messages: StreamMessages): AsyncGenerator<Pulled> {
-  const { batches, lastSequence, subjects, onForeign } = messages;
+  const { batches, lastSequence, gaps, timeMs, subjects, onForeign } = messages;
   const sender = { ...SENDER, commits: lastSequence };
+  const end = { commit: lastSequence, openingsAfter: 0, incarnation: 0, opening: 0, registers: 0, timeMs };
+  yield { type: 'pulled', sender, next: JOURNAL_START, end, stream: { lastSequence, gaps }, registers: [] };
   let registers: PulledRegister[] = [];
   for await (const batch of batches) {
     let bytes = 0;
@@ -48,7 +57,7 @@ export async function* streamPages(messages: StreamMessages): AsyncGenerator<Pul
       [registers, bytes] = [[], 0];
     }
   }
-  // The backup of an empty stream needs a page too.
+  // The last sequences may have no message.
   yield { type: 'pulled', sender, next: { commit: lastSequence, skip: 0 }, registers };
 }
 

@@ -1,3 +1,4 @@
+import type { Pulled } from '../../formats/journal.ts';
 import { NO_EPOCH, type Replica, UNKNOWN_STORE } from '../../protocol/epochs.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { no, unknown, type Verdict, YES } from '../verdict.ts';
@@ -9,6 +10,7 @@ export interface Origin extends Omit<Credentials, 'incarnation' | 'session'> {
   readonly replicas: readonly Replica[];
   /** The member's clock when the backup began. Backups of earlier releases have none. */
   readonly timeMs?: number | undefined;
+  readonly stream?: Pulled['stream'];
   /** The paths of the others whose first decision it neither holds nor has retired, as far as that was checked. */
   readonly lacksFirstOf: readonly string[];
 }

@@ -18,18 +18,18 @@ export interface Copy {
 /**
  * Refuses copies of several clusters, such as two groups. Their ballots cannot be compared, so a merge could choose a
  * value that was never decided.
- * @param warn receives a line if there is no evidence either way.
+ * @returns a doubt if there is no evidence either way.
  * @throws BadInputError
  */
-export async function requireOneCluster(copies: readonly Copy[], warn: (line: string) => void): Promise<void> {
+export async function requireOneCluster(copies: readonly Copy[]): Promise<string[]> {
   const verdict = await verdictOnCopies(copies);
   if (verdict.answer === 'no') {
     throw new BadInputError(
       `${verdict.why} Nothing was created. Recover each cluster by itself. To merge them afterwards, use \`stele export\` and \`stele import\`.`,
     );
   }
-  if (verdict.answer === 'unknown')
-    warn(`${verdict.why} If they are not, delete the result: it may hold values that were never decided.`);
+  if (verdict.answer === 'yes') return [];
+  return [`${verdict.why} If they are not, the new cluster may hold values that were never decided.`];
 }
 
 /** Collects the evidence for `areOfOneCluster`. It reads whole copies only if their first pages leave the answer open. */
@@ -48,8 +48,8 @@ export async function originsOf(copies: readonly Copy[]): Promise<(Origin & Copy
 }
 
 async function originOf(copy: Copy): Promise<(Origin & Copy)[]> {
-  for await (const { sender, replicas = [], end } of copy.pages())
-    return [{ ...sender, ...copy, replicas, timeMs: end?.timeMs, lacksFirstOf: [] }];
+  for await (const { sender, replicas = [], end, stream } of copy.pages())
+    return [{ ...sender, ...copy, replicas, timeMs: end?.timeMs, stream, lacksFirstOf: [] }];
   return [];
 }
 

@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { StoreCorruptError } from '../../contract/errors.ts';
 import { JournalPages } from '../../follow/journal-pages.ts';
@@ -12,16 +13,19 @@ import { type Guard, restoreStores } from '../../store/restore.ts';
 import type { SavedRegister } from '../../store/restored-registers.ts';
 import type { SqliteStore } from '../../store/sqlite-store.ts';
 import { backupPages } from '../backup/backup-pages.ts';
+import { type Oversight, raiseDoubts } from './doubts.ts';
+import type { Origin } from './kinship.ts';
 import { type Loss, lossOf } from './loss.ts';
 import { mergedContents, type Remains, remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
-import { type Copy, requireOneCluster } from './one-cluster.ts';
-import { requireSources, whyPerhapsPartial } from './sources.ts';
+import { type Copy, originsOf, requireOneCluster } from './one-cluster.ts';
+import { findMissingLock, ofMissingLock, requireSources } from './sources.ts';
+import { doubtsOnStream, sourceIn } from './stream-coverage.ts';
 
 const TRY_SALVAGE =
   'Nothing was created. Keep every directory, and repeat this command with --salvage, which saves the intact registers of damaged stores.';
 
-export interface RewriteOptions {
+export interface RewriteOptions<Found = Assessment> extends Oversight<Found> {
   /** The directories of the remaining stores. Their members must be stopped. */
   readonly from: readonly string[];
   /** Backups to merge with them. */
@@ -35,66 +39,95 @@ export interface RewriteOptions {
    * 0 to 1, and the present step in words. Both numbers are 0 until the writing begins.
    */
   readonly onProgress: (registers: number, share: number, step: string) => void;
-  /** Receives a line for each conflict, and if the stores may be of several clusters, or incomplete copies. */
-  readonly warn?: (line: string) => void;
   readonly guard?: Guard;
 }
 
-/** A cluster that was created from the rest of another one. */
-export interface Rewritten {
-  readonly cluster: string;
-  readonly members: readonly { readonly member: MemberId; readonly data: string }[];
-  readonly registers: number;
+/** What the remaining stores of a cluster show of their own completeness. */
+export interface Assessment {
   readonly loss: Loss;
   /** The write-ahead logs that are missing, although their stores were not closed. Those stores count for no member. */
   readonly missingLogs: readonly string[];
+}
+
+/** A cluster that was created from the rest of another one. */
+export interface NewCluster {
+  readonly cluster: string;
+  readonly members: readonly { readonly member: MemberId; readonly data: string }[];
+  readonly registers: number;
+}
+
+export interface Rewritten extends NewCluster, Assessment {}
+
+interface OldStore {
+  readonly dataDir: string;
+  readonly store: SqliteStore;
+  /** See `findMissingLock`. */
+  readonly missingLock: string | undefined;
 }
 
 /**
  * Creates all stores of a new cluster from the remaining stores of an old one, or none. The old ones keep their
  * registers.
  * @throws BadInputError if they are not from one cluster.
- * @throws as `requireSources`, `openStore` and `restoreStores`.
+ * @throws as `confirm`, `requireSources`, `openStore` and `restoreStores`.
  */
 export async function rewriteMembers(options: RewriteOptions): Promise<Rewritten> {
-  const { from, backups = [], warn = () => undefined } = options;
+  const { from, backups = [] } = options;
   await requireSources(from, options.to);
-  const stores: SqliteStore[] = [];
+  const { summaries, ...saved } = await remainsIn(backups);
+  const old: OldStore[] = [];
   try {
-    for (const dataDir of from) stores.push(await openSource(dataDir, options));
-    const { summaries, ...saved } = await remainsIn(backups);
-    const journals = [...stores.map((store, at) => copyOfStore(from[at] ?? '', store)), ...saved.journals];
-    await requireOneCluster(journals, warn);
+    for (const dataDir of from) old.push(await openSource(dataDir, options));
+    const stores = old.map(({ store }) => store);
+    const journals = [...old.map(({ dataDir, store }) => copyOfStore(dataDir, store)), ...saved.journals];
+    const remains = { ...saved, journals, entries: [...(await entriesOf(stores)), ...saved.entries] };
+    const ofKinship = await requireOneCluster(journals);
+    const origins = await originsOf(saved.journals);
+    const { doubts, ...found } = assess(old, origins);
+    const known = await Promise.all(old.map(({ dataDir, store }) => sourceIn(dataDir, store)));
+    const ofStream = await doubtsOnStream([...known, ...origins], remains);
+    raiseDoubts(options, [...ofKinship, ...doubts, ...ofStream], found);
     const sources = stores.map(({ identity: { storeId, incarnation } }) => `${storeId} ${incarnation}`);
     const cluster = nameOfNewCluster(options.cluster, [...sources, ...summaries.map(({ sha256 }) => sha256)]);
-    const remains = { ...saved, journals, entries: [...(await entriesOf(stores)), ...saved.entries] };
-    const made = await createCluster(cluster, remains, options);
-    // Another copy of such a store may lack the same commits.
-    const incomplete = stores.flatMap(({ missingLog, identity }) => (missingLog === undefined ? [] : identity.storeId));
-    const loss = lossOf(stores, ({ identity }) => !incomplete.includes(identity.storeId));
-    return { ...made, loss, missingLogs: stores.flatMap(({ missingLog }) => missingLog ?? []) };
+    return { ...(await createCluster(cluster, remains, options)), ...found };
   } catch (error) {
     if (!(error instanceof StoreCorruptError)) throw error;
     throw new StoreCorruptError(`${findingOf(error)} ${TRY_SALVAGE}`, error);
   } finally {
-    await Promise.all(stores.map(closeSource));
+    await Promise.all(old.map(closeSource));
   }
 }
 
-async function openSource(dataDir: string, { onProgress, warn = () => undefined }: RewriteOptions) {
-  onProgress(0, 0, `Opening ${dataDir}`);
-  // Opening creates the lock file.
-  const partial = await whyPerhapsPartial(dataDir);
-  const store = await openStore({ dataDir });
-  if (store.missingLog !== undefined) warn(`warning: ${describeMissingLog(store.missingLog)}`);
-  else if (partial !== undefined && store.enrolled) warn(partial);
-  return store;
+/** Leaves out each store that may lack its last commits. That is a doubt only if the others are no majority. */
+function assess(old: readonly OldStore[], backups: readonly Origin[]): Assessment & { readonly doubts: string[] } {
+  const whyShort = ({ dataDir, store, missingLock }: OldStore) => {
+    if (store.missingLog !== undefined) return describeMissingLog(store.missingLog);
+    if (missingLock !== undefined && store.enrolled) return ofMissingLock(dataDir);
+    const { storeId, epoch } = store.identity;
+    const later = backups.find((one) => one.epoch > epoch || (one.storeId === storeId && one.commits > store.commits));
+    return later && `The store in ${dataDir} is an old copy, because ${later.path} is newer.`;
+  };
+  // Another copy of a store without its log may lack the same commits.
+  const withoutLog = old.flatMap(({ store }) => (store.missingLog === undefined ? [] : store.identity.storeId));
+  const counted = old.filter((one) => whyShort(one) === undefined && !withoutLog.includes(one.store.identity.storeId));
+  const stores = old.map(({ store }) => store);
+  const loss = lossOf(stores, (store) => counted.some((one) => one.store === store));
+  const missingLogs = stores.flatMap(({ missingLog }) => missingLog ?? []);
+  return { loss, missingLogs, doubts: loss.isNone ? [] : old.flatMap((one) => whyShort(one) ?? []) };
 }
 
-/** A salvage may follow, or a second rewrite, and must come to know of a missing log too. */
-async function closeSource(store: SqliteStore): Promise<void> {
+async function openSource(dataDir: string, { onProgress }: RewriteOptions): Promise<OldStore> {
+  onProgress(0, 0, `Opening ${dataDir}`);
+  // Opening creates the lock file.
+  const missingLock = await findMissingLock(dataDir);
+  return { dataDir, missingLock, store: await openStore({ dataDir }) };
+}
+
+/** A salvage may follow, or a second rewrite, and must have the same doubts. */
+async function closeSource({ store, missingLock }: OldStore): Promise<void> {
   await store.close();
   if (store.missingLog !== undefined) await markAsLeftOpen(store.missingLog);
+  else if (missingLock !== undefined) await rm(missingLock, { force: true });
 }
 
 /**
@@ -104,8 +137,9 @@ async function closeSource(store: SqliteStore): Promise<void> {
 export async function createCluster(
   cluster: string,
   remains: Remains,
-  { to, onProgress, warn = () => undefined, guard }: RewriteOptions,
-): Promise<Omit<Rewritten, 'loss' | 'missingLogs'>> {
+  options: RewriteOptions<never>,
+): Promise<NewCluster> {
+  const { to, onProgress, guard } = options;
   const members = to.map((dataDir) => ({ member: basename(resolve(dataDir)), data: resolve(dataDir) }));
   const ids = members.map(({ member }) => member);
   const onProgressOf = (at: number) => (registers: number, share: number) =>
@@ -115,7 +149,7 @@ export async function createCluster(
     members.map(({ member, data }, at) => ({
       options: { dataDir: data, member, members: ids, cluster },
       // Each store has the same conflicts.
-      ...mergedContents(remains, { onProgress: onProgressOf(at), warn: at === 0 ? warn : () => undefined }),
+      ...mergedContents(remains, { ...(at === 0 && options), onProgress: onProgressOf(at) }),
     })),
     guard,
   );

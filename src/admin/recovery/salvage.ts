@@ -3,14 +3,16 @@ import { realpath } from 'node:fs/promises';
 import { StoreCorruptError } from '../../contract/errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type DamagedStore, identify, openDamagedStore } from '../../store/salvage/damaged-store.ts';
+import { raiseDoubts } from './doubts.ts';
 import { examine, type OnStep } from './examine.ts';
 import { remainsIn } from './merge.ts';
 import { nameOfNewCluster } from './new-cluster.ts';
 import { originsOf, requireOneCluster } from './one-cluster.ts';
-import { createCluster, type RewriteOptions, type Rewritten } from './rewrite.ts';
+import { type Assessment, createCluster, type NewCluster, type RewriteOptions } from './rewrite.ts';
 import { type SalvageLoss, type Superseded, verdictOnSalvage, Witnesses } from './salvage-verdict.ts';
 import { salvagedCopyOf, withoutLostRules } from './salvaged-copy.ts';
-import { requireSources, whyPerhapsPartial } from './sources.ts';
+import { findMissingLock, ofMissingLock, requireSources } from './sources.ts';
+import { doubtsOnStream, sourceIn } from './stream-coverage.ts';
 
 /** The damage in the journal of one store. */
 export interface Damage {
@@ -22,8 +24,8 @@ export interface Damage {
   readonly isEndCertain: boolean;
 }
 
-/** A cluster that was created from damaged stores. */
-export interface Salvaged extends Rewritten {
+/** What damaged stores show of their own completeness. */
+export interface SalvageAssessment extends Assessment {
   readonly loss: SalvageLoss;
   readonly damage: readonly Damage[];
   /** The stores that would count for their members, but for a source that may be later. */
@@ -32,12 +34,17 @@ export interface Salvaged extends Rewritten {
   readonly mostRegisters: number | null;
 }
 
+/** A cluster that was created from damaged stores. */
+export interface Salvaged extends NewCluster, SalvageAssessment {}
+
+type SalvageOptions = RewriteOptions<SalvageAssessment>;
+
 /**
  * Creates a new cluster like `rewriteMembers`, from whatever can be read of the old stores. It changes nothing in them.
  * @throws StoreCorruptError if nothing can be read of any.
  * @throws as `rewriteMembers` and `openDamagedStore`.
  */
-export async function salvageMembers(options: RewriteOptions): Promise<Salvaged> {
+export async function salvageMembers(options: SalvageOptions): Promise<Salvaged> {
   await requireSources(options.from, options.to);
   const onStep: OnStep = (step, share) => options.onProgress(0, 0, `${step}, ${Math.floor(100 * share)} %`);
   const stores: DamagedStore[] = [];
@@ -52,32 +59,47 @@ export async function salvageMembers(options: RewriteOptions): Promise<Salvaged>
   }
 }
 
-async function salvageStores(stores: DamagedStore[], options: RewriteOptions, onStep: OnStep): Promise<Salvaged> {
-  const { backups = [], warn = () => undefined } = options;
-  const saved = await remainsIn(backups);
-  const witnesses = new Witnesses(stores, await originsOf(saved.journals));
+async function salvageStores(stores: DamagedStore[], options: SalvageOptions, onStep: OnStep): Promise<Salvaged> {
+  const saved = await remainsIn(options.backups ?? []);
+  const origins = await originsOf(saved.journals);
+  const witnesses = new Witnesses(stores, origins);
   const named = stores.flatMap((store) => (store.facts === undefined ? [] : salvagedCopyOf(store, witnesses)));
-  await requireOneCluster([...named, ...saved.journals], warn);
-  for (const { dataDir, facts, isEndCertain } of stores) {
-    if (facts === undefined) warn(ofUnknownCluster(dataDir));
-    const partial = facts?.enrolled && isEndCertain ? await whyPerhapsPartial(dataDir) : undefined;
-    if (partial !== undefined) warn(partial);
-  }
+  const doubts = [
+    ...(await requireOneCluster([...named, ...saved.journals])),
+    ...stores.flatMap(({ dataDir, facts }) => (facts === undefined ? ofUnknownCluster(dataDir) : [])),
+    ...(await doubtsOnLocks(witnesses)),
+  ];
   const { entries, ...evidence } = await examine(witnesses, saved, onStep);
   const copies = stores.map((store) => salvagedCopyOf(store, witnesses, evidence.findings));
   const journals = withoutLostRules([...copies, ...saved.journals], witnesses);
+  const remains = { journals, streams: saved.streams, entries };
+  const known = await Promise.all(stores.flatMap(({ dataDir, facts }) => (facts ? sourceIn(dataDir, facts) : [])));
+  const found = assess(witnesses, verdictOnSalvage(witnesses, evidence));
+  raiseDoubts(options, [...doubts, ...(await doubtsOnStream([...known, ...origins], remains))], found);
   // Another run may be able to read other parts, so its members must not join these.
   const cluster = nameOfNewCluster(options.cluster, [randomUUID()]);
-  const made = await createCluster(cluster, { journals, streams: saved.streams, entries }, options);
+  return { ...(await createCluster(cluster, remains, options)), ...found };
+}
+
+function assess({ stores, superseded }: Witnesses<DamagedStore>, loss: SalvageLoss): SalvageAssessment {
   const counts = stores.map(({ registers }) => registers);
   return {
-    ...made,
-    loss: verdictOnSalvage(witnesses, evidence),
+    loss,
     missingLogs: stores.flatMap(({ missingLog }) => missingLog ?? []),
     damage: stores.flatMap(damageIn),
-    superseded: [...witnesses.superseded].flatMap(([store, superseded]) => (store.isEndCertain ? superseded : [])),
+    superseded: [...superseded].flatMap(([store, by]) => (store.isEndCertain ? by : [])),
     mostRegisters: counts.every((count) => count !== undefined) ? Math.max(...counts) : null,
   };
+}
+
+/** Returns a doubt for each store without a lock file, unless an undamaged majority does without them. */
+async function doubtsOnLocks(witnesses: Witnesses<DamagedStore>): Promise<string[]> {
+  const unlocked: string[] = [];
+  for (const { dataDir, facts, isEndCertain } of witnesses.stores) {
+    if (facts?.enrolled && isEndCertain && (await findMissingLock(dataDir)) !== undefined) unlocked.push(dataDir);
+  }
+  const isSound = (store: DamagedStore) => damageIn(store).length === 0 && !unlocked.includes(store.dataDir);
+  return witnesses.areMajority(isSound) ? [] : unlocked.map(ofMissingLock);
 }
 
 /** Leaves out the directories that were named before, so that their damage counts once. */
@@ -93,7 +115,7 @@ function damageIn({ dataDir, facts, gaps, isEndCertain }: DamagedStore): Damage[
 }
 
 function ofUnknownCluster(dataDir: string): string {
-  return `The identity of the store in ${dataDir} cannot be read, so nothing shows that it is of this cluster. If it is not, delete the result: it may hold values that were never decided.`;
+  return `The identity of the store in ${dataDir} cannot be read, so nothing shows that it is of this cluster. If it is not, the new cluster may hold values that were never decided.`;
 }
 
 function nothingIn(from: readonly string[]): StoreCorruptError {

@@ -25,11 +25,15 @@ export async function requireSources(from: readonly string[], to: readonly strin
 }
 
 /**
- * Returns a warning for a store with neither a log nor a lock file. If a killed member had never copied its log into the
- * file, such a directory looks exactly like that of a closed store.
+ * Returns the path of the lock file of a store that has neither that nor a log. If a killed member had never copied its
+ * log into the file, such a directory looks exactly like that of a closed store.
  */
-export async function whyPerhapsPartial(dataDir: string): Promise<string | undefined> {
+export async function findMissingLock(dataDir: string): Promise<string | undefined> {
   const file = await realpath(storeFileOf(dataDir)).catch(() => undefined);
   if (file === undefined || (await exists(lockFileOf(file))) || (await exists(logOf(file)))) return undefined;
-  return `warning: ${dataDir} has no stele.lock, so nothing shows that its store was closed. If its original has a stele.sqlite-wal, the latest writes are missing: repeat this with a copy of the whole directory.`;
+  return lockFileOf(file);
+}
+
+export function ofMissingLock(dataDir: string): string {
+  return `${dataDir} has no stele.lock, so nothing shows that its store was closed. If its original has a stele.sqlite-wal, the latest writes are missing: repeat this with a copy of the whole directory.`;
 }

@@ -1,12 +1,15 @@
 import { basename, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ChangeKind } from '../../admin/change/checks.ts';
+import type { Assessment, NewCluster, RewriteOptions } from '../../admin/recovery/rewrite.ts';
+import type { SalvageAssessment } from '../../admin/recovery/salvage.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { warnOfTwo } from '../members/member-notes.ts';
-import { addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
+import { acceptLossOption, addServiceFlags, checked, type ServiceFlags, timeoutOption } from '../options.ts';
 import { printLine, say } from '../output.ts';
+import { type LossFlags, refuseLoss } from '../possible-loss.ts';
 import { Progress } from '../progress.ts';
 
 /** The time for the members to vote in the new epoch, after a learner has copied the registers. */
@@ -190,13 +193,17 @@ async function runChange(change: ChangeKind, id: string, flags: MembersFlags): P
 const MORE = `
 Use this if a majority of the members is lost for good. The others can then never serve or change
 again. Stop them, and copy their directories to one machine. The command changes no register there,
-but brings stores of an earlier release up to date. It prints which registers these stores may lack.
-Add every backup that is left with --backups, including one of the stream of decisions: they are
-merged as by stele restore.
+but brings stores of an earlier release up to date. Add every backup that is left with --backups,
+including a new one of the stream of decisions: they are merged as by stele restore.
+
+Unless the stores are a majority with all their files, it says which registers they may lack, and
+goes on only with --accept-loss. So it does if the backup of the stream is missing or out of date,
+or contradicts them.
 
 With --salvage, it saves every register that is intact in some store, however damaged the stores
 are, and changes nothing in their directories. Give it all of them. It says that nothing is lost only
-if it can prove that, and otherwise what is in doubt. See docs/RUNBOOK.md#every-store-is-damaged.
+if it can prove that. Otherwise it says what is in doubt, and needs --accept-loss too. See
+docs/RUNBOOK.md#every-store-is-damaged.
 
 The last part of each new directory is the id of its member. Move each directory to the machine of
 that member, and start the member. The new cluster has another name, so that its members and the old
@@ -206,20 +213,20 @@ Stop all clients that remember the old registers: missing ones can be written ag
 value.
 
 Examples:
-  stele members rewrite --from /mnt/n3 --to new/n1 new/n2 new/n3
+  stele members rewrite --from /mnt/n3 --to new/n1 new/n2 new/n3 --accept-loss
   stele members rewrite --from /mnt/n3 /mnt/n4 --backups n1.backup stream.backup --to new/a1
   stele members rewrite --salvage --from /mnt/n1 /mnt/n2 /mnt/n3 --to new/n1 new/n2 new/n3
 
 Exit codes:
-  0  the new stores were created, even if registers may be missing
+  0  the new stores were created
   1  the disk could not be read or written: nothing was created
-  2  bad usage or input; or a backup is damaged, or the sources are of different clusters or
-     contradict each other: nothing was created
+  2  bad usage or input; or registers may be lost; or a backup is damaged, or the sources are of
+     different clusters or contradict each other: nothing was created
   4  an old store is missing, in use or damaged (see --salvage), or a new directory is not empty:
      nothing was created
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
-interface RewriteFlags {
+interface RewriteFlags extends LossFlags {
   readonly from: readonly string[];
   readonly backups?: readonly string[];
   readonly to: readonly string[];
@@ -242,6 +249,7 @@ function addRewriteCommand(members: Command): void {
     .option('--backups <files...>', 'backups of members, of observers and of the stream of decisions')
     .option('--salvage', 'skip the damaged parts of the stores, and report what is in doubt')
     .option('--cluster <name>', 'the first part of the name of the new cluster', 'rewritten')
+    .addOption(acceptLossOption('the sources may lack acknowledged writes'))
     .option('--json', 'print the new members and the possible loss as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.otherwise, rewrite));
@@ -259,9 +267,18 @@ async function rewrite({ json, salvage, ...flags }: RewriteFlags): Promise<numbe
     say(`stele: ${line}`);
   };
   const options = { ...flags, onProgress, warn, guard: orNothing };
+  const make = async <Found extends Assessment>(
+    recover: (options: RewriteOptions<Found>) => Promise<Found & NewCluster>,
+    describe: (found: Found) => string,
+  ) => {
+    const confirm = (doubts: readonly string[], found?: Found) =>
+      refuseLoss(found === undefined || found.loss.isNone ? doubts : [describe(found), ...doubts], flags);
+    const made = await recover({ ...options, confirm });
+    return { made, report: describe(made) };
+  };
   const making = salvage
-    ? salvageMembers(options).then((made) => ({ made, report: describeSalvage(made) }))
-    : rewriteMembers(options).then((made) => ({ made, report: describeRewrite(made) }));
+    ? make<SalvageAssessment>(salvageMembers, describeSalvage)
+    : make<Assessment>(rewriteMembers, describeRewrite);
   const { made, report } = await making.finally(() => progress.end());
   warnOfTwo(made.members);
   if (json) {

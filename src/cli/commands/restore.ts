@@ -4,8 +4,9 @@ import { problemWithMemberId } from '../../contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { warnOfTwo } from '../members/member-notes.ts';
-import { checked } from '../options.ts';
+import { acceptLossOption, checked } from '../options.ts';
 import { printLine, say } from '../output.ts';
+import { type LossFlags, refuseLoss } from '../possible-loss.ts';
 import { Progress } from '../progress.ts';
 
 const MORE = `
@@ -15,28 +16,30 @@ cluster ends with a code for the backups, so that its members ignore those of th
 those restored from other backups.
 
 The backups of any majority of the old members have every register that was decided before them.
-With fewer, it warns. Missing registers can be written again with another value: stop all clients
-that remember the old ones. A name that any of the backups has retired stays retired, and its value
-is left out.
+Backups of observers, and one from stele stream backup, add the decisions that they have. A name
+that any of the backups has retired stays retired, and its value is left out.
 
-Backups of observers, and one from stele stream backup, add the decisions that they have. Each
-register with two decisions is printed. If one of the two is from the stream, the other one stays.
-
-Backups of releases before 0.5.0 may not show whether they are of one cluster. It warns then.
+It says what may be lost, and goes on only with --accept-loss, if:
+  - the backups are of no majority, or of one that is over a minute older than the newest backup;
+  - the cluster had a stream of decisions, and its backup is missing or out of date;
+  - the stream has another value for a register than a member, whose value would stay;
+  - the backups do not show that they are of one cluster, as with releases before 0.5.0.
+Missing registers can be written again with another value: stop all clients that remember them.
 
 Examples:
   stele restore n1.backup n2.backup --id a1 --members a1,a2,a3 --data /var/lib/stele
-  stele restore n1.backup stream.backup --id a1 --members a1 --data /var/lib/stele --cluster orders
+  stele restore n1.backup stream.backup --id a1 --members a1 --data /var/lib/stele --accept-loss
 
 Exit codes:
   0  the store was created
   1  the disk could not be read or written
-  2  bad usage or input; or a backup is damaged, incomplete, of another cluster than the others, or
-     those of two members or observers contradict each other: nothing was created
+  2  bad usage or input; or registers may be lost; or a backup is damaged, incomplete, of another
+     cluster than the others, or those of two members or observers contradict each other: nothing
+     was created
   4  the directory is not empty: it was left unchanged
   5  SQLite's driver or the package that locks files is missing or does not load`;
 
-interface RestoreFlags {
+interface RestoreFlags extends LossFlags {
   readonly id: string;
   readonly members: readonly string[];
   readonly data: string;
@@ -55,6 +58,7 @@ export function addRestoreCommand(program: Command): void {
     )
     .requiredOption('--data <directory>', 'the directory for the new store')
     .option('--cluster <name>', 'the first part of the name of the new cluster', 'restored')
+    .addOption(acceptLossOption('the backups may lack acknowledged writes'))
     .option('--json', 'print the new store as JSON')
     .addHelpText('after', MORE)
     .action(action(EXIT.otherwise, restore));
@@ -68,6 +72,7 @@ async function restore(files: readonly string[], flags: RestoreFlags): Promise<n
     store: { dataDir: data, member: id, members, cluster: flags.cluster },
     onProgress: (saved, share) => progress.show(saved, share),
     warn: (line) => say(`stele: ${line}`),
+    confirm: (doubts) => refuseLoss(doubts, flags),
     guard: orNothing,
   }).finally(() => progress.end());
   const coveredUpTo = coveredMs === undefined ? undefined : showTime(coveredMs);

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { action, EXIT } from '../failure.ts';
-import { addServiceFlags, domainOption, outputFile, wholeNumber } from '../options.ts';
+import { acceptLossOption, addServiceFlags, domainOption, outputFile, wholeNumber } from '../options.ts';
 import { printLine } from '../output.ts';
 import { backup } from '../stream/backup.ts';
 import { contextOf, requireNoGroups, type StreamAction, type StreamFlags } from '../stream/context.ts';
@@ -87,12 +87,16 @@ This needs no member. Use it when members are lost: the stream may have decision
 their backups. Give the file to stele restore together with those backups, which have the rules of
 retirement. The file contains values, and only this user can access it (mode 0600).
 
+It fails if the stream has lost messages, unless the members have published them again. Erased
+decisions of retired names are no loss. With --accept-loss, it saves what is left.
+
 Examples:
   stele stream backup stream.backup
 
 Exit codes:
   0  the backup is on disk
-  2  bad usage or input, or the file already exists and was left unchanged
+  2  bad usage or input; or the file already exists and was left unchanged; or the stream has lost
+     messages, and there is no backup
   3  there is no backup: there is no stream; or the disk failed; or NATS or JetStream cannot be
      reached, or refused the request`;
 
@@ -127,6 +131,7 @@ export function addStreamCommand(program: Command): void {
   add('repair', repair, 'Publish the decisions that the stream lacks', REPAIR);
   define('backup', 'Copy the decisions of the stream into a file for stele restore', BACKUP)
     .argument('<file>', 'the file to create', outputFile)
+    .addOption(acceptLossOption('the stream has lost messages'))
     .action(
       action(EXIT.unavailable, (file: string, flags: StreamFlags) =>
         runStreamAction((context) => backup(context, file), flags),

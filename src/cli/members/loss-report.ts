@@ -1,8 +1,8 @@
 import type { Loss } from '../../admin/recovery/loss.ts';
-import type { Rewritten } from '../../admin/recovery/rewrite.ts';
+import type { Assessment } from '../../admin/recovery/rewrite.ts';
 
 /** Describes what a plain rewrite may lack, for the operator. */
-export function describeRewrite({ loss, missingLogs }: Rewritten): string {
+export function describeRewrite({ loss, missingLogs }: Assessment): string {
   if (loss.isNone || missingLogs.length === 0) return describeLoss(loss);
   return `Acknowledged writes may be missing: the members whose stores have all their files are no majority. ${describeMissingLogs(missingLogs)}`;
 }

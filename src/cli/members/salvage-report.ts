@@ -1,12 +1,15 @@
-import type { Damage, Salvaged } from '../../admin/recovery/salvage.ts';
+import type { Damage, SalvageAssessment } from '../../admin/recovery/salvage.ts';
 import type { Doubt, Superseded } from '../../admin/recovery/salvage-verdict.ts';
 import { describeLoss, describeMissingLogs } from './loss-report.ts';
 
 /** The most names or entries that are printed. `--json` has all. */
 const SHOWN_MAX = 1_000;
 
+/** The number of saved registers is known only once the new stores exist. */
+type Salvage = SalvageAssessment & { readonly registers?: number };
+
 /** Describes the damage, and what may be missing, for the operator. */
-export function describeSalvage(made: Salvaged): string {
+export function describeSalvage(made: Salvage): string {
   const { damage, loss, missingLogs, superseded } = made;
   const lines = [...damage.map(describeDamage), ...(missingLogs.length > 0 ? [describeMissingLogs(missingLogs)] : [])];
   if (loss.isNone) {
@@ -48,10 +51,10 @@ function describeNames({ names, agreed }: Doubt): string[] {
   return lists.flatMap(([what, some]) => (some.length === 0 ? [] : [what, ...shown(some)].join('\n  ')));
 }
 
-function describeUnnamed({ loss: { doubt, lacksMajority }, registers, mostRegisters }: Salvaged): string[] {
+function describeUnnamed({ loss: { doubt, lacksMajority }, registers, mostRegisters }: Salvage): string[] {
   const lines: string[] = [];
   if (doubt.unnamed > 0) {
-    const isCovered = !lacksMajority && mostRegisters !== null && registers >= mostRegisters;
+    const isCovered = !lacksMajority && mostRegisters !== null && registers !== undefined && registers >= mostRegisters;
     const comfort = isCovered
       ? ` They were probably saved from other stores: no store had more than ${mostRegisters}.`
       : '';
@@ -72,5 +75,5 @@ function describeRules({ rules }: Doubt): string[] {
 
 function shown(all: readonly (string | number)[]): (string | number)[] {
   const more = all.length - SHOWN_MAX;
-  return more <= 0 ? [...all] : [...all.slice(0, SHOWN_MAX), `and ${more} more, which --json lists`];
+  return more <= 0 ? [...all] : [...all.slice(0, SHOWN_MAX), `and ${more} more, which --json lists with --accept-loss`];
 }

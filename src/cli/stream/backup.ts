@@ -1,39 +1,56 @@
 import type { StoredMsg } from 'nats';
+import { raiseDoubts } from '../../admin/recovery/doubts.ts';
 import type { Pulled } from '../../formats/journal.ts';
 import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
 import { orNothing } from '../interruption.ts';
 import { say } from '../output.ts';
+import { refuseLoss } from '../possible-loss.ts';
 import { Progress } from '../progress.ts';
 import { type CommandResult, requireStream, type StreamContext } from './context.ts';
+import { doubtsOnShortfall, judgeGaps } from './lost-messages.ts';
 import { MessageReader } from './messages.ts';
 import { untilAnswered } from './patience.ts';
 
 /** The most bytes of values in flight. JetStream sends them as base64, and NATS disconnects a client at 64 MB. */
 const IN_FLIGHT_BYTES_MAX = 33_554_432;
 
-/** Saves the decisions of the stream in a file for `stele restore`. */
+/**
+ * Saves the decisions of the stream in a file for `stele restore`.
+ * @throws BadInputError if the stream has lost messages, and the operator has not accepted that.
+ */
 export async function backup(context: StreamContext, file: string): Promise<CommandResult> {
   const { writeBackup } = await import('../../admin/backup/backup-file.ts');
   const { streamPages } = await import('../../admin/backup/stream-pages.ts');
   const { stream, subjects, connection } = context;
-  const { messages, last_seq: lastSequence } = (await untilAnswered(() => requireStream(context))).state;
+  const look = () => untilAnswered(() => requireStream(context));
+  const oversight = {
+    confirm: (doubts: readonly string[]) => refuseLoss(doubts, context),
+    warn: (line: string) => say(`stele: ${line}`),
+  };
+  const gaps = await judgeGaps(context, await look());
+  raiseDoubts(oversight, gaps.doubts);
+  // The members may have published lost decisions again meanwhile.
+  const [timeMs, before] = [Date.now(), await look()];
+  const { messages, last_seq: lastSequence } = before.state;
   const reader = new MessageReader(context, Math.ceil(IN_FLIGHT_BYTES_MAX / payloadBytesMaxOf(connection)));
   const batches = 2 * messages < lastSequence ? reader.betweenGaps(lastSequence) : reader.upTo(lastSequence);
   const progress = new Progress();
-  let foreign = 0;
+  let [saved, foreign] = [0, 0];
   const onForeign = ({ subject }: StoredMsg) => {
     foreign += 1;
     progress.end();
     say(`stele: warning: The message on ${JSON.stringify(subject)} is not a member's decision, and was left out.`);
   };
-  const onPage = ({ next }: Pulled, states: number) => progress.show(states, next.commit / lastSequence);
-  const pages = streamPages({ batches, lastSequence, subjects, onForeign });
-  const { states, sha256 } = await writeBackup(file, pages, onPage, orNothing, say).finally(() => progress.end());
-  if (states + foreign < messages) {
-    say(
-      `stele: warning: JetStream counted ${messages} messages, but delivered ${states + foreign}. Unless the members were erasing retired decisions meanwhile, the stream is damaged.`,
-    );
+  const onPage = ({ next }: Pulled, states: number) => {
+    saved = states;
+    progress.show(states, next.commit / lastSequence);
+  };
+  async function* pages(): AsyncGenerator<Pulled> {
+    yield* streamPages({ batches, lastSequence, gaps: gaps.unexplained, timeMs, subjects, onForeign });
+    progress.end();
+    raiseDoubts(oversight, await doubtsOnShortfall(context, before, saved + foreign, await look()));
   }
+  const { states, sha256 } = await writeBackup(file, pages(), onPage, orNothing, say).finally(() => progress.end());
   return {
     data: { stream, decisions: states, foreign, sha256 },
     lines: [`saved ${states} decisions of the stream ${stream} in ${file}`],

@@ -6,11 +6,12 @@ import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
 import { type Subjects, subjectsOf } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
+import type { LossFlags } from '../possible-loss.ts';
 
 const WITHOUT_MAJORITY =
   'JetStream needs a majority of its NATS servers, so start those that are down. If they are lost, do not start empty ones, which can erase the stream: see docs/RUNBOOK.md#most-members-are-lost.';
 
-export interface StreamFlags extends ServiceFlags {
+export interface StreamFlags extends ServiceFlags, LossFlags {
   readonly replicas?: number;
   readonly maxBytes?: number;
 }

@@ -37,7 +37,7 @@ export class MessageReader {
   /** Skips the sequences without a message. After retiring, those can be most of them. */
   async *betweenGaps(last: number): AsyncGenerator<readonly StoredMsg[]> {
     const nextFrom = async (seq: number) => {
-      const request = { seq, next_by_subj: this.#context.subjects.decidedOf('>') };
+      const request = { seq, next_by_subj: '>' };
       const message = await this.#get(request);
       return message && { message, sequence: message.seq };
     };

@@ -38,7 +38,7 @@ function asClosed(dataDir: string): void {
   without([INDEX_LOG])(dataDir);
 }
 
-async function warningsOf(rewrite: typeof rewriteMembers, dataDir: string) {
+async function warningsOf(rewrite: typeof rewriteMembers | typeof salvageMembers, dataDir: string) {
   const warnings: string[] = [];
   const made = await rewrite({ ...(await optionsFor([dataDir])), warn: (line) => warnings.push(line) });
   return { made, warnings };
@@ -91,7 +91,9 @@ describe('a store that was not closed and has no log', () => {
   test.each([rewriteMembers, salvageMembers])('gets a warning if no file shows it: %o', async (rewrite) => {
     const dataDir = await killedStore();
     without([LOG, INDEX_LOG, LOCK])(dataDir);
-    expect((await warningsOf(rewrite, dataDir)).warnings).toEqual([expect.stringContaining(LOG)]);
+    for (const _ of ['first', 'again']) {
+      expect((await warningsOf(rewrite, dataDir)).warnings).toEqual([expect.stringContaining(LOG)]);
+    }
   });
 });
 

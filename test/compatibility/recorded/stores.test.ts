@@ -107,6 +107,7 @@ describe.each(schemas)('the recorded stores of %s', (schema) => {
       'a1',
       '--data',
       dataDir,
+      '--accept-loss',
     ]);
     expect(restored).toMatchObject({ code: 0 });
     await withStore(dataDir, async (store) => {

@@ -72,7 +72,7 @@ test('marks move through an upgrade and a rollback, and an earlier release never
   expect(await plain(earlier, `backup ${backup} --member n1`)).toMatchObject({ code: 0 });
   const restore = `restore ${backup} --id a1 --members a1 --data ${restored}`;
   expect(await plain(earlier, restore)).toMatchObject({ code: 1, stderr: refusal });
-  expect(await plain(MAIN, restore)).toMatchObject({ code: 0 });
+  expect(await plain(MAIN, `${restore} --accept-loss`)).toMatchObject({ code: 0 });
   await expect.poll(() => plain(earlier, `init --learner --id o1 --data ${observer}`)).toMatchObject({ code: 0 });
   const stopped = cluster.start('o1', observer, ['--observer'], earlier);
   expect([await exitOf(stopped), stopped.log()]).toEqual([1, refusal]);
