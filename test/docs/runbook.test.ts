@@ -45,6 +45,7 @@ test('every entry of the runbook says what to do, step by step, and first of all
   expect(atRisk.toSorted()).toEqual([
     'A `-wal` file is deleted',
     'A mark is stuck',
+    'A recovery may lose registers',
     'All members come from snapshots',
     'An invariant is broken',
     'Every store is damaged',
