@@ -22,7 +22,12 @@ export interface Deployed extends Pick<Entrances, 'admin' | 'metrics'> {
   readonly host: Host;
   readonly dataOf: (id: string) => string;
   /** Runs the commands of a page for this deployment, in order. */
-  readonly follow: (path: string, heading: string, ids?: readonly string[]) => Promise<string>;
+  readonly follow: (
+    path: string,
+    heading: string,
+    ids?: readonly string[],
+    edit?: (text: string) => string,
+  ) => Promise<string>;
   /** Runs commands in the shell of the operator. */
   readonly operate: (commands: string) => Promise<string>;
   /** Runs commands on the machine of a member, with systemd. */
@@ -61,12 +66,17 @@ export async function deploy(deployment: Imitated, nats: SecuredNats): Promise<D
   const prelude = commandsBelow('docs/RUNBOOK.md', 'First').find(({ of }) => of === deployment)?.text ?? '';
   const operate = (text: string) => host.run(`set -e\n${prelude}\n${text}`);
   const runOn = (id: string, text: string) => host.run(`set -e\n${onMachine(host, id, text)}`, { MACHINE: id });
-  const follow = async (path: string, heading: string, ids: readonly string[] = ['n3']) => {
+  const follow = async (
+    path: string,
+    heading: string,
+    ids: readonly string[] = ['n3'],
+    edit = (text: string) => text,
+  ) => {
     let said = '';
     for (const { of, text } of commandsBelow(path, heading)) {
       if (of !== undefined && of !== deployment) continue;
-      if (of !== 'systemd') said += await operate(text);
-      else for (const id of ids) said += await runOn(id, text.replace('--id n1 ', `--id ${id} `));
+      if (of !== 'systemd') said += await operate(edit(text));
+      else for (const id of ids) said += await runOn(id, edit(text).replace('--id n1 ', `--id ${id} `));
     }
     return said;
   };

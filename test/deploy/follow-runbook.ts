@@ -7,7 +7,7 @@ import { initStore } from '../../src/node/index.ts';
 import { openForUpkeep } from '../../src/store/open.ts';
 import { damageText } from '../admin/salvage/damage.ts';
 import { start } from '../cli/support.ts';
-import { commandsBelow } from '../docs/commands.ts';
+import { acceptingLoss, commandsBelow } from '../docs/commands.ts';
 import { readPage } from '../docs/page.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 import { Undo } from '../support/undo.ts';
@@ -132,9 +132,9 @@ export function followRunbook(deployment: Imitated): void {
     for (const member of ['n3', 'observer']) await expect.poll(() => statusOf(member)).toMatchObject({ member });
     await deployed.operate(commandsBelow(RUNBOOK, MOST_ARE_LOST)[0]?.text.replaceAll('n3', 'observer') ?? '');
     await observer.kill();
-    const said = await onMountPoint(() => deployed.follow(RUNBOOK, MOST_ARE_LOST, MEMBERS));
+    const said = await onMountPoint(() => deployed.follow(RUNBOOK, MOST_ARE_LOST, MEMBERS, acceptingLoss));
     expect(said).toMatch(/Made the store of n3.*^whole: /ms);
-    expect(said).not.toMatch(/conflict|Nothing shows/);
+    expect(said).not.toMatch(/conflict|Nothing shows|stream backup/);
     await untilAllServe();
     expect([await read('orders.1'), await read('orders.2')]).toEqual(['alice', 'bob']);
     const late = await (await registers()).write('orders.late', 'second');
@@ -152,7 +152,7 @@ export function followRunbook(deployment: Imitated): void {
       await deployed.operate(`rm ./*.backup\n${commandsBelow(RUNBOOK, MOST_ARE_LOST)[1]?.text}`);
       for (const id of ['n1', 'n2']) await deployed.host.loseDisk(deployed.dataOf(id));
       const rewrite = commandsBelow(RUNBOOK, 'From directories')[0]?.text ?? '';
-      const said = await deployed.operate(rewrite.replace('/mnt/n3', deployed.dataOf('n3')));
+      const said = await deployed.operate(acceptingLoss(rewrite).replace('/mnt/n3', deployed.dataOf('n3')));
       expect(said).toMatch(/with 4 registers.*n1, n2 are lost/s);
       const copy = copyCommand();
       for (const { text } of commandsBelow(RUNBOOK, MOST_ARE_LOST).filter(({ of }) => of === deployment)) {

@@ -28,3 +28,8 @@ export function commandsBelow(path: string, heading: string): readonly Commands[
     return [{ of, text: text.replaceAll(/^ {3}/gm, '') }];
   });
 }
+
+/** Adds the flag that the runbook tells an operator to add, once a recovery has said what may be lost. */
+export function acceptingLoss(commands: string): string {
+  return commands.replaceAll(/stele restore|stele members rewrite|restore\.sh/g, '$& --accept-loss');
+}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { commandsBelow } from '../../docs/commands.ts';
+import { acceptingLoss, commandsBelow } from '../../docs/commands.ts';
 import { readPage } from '../../docs/page.ts';
 import { type Deployed, type Id, MEMBERS, OPERATIONS, RUNBOOK, step } from './deployed.ts';
 import { after, until } from './shell.ts';
@@ -63,7 +63,7 @@ export async function goThroughIncidents(deployed: Deployed): Promise<void> {
     for (const id of ['n1', 'n2'] as const) await loseDisk(id);
     await runFor(['n3'], control('start'));
     await until(operate, 'stele status || true', /^n3 +(joining|serving)/m);
-    assert.match(await follow(RUNBOOK, 'Most members are lost', MEMBERS), /^whole: /m);
+    assert.match(await follow(RUNBOOK, 'Most members are lost', MEMBERS, acceptingLoss), /^whole: /m);
     await untilWhole();
   });
   await step('Every store is damaged', () => salvageStores(deployed, operator));
@@ -87,7 +87,7 @@ async function salvageStores(deployed: Deployed, operator: ReturnType<typeof ope
     );
     await copyStore?.(id);
   }
-  const said = await follow(RUNBOOK, 'Every store is damaged', MEMBERS);
+  const said = await follow(RUNBOOK, 'Every store is damaged', MEMBERS, acceptingLoss);
   for (const id of MEMBERS) assert.match(said, new RegExp(`The store in \\S*old-${id} is damaged`));
   await untilWhole();
   assert.match(await operate('stele stream repair && stele stream verify'), /^whole: /m);
@@ -105,10 +105,11 @@ function operatorOf({ name, operator, writer, runFor }: Deployed) {
     written,
 
     /** Runs the blocks below a heading. Those for this deployment run for the given members, if any. */
-    async follow(page: string, heading: string, ids?: readonly Id[]): Promise<string> {
+    async follow(page: string, heading: string, ids?: readonly Id[], edit = (text: string) => text): Promise<string> {
       followed.add(heading);
       let said = '';
-      for (const { of, text } of blocksOf(page, heading)) said += await (of && ids ? runFor(ids, text) : operate(text));
+      for (const { of, text } of blocksOf(page, heading))
+        said += await (of && ids ? runFor(ids, edit(text)) : operate(edit(text)));
       return said;
     },
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
-import { commandsBelow } from '../../docs/commands.ts';
+import { acceptingLoss, commandsBelow } from '../../docs/commands.ts';
 import { ROOT, readPage } from '../../docs/page.ts';
 import type { Undo } from '../../support/undo.ts';
 import { blockOf, DEPLOY, type Deployed, type Id, MEMBERS, OPERATIONS, RUNBOOK, step } from './deployed.ts';
@@ -116,7 +116,7 @@ function deployedOn(machines: Machines, operator: Shell): Deployed {
         );
         for (const id of ['n1', 'n2'] as const) await loseDisk(id);
         await operator(
-          `cp -a ${quoted(machines.n3.home)}/../var/lib/stele /mnt/n3\n${blockOf(RUNBOOK, 'From directories')}`,
+          `cp -a ${quoted(machines.n3.home)}/../var/lib/stele /mnt/n3\n${acceptingLoss(blockOf(RUNBOOK, 'From directories'))}`,
         );
         const [, copy] = /`(cp [^`]+)`\s+instead\s+of\s+`stele restore`/.exec(readPage(RUNBOOK)) ?? [];
         assert(copy !== undefined, `${RUNBOOK} names no command to run instead of "stele restore"`);

@@ -163,7 +163,7 @@ const OF_MEMBERS: readonly Fault[] = [
         for (const id of MEMBERS) {
           await rename(site.path(id), site.path(`${id}.old`));
           const flags = ['--id', id, '--members', MEMBERS.join(), '--data', site.path(id)];
-          expect(await site.steleOffline('restore', backup, ...flags)).toMatchObject({ code: 0 });
+          expect(await site.steleOffline('restore', backup, ...flags, '--accept-loss')).toMatchObject({ code: 0 });
         }
       });
     },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { acceptingLoss } from '../../../docs/commands.ts';
 import { readPage } from '../../../docs/page.ts';
 import { DEPLOY, RUNBOOK } from '../deployed.ts';
 import { quoted, until } from '../shell.ts';
@@ -79,15 +80,15 @@ export async function restore(site: Site): Promise<void> {
   const { operator, clients } = site;
   const { run } = operator;
   const [ofMember = '', ofStream = '', make = '', wait = '', compare = ''] = blocksOf(RUNBOOK, 'Most members are lost');
-  await clients.undisturbedBy(() => operator.isRefused(make, /serves, so nothing was changed/));
+  await clients.undisturbedBy(() => operator.isRefused(acceptingLoss(make), /serves, so nothing was changed/));
   await until(run, 'stele stream repair');
   await wipe(site, ['n1', 'n2']);
   await operator.isRefused('sh deploy/kubernetes/new-store.sh n1', /Too few other members serve/);
   await run(ofMember + ofStream);
-  await operator.paste(make, 30);
+  await operator.paste(acceptingLoss(make), 30);
   assert.match(await run(wait + compare), /^whole: /m);
   await clients.check();
-  await clients.undisturbedBy(async () => assert.match(await run(make), /already serves/));
+  await clients.undisturbedBy(async () => assert.match(await run(acceptingLoss(make)), /already serves/));
 
   await run(BACK_UP);
   await wipe(site, ['n1', 'n2', 'n3']);
@@ -119,7 +120,7 @@ export async function salvage({ cluster, operator, clients }: Site): Promise<voi
   await run(`sh deploy/kubernetes/member.sh start n1 n2 n3; ${IN_TOOLBOX} mkdir -p saved/n1 old-n2/stale`);
   await operator.paste(copy, 12);
   await operator.isRefused(install, /Nothing was changed/);
-  assert.match(await run(save), /(is damaged.*){3}/s);
+  assert.match(await run(acceptingLoss(save)), /(is damaged.*){3}/s);
   await operator.paste(install, 15);
   await operator.untilWhole();
   await clients.undisturbedBy(async () => assert.match(await run(install), /already serves/));
