@@ -35,7 +35,8 @@ export async function runSession(main: string): Promise<Session> {
   /** In a line, `~` is the directory of the stores, and a comment tells two runs of one command apart. */
   const run = async (line: string): Promise<Printed> => {
     const args = line.replace(/ #.*/, '').replaceAll('~', directory).split(' ');
-    const variables = { STELE_NATS: cluster.url, STELE_TIMEOUT: '60000' };
+    // Its recoveries have one member of two, and no backup of the stream. Earlier releases lack that flag.
+    const variables = { STELE_NATS: cluster.url, STELE_TIMEOUT: '60000', STELE_ACCEPT_LOSS: '1' };
     const { code, stdout } = await startScript(main, args[0] === 'export' ? args : [...args, '--json'], variables)
       .ended;
     const lines = stdout.replaceAll(directory, '~').split('\n').filter(Boolean);
