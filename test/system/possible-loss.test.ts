@@ -69,8 +69,9 @@ describe('what is left of a cluster whose stream has a later write than its back
     ['members rewrite --salvage --from ~/snapshot --to', 'no backup of it'],
     ['members rewrite --from ~/snapshot --backups ~/late-n1 ~/stream --to', 'is an old copy'],
   ])('%s creates nothing', async (command, why) => {
-    expect(await stele(`${command} ~/refused/a1`)).toMatchObject(refusal(why));
-    expect(await readdir(directory)).not.toContain('refused');
+    const empty = await temporaryDirectory();
+    expect(await stele(`${command} ${empty}/new/a1`)).toMatchObject(refusal(why));
+    expect(await readdir(empty)).toEqual([]);
   });
 
   test.each([

@@ -88,7 +88,8 @@ their backups. Give the file to stele restore together with those backups, which
 retirement. The file contains values, and only this user can access it (mode 0600).
 
 It fails if the stream has lost messages, unless the members have published them again. Erased
-decisions of retired names are no loss. With --accept-loss, it saves what is left.
+decisions of retired names are no loss, but only a running member can explain large gaps by that.
+With --accept-loss, it saves what is left.
 
 Examples:
   stele stream backup stream.backup
