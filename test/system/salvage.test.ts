@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { salvageMembers } from '../../src/admin/recovery/salvage.ts';
@@ -133,22 +133,19 @@ describe('the killed members of a cluster', () => {
     expect(stdout).toMatch(/with 1200 registers.*n1.old proves nothing.*Acknowledged writes may be missing/s);
   });
 
-  test('each command names a log that a copy lacks, and a rewrite needs the flag', async () => {
-    const { from, to, rewrite } = await copiesOf(cluster, MEMBERS);
+  test('each command names a log that a copy lacks, and only a salvage with the flag goes on', async () => {
+    const { from, rewrite } = await copiesOf(cluster, MEMBERS);
     for (const dataDir of from) without(['stele.sqlite-wal'])(dataDir);
     const named = expect.stringContaining(`${from[0]}/stele.sqlite-wal`);
-    expect(await run(['verify', from[0] ?? ''])).toMatchObject({ code: 0, stderr: named });
-    for (const flags of [[], [], ['--salvage']]) {
-      expect(await run([...rewrite, ...flags])).toMatchObject({ code: 2, stderr: named });
-    }
-    expect(await run([...rewrite, '--accept-loss'])).toMatchObject({ code: 0, stderr: named, stdout: named });
-    rmSync(dirname(to[0] ?? ''), { recursive: true });
+    expect(await run(['verify', from[0] ?? ''])).toMatchObject({ code: 4, stderr: named });
+    expect(await run([...rewrite, '--accept-loss'])).toMatchObject({ code: 4, stderr: named });
+    expect(await run([...rewrite, '--salvage'])).toMatchObject({ code: 2, stderr: named });
     const salvaged = await run([...rewrite, '--salvage', '--accept-loss']);
     expect(salvaged).toMatchObject({ code: 0, stdout: named });
     expect(salvaged.stdout).toContain('Acknowledged writes may be missing');
-    const members = MEMBERS.map((id, at) => cluster.start(id, from[at]));
-    await cluster.ready();
-    expect(members[0]?.log()).toEqual(named);
+    const member = cluster.start('n1', from[0]);
+    expect(await member.exit).toBe(4);
+    expect(member.log()).toEqual(named);
   });
 });
 

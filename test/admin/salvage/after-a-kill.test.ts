@@ -1,4 +1,4 @@
-import { truncateSync } from 'node:fs';
+import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -33,6 +33,13 @@ async function killedStore(): Promise<string> {
 /** Copies the log of a killed store into its file, as SQLite does from time to time. */
 const checkpoint = (dataDir: string) => edit(dataDir, 'PRAGMA wal_checkpoint');
 
+/** Leaves what 0.10.0 leaves without its log: a lock file that names only its process. */
+function withoutLogAndWatermark(dataDir: string): void {
+  const lock = join(dataDir, LOCK);
+  writeFileSync(lock, `${readFileSync(lock, 'utf8').split('\n')[0]}\n`);
+  without([LOG, INDEX_LOG])(dataDir);
+}
+
 function asClosed(dataDir: string): void {
   truncateSync(join(dataDir, LOCK));
   without([INDEX_LOG])(dataDir);
@@ -46,7 +53,7 @@ async function warningsOf(rewrite: typeof rewriteMembers | typeof salvageMembers
 
 describe('a store that was not closed and has no log', () => {
   test.each<[string, (dataDir: string) => unknown]>([
-    ['its lock file', without([LOG, INDEX_LOG])],
+    ['its lock file', withoutLogAndWatermark],
     ['the log of its index', without([LOG, LOCK])],
     ['its journal', (dataDir) => checkpoint(dataDir).then(() => without([LOCK, INDEX_LOG])(dataDir))],
   ])('is in doubt, if only %s shows that', async (_, copyBadly) => {
@@ -60,9 +67,17 @@ describe('a store that was not closed and has no log', () => {
     expect(await withStore(dataDir, async ({ missingLog }) => missingLog)).toBe(log);
   });
 
-  test('is rewritten with a warning, and stays in doubt for the next command', async () => {
+  test('is only salvaged if it is below its watermark, which changes nothing in it', async () => {
     const dataDir = await killedStore();
     without([LOG])(dataDir);
+    await expect(rewriteMembers(await optionsFor([dataDir]))).rejects.toThrow(/-wal is missing.*--salvage/);
+    expect(await salvage(dataDir)).toMatchObject({ registers: 10, loss: { isNone: false } });
+    await expect(verifyStore(dataDir)).rejects.toThrow('-wal is missing');
+  });
+
+  test('is otherwise rewritten with a warning, and stays in doubt for the next command', async () => {
+    const dataDir = await killedStore();
+    withoutLogAndWatermark(dataDir);
     const { made, warnings } = await warningsOf(rewriteMembers, dataDir);
     expect(made).toMatchObject({ registers: 10, loss: { isNone: false } });
     for (const text of [...warnings, describeRewrite(made)]) expect(text).toContain(join(dataDir, LOG));
@@ -72,7 +87,7 @@ describe('a store that was not closed and has no log', () => {
 
   test('is not made up for by a copy of what its file has', async () => {
     const dataDir = await killedStore();
-    without([LOG])(dataDir);
+    withoutLogAndWatermark(dataDir);
     const copy = await killedCopyOf(dataDir);
     asClosed(copy);
     expect((await rewriteMembers(await optionsFor([dataDir, copy]))).loss.isNone).toBe(false);
@@ -83,7 +98,7 @@ describe('a store that was not closed and has no log', () => {
     for (const store of stores) await saveEach(store, NAMES.slice(0, 3));
     const killed = await Promise.all(from.map(killedCopyOf));
     await close();
-    without([LOG])(killed[0] ?? '');
+    withoutLogAndWatermark(killed[0] ?? '');
     expect((await salvage(...killed)).loss.isNone).toBe(true);
     expect((await rewriteMembers(await optionsFor(killed))).loss.isNone).toBe(true);
   });
@@ -104,6 +119,13 @@ test('an empty log is in doubt, unless the store erases and so empties it itself
   await checkpoint(erasing);
   await writeFile(join(erasing, LOG), '');
   expect([(await salvage(emptied)).loss.isNone, (await salvage(erasing)).loss.isNone]).toEqual([false, true]);
+});
+
+test('an emptied log of a store that erases is in doubt if it had a vote', async () => {
+  const dataDir = await onlyStore((store) => retire(store, whole('a')));
+  const killed = await withStore(dataDir, (store) => saveEach(store, ['b']).then(() => killedCopyOf(dataDir)));
+  truncateSync(join(killed, LOG));
+  expect((await salvage(killed)).loss.isNone).toBe(false);
 });
 
 test('a store that was closed after a failure lacks no log, although its identity is behind', async () => {
