@@ -21,6 +21,8 @@ interface Surroundings {
   /** `clash` is the reason to refuse all requests while another cluster serves on the prefix; null otherwise. */
   readonly prefix: { readonly clash: string | null };
   readonly peers: Pick<Messenger, 'hearsMajority' | 'isStalled'>;
+  /** See `Readiness.lacksRules`. */
+  readonly readiness?: { readonly lacksRules: boolean };
 }
 
 type OnWritten = (result: WriteResult | undefined) => void;
@@ -227,6 +229,12 @@ export class Requests {
       return refused(
         503,
         `Member ${self} is ${life.state} and does not serve now. Nothing was started: send it again, or wait until a majority of the members is up.`,
+      );
+    }
+    if (this.#around.readiness?.lacksRules) {
+      return refused(
+        503,
+        `Observer ${self} does not have the rules of retirement yet. Nothing was started: send it again, or wait until a majority of the members is up.`,
       );
     }
     if (!rules.mayServe(clash !== null)) {

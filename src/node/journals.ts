@@ -4,6 +4,7 @@ import type { Learner } from '../core/learner.ts';
 import type { QuorumReader } from '../core/reader/reader.ts';
 import { CatchUp } from '../follow/catch-up.ts';
 import type { QuorumRead } from '../follow/copy.ts';
+import { takeFirstRules } from '../follow/first-rules.ts';
 import { FloorJournals } from '../follow/floor-journals.ts';
 import { JournalPages } from '../follow/journal-pages.ts';
 import { Link } from '../follow/link.ts';
@@ -37,6 +38,8 @@ export class Journals {
   readonly forFloor: FloorJournals;
   readonly lister: Lister;
   readonly readWindow: ReadWindow;
+  /** See `takeFirstRules`. */
+  readonly takeFirstRules: (onDone: () => void) => void;
   readonly #context: MemberContext;
   readonly #peers: Peers;
   readonly #take: (decides: readonly Decide[]) => Promise<void>;
@@ -73,6 +76,7 @@ export class Journals {
     const reserve = (requests: readonly Reserve[]) => acceptor.take(requests);
     this.forFloor = new FloorJournals(context, { sourceOf, follows: () => this.catchUp.follows, take, reserve });
     const epoch = () => (isNonVoter ? peers.followedEpoch : store.identity.epoch);
+    this.takeFirstRules = (onDone) => takeFirstRules(context, { up, sourceOf, epoch }, onDone);
     const follows = () => this.catchUp.follows;
     const counted = context.isObserver ? this.#servingJournals(presence) : { up, sourceOf };
     const barrier = new ListBarrier(context, { epoch, ...counted, take, read, window, follows });

@@ -95,7 +95,7 @@ export class Member {
     const peers = new Peers(context, (epoch, by) => this.#reconfiguration.onMoved(epoch, by));
     const presence = new PrefixWatch(context, peers, before === undefined ? undefined : before.#presence);
     const slowHome = new SlowHome(context, before === undefined ? undefined : before.#slowHome);
-    this.readiness = new Readiness(context, peers, presence, slowHome);
+    this.readiness = new Readiness(context, peers, presence, slowHome, before?.readiness);
     const mayStandIn = () => this.#mayRelieveHome;
     const homeWatch = new HomeWatch(
       context,
@@ -107,7 +107,9 @@ export class Member {
       onAnswer: (sender, tookMs) => homeWatch.note(sender, tookMs),
     });
 
-    const roles = createRoles(context, { peers, presence, inCharge }, () => this.#markMover.wake());
+    const roles = createRoles(context, { peers, presence, inCharge, readiness: this.readiness }, () =>
+      this.#markMover.wake(),
+    );
     const { acceptor, learner, proposer, tasks, reader } = roles;
     this.requests = roles.requests;
 
@@ -165,6 +167,7 @@ export class Member {
     this.#reconfiguration.start();
     this.#markMover.wake();
     if (this.#context.store.identity.epoch === NO_EPOCH) this.#journals.catchUp.start();
+    this.readiness.awaitRules(this.#journals.takeFirstRules);
   }
 
   /** Lists decided registers, one page at a time: see `Lister`. */

@@ -9,6 +9,9 @@ import { NO_EPOCH } from '../protocol/epochs.ts';
 const OUTLIVED =
   'This observer hears none of its members, and another cluster serves on its prefix, so it takes no requests until it hears one of them. If the members were restored, its store may have decisions that they lack: back it up, and only then give it a new store.';
 
+const LACKS_RULES =
+  'This observer takes no requests until it has the rules of retirement from a majority of the members: its store may have values that were retired while it was down. Start the members, or check its connection.';
+
 /** Gathers what `healthOf` needs to say whether this member can serve. */
 export class Readiness {
   readonly #context: MemberContext;
@@ -17,13 +20,16 @@ export class Readiness {
   readonly #slowHome: Pick<SlowHome, 'lag'>;
   /** Whether another cluster has taken the place of this observer's members, as after a restore. */
   #isOutlived = false;
+  #lacksRules: boolean;
 
   constructor(
     context: MemberContext,
     peers: Peers,
     prefix: { readonly clash: string | null },
     slowHome: Pick<SlowHome, 'lag'>,
+    before?: Readiness,
   ) {
+    this.#lacksRules = before?.lacksRules ?? context.isObserver;
     this.#slowHome = slowHome;
     this.#context = context;
     this.#peers = peers;
@@ -40,6 +46,11 @@ export class Readiness {
   get hasQuorum(): boolean {
     const { rules, members } = this.#context;
     return rules.mayTakeWrites(this.#ownVotes + this.#peers.countMutual(), members);
+  }
+
+  /** Whether it is an observer that has not taken the rules of retirement since its process started. */
+  get lacksRules(): boolean {
+    return this.#lacksRules;
   }
 
   get #ownVotes(): number {
@@ -60,6 +71,7 @@ export class Readiness {
       // An observer asks one member for registers that it does not know.
       hearsEnough: itself === 0 ? heard > 0 : this.hasQuorum,
       members: itself + this.#peers.count(() => true),
+      hasRules: this.#context.isObserver ? !this.#lacksRules : undefined,
     });
   }
 
@@ -104,9 +116,25 @@ export class Readiness {
   }
 
   /**
+   * Keeps an observer from serving until it has the rules of retirement.
+   * @param takeRules calls back once the store has them.
+   */
+  awaitRules(takeRules: (onDone: () => void) => void): void {
+    const { lifetime, settings, emit } = this.#context;
+    if (!this.#lacksRules) return;
+    const cancelReport = lifetime.after(settings.peerSilentMs, () =>
+      emit({ type: 'trouble', what: LACKS_RULES, runbook: runbookOf('roster') }),
+    );
+    takeRules(() => {
+      this.#lacksRules = false;
+      cancelReport();
+    });
+  }
+
+  /**
    * Lets an observer leave its reads to the members that it hears, while it cannot serve. If another cluster has taken
    * their place, it leaves the reads for good, because that cluster may decide its registers differently. For voters see
-   * `InCharge`.
+   * `InCharge`. Without the rules it takes no reads at all.
    */
   watchAsObserver(): void {
     const { lifetime, settings, withdraw, emit } = this.#context;
@@ -114,7 +142,7 @@ export class Readiness {
     const wasOutlived = this.#isOutlived;
     this.#isOutlived = !hearsMember && (wasOutlived || this.#prefix.clash !== null);
     if (this.#isOutlived && !wasOutlived) emit({ type: 'trouble', what: OUTLIVED, runbook: runbookOf('old-observer') });
-    withdraw?.(this.#isOutlived || (hearsMember && !this.canServe));
+    withdraw?.(this.#lacksRules || this.#isOutlived || (hearsMember && !this.canServe));
     lifetime.after(settings.probeDelayMs, () => this.watchAsObserver());
   }
 }

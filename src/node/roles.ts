@@ -12,6 +12,14 @@ import type { InCharge } from '../members/charge/in-charge.ts';
 import { Regions } from '../members/charge/regions.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
+import type { Readiness } from './readiness.ts';
+
+interface RolesParts {
+  readonly peers: Peers;
+  readonly presence: PrefixWatch;
+  readonly inCharge: InCharge;
+  readonly readiness: Readiness;
+}
 
 /**
  * Creates the roles of Paxos for one member, each from those before it: learner, acceptor, proposer and reader.
@@ -19,7 +27,7 @@ import type { PrefixWatch } from '../members/presence.ts';
  */
 export function createRoles(
   context: MemberContext,
-  { peers, presence, inCharge }: { peers: Peers; presence: PrefixWatch; inCharge: InCharge },
+  { peers, presence, inCharge, readiness }: RolesParts,
   onRetired: () => void,
 ) {
   const decisions = new DecisionCache(context.settings.decisionsBytesMax);
@@ -34,6 +42,6 @@ export function createRoles(
   const regions = new Regions(context, { peers, inCharge, proposer });
   const tasks = new Tasks(context, new Forwarder(context, { proposer, messenger, learner, openers: regions }));
   const reader = new QuorumReader(context, messenger, learner, tasks);
-  const requests = new Requests(context, { prefix: presence, peers: messenger }, tasks, reader, decisions);
+  const requests = new Requests(context, { prefix: presence, peers: messenger, readiness }, tasks, reader, decisions);
   return { learner, acceptor, messenger, proposer, regions, tasks, reader, requests };
 }

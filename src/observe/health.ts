@@ -56,10 +56,14 @@ export interface Vitals extends Pick<MemberStatus, 'state' | 'clash'>, Pick<Load
   readonly heard: number;
   readonly members: number;
   readonly hearsEnough: boolean;
+  /** Whether an observer has taken the rules of retirement since its start. Undefined for other processes. */
+  readonly hasRules?: boolean | undefined;
 }
 
 /** Says whether a member can serve. `/readyz` and its status follow `ready`; for its subscriptions see `Readiness`. */
-export function healthOf({ state, clash, savingMs, isConnected, heard, members, hearsEnough }: Vitals): Health {
+export function healthOf(vitals: Vitals): Health {
+  const { state, clash, savingMs, isConnected, heard, members, hearsEnough, hasRules } = vitals;
+  const rules = hasRules ? 'has the rules of retirement' : 'waits for the rules of retirement of a majority';
   const disk = savingMs === 0 ? 'idle' : `saving for ${Math.round(savingMs)} ms`;
   return {
     live: [
@@ -72,6 +76,7 @@ export function healthOf({ state, clash, savingMs, isConnected, heard, members, 
       { name: 'nats', isOk: isConnected, found: isConnected ? 'connected' : 'not connected' },
       { name: 'quorum', isOk: hearsEnough, found: `${heard} of ${members} members hear each other` },
       { name: 'prefix', isOk: clash === null, found: clash ?? 'used by this cluster only' },
+      ...(hasRules === undefined ? [] : [{ name: 'rules', isOk: hasRules, found: rules }]),
     ],
   };
 }

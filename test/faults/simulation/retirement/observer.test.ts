@@ -30,3 +30,29 @@ it('an observer that has missed a retirement and a change of members comes to re
   expect([...explain(run)]).toEqual([]);
   expect(answers).toEqual(['a.2 retired', 'a.1 retired', 'a.3 retired', 'b decided', 'c empty']);
 });
+
+it('an observer that starts serves only once it has the rules of a majority', async () => {
+  const answers: string[] = [];
+  const run = await play(async (scene) => {
+    await scene.start();
+    const observer = scene.startObserver('o1', 'n2');
+    const read = async (name: string) => {
+      await scene.pass(3_000);
+      observer.process?.read(name, (result) => answers.push(isRetired(result) ? 'retired' : result.outcome));
+      await scene.pass(100);
+    };
+    for (const name of ['a', 'b']) await scene.write('n1', name, 'x');
+    await scene.until(() => observer.disk.registers.has('b'));
+    observer.crash();
+    scene.isolate('n3');
+    await scene.retire('n1', 'a');
+    scene.world.network.heal();
+    scene.world.network.cut(['o1', 'n3'], ['n1', 'n2']);
+    observer.start();
+    await read('a');
+    scene.world.network.heal();
+    for (const name of ['a', 'b']) await read(name);
+  });
+  expect([...explain(run)]).toEqual([]);
+  expect(answers).toEqual(['refused', 'retired', 'decided']);
+});
