@@ -72,6 +72,15 @@ export interface StreamCheckRequest {
   readonly repairs: boolean;
 }
 
+/** A store that has left the members. Only it knew whether JetStream has confirmed its later overwrites. */
+export interface Departure {
+  readonly member: string;
+  /** It had no unconfirmed overwrite for the first so many entries of the log of retirement. */
+  readonly confirmedEntries: number;
+  /** When it left, by the clock of a member. */
+  readonly leftMs: number;
+}
+
 /** How far a member has removed retired decisions from the stream. Only the one that takes the writes does that. */
 export interface StreamErasure {
   /** Whether they cannot be removed at all. */
@@ -84,6 +93,8 @@ export interface StreamErasure {
   readonly storage?: StreamStorage;
   /** Whether this member has asked for an overwrite that JetStream has not confirmed. Absent before release 0.6.0. */
   readonly hasUnconfirmed?: boolean;
+  /** Absent up to release 0.10.0. */
+  readonly departures?: readonly Departure[];
   /** Absent if the member cannot find them. */
   readonly copies?: readonly StreamCopy[] | undefined;
 }

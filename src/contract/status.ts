@@ -27,6 +27,14 @@ export interface LearnerStatus {
   readonly storeId: string;
 }
 
+/** A store without a vote that has copied from the members, and that a member does not hear. */
+export interface AbsentStore extends LearnerStatus {
+  /** Whether it is known to be an observer. */
+  readonly observes: boolean;
+  /** See `Erasure`. As it last said; 0 if it never did. */
+  readonly erasedEntries: number;
+}
+
 /** How far a store has erased its retired registers. */
 export interface Erasure {
   /** No file of the store has a value that the first so many entries of the log of retirement cover. */
@@ -103,6 +111,8 @@ export interface MemberStatus {
   readonly peers: readonly PeerStatus[];
   /** The learners and observers that it is in contact with. They have no vote. */
   readonly learners?: readonly LearnerStatus[];
+  /** The learners and observers that are down and not removed: at most 16, the least erased first. */
+  readonly absent?: readonly AbsentStore[] | undefined;
   /** Absent until it has applied a rule of retirement. */
   readonly retirement?: RetirementStatus | undefined;
 }

@@ -34,7 +34,10 @@ export interface StreamStorage {
   readonly deletesOnly: boolean;
   /** With several, each also has the messages in a Raft log. */
   readonly replicas: number;
-  /** Whether its servers are known to refuse a message before they replicate it. Absent up to release 0.8.0. */
+  /**
+   * Whether all servers that have had it are known to refuse a message before they replicate it. The same servers
+   * report a failed overwrite. Absent up to release 0.8.0.
+   */
   readonly refusesFirst?: boolean;
   /** When it was created, by the clock of its server. Absent up to release 0.8.0. */
   readonly created?: string;
@@ -49,7 +52,7 @@ export interface StreamCopy {
 
 /** The first release of nats-server whose purge was seen to move no consumer past a live message. */
 const SAFE_PURGE = [2, 15, 1];
-/** The first release that was seen to keep a refused message out of its Raft logs. 2.9.10 and 2.10.27 do not. */
+/** The first release that was seen to keep a refused message out of its Raft logs, and to report a failed overwrite. */
 const REFUSES_FIRST = [2, 15, 1];
 
 /** Returns whether a stream keeps its messages until somebody removes them. An operator can make it drop old ones. */

@@ -40,6 +40,8 @@ export interface Subjects {
   toCluster(kind: string, from: MemberId): string;
   /** The subject of a member's messages to every process on the prefix. */
   presenceOf(from: MemberId): string;
+  /** The subject on which a process tells the others its roster. Releases up to 0.10.0 do not listen there. */
+  rosterOf(from: MemberId): string;
   /** The subject of a member's messages that check how NATS treats queue groups: see `QueueCheck`. */
   queueCheckOf(kind: string, from: MemberId): string;
   /** The subject of answers to one process of a member. The answering member adds its id: see `answerBy`. */
@@ -138,6 +140,7 @@ export function subjectsOf(prefix: string = DEFAULT_PREFIX): Subjects {
     // The id of a member cannot have an @.
     toCluster: (kind, from) => `${internal}@.cluster.${kind}.${from}`,
     presenceOf: (from) => `${internal}@.prefix.presence.${from}`,
+    rosterOf: (from) => `${internal}@.prefix.roster.${from}`,
     queueCheckOf: (kind, from) => `${internal}@.queue.${kind}.${from}`,
     replyTo: (to, session, request) => `${internal}${to}.${session}.${request}`,
     answerBy: (reply, from) => `${reply}.${from}`,

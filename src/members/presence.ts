@@ -30,6 +30,7 @@ export class HeardNonVoters {
   note({ sender, stage }: Presence): void {
     const { cluster, epoch, member, storeId, session } = sender;
     if (epoch !== NO_EPOCH || cluster !== this.#context.store.identity.cluster) return;
+    this.#context.onLearner?.({ member, storeId });
     this.#forgetSilent();
     if (stage === 'left') this.#heard.delete(session);
     else if (this.#heard.has(session) || this.#heard.size < NON_VOTERS_MAX) {

@@ -3,6 +3,7 @@ import { jsonIn } from '../contract/json-bytes.ts';
 import { refused } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import { CHANGE } from '../formats/epoch.ts';
+import { FORGET } from '../formats/roster.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -55,19 +56,22 @@ export function serveCommand(
 }
 
 /**
- * Handles the requests of operators to change the members.
+ * Handles the requests of operators to change the members, and to remove stores without a vote.
  * @returns a function that stops it.
  */
 export function serveChanges(
   options: RepliesOptions,
-  member: MemberId,
-  change: (epoch: number, change: MembershipChange) => string | null,
+  id: MemberId,
+  member: { change(epoch: number, change: MembershipChange): string | null },
+  roster: { forget(storeIds: readonly string[]): Promise<string | null> },
 ): () => void {
-  return serveCommand(options, options.subjects.changeOf(member), (request, answer) => {
+  return serveCommand(options, options.subjects.changeOf(id), async (request, answer) => {
+    const { data: removal } = FORGET.safeParse(jsonIn(request.data));
+    if (removal !== undefined) return answer({ problem: await roster.forget(removal.forget) });
     const { data } = CHANGE.safeParse(jsonIn(request.data));
     const illFormed =
       'The request for other members is ill-formed. Nothing was changed. Use "stele members" of the same release.';
-    answer({ problem: data === undefined ? illFormed : change(data.epoch, data) });
+    answer({ problem: data === undefined ? illFormed : member.change(data.epoch, data) });
   });
 }
 

@@ -8,7 +8,9 @@ import {
 import type { StreamErasure } from '../../src/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 
-const storage = { removal: 'delete', hasGaps: true, deletesOnly: true, replicas: 1 } as const;
+const CREATED_MS = Date.UTC(2026, 0, 1);
+const ofServer = { refusesFirst: true, created: new Date(CREATED_MS).toISOString() };
+const storage = { removal: 'delete', hasGaps: true, deletesOnly: true, replicas: 1, ...ofServer } as const;
 const found = (erasedEntries: number, more: Partial<StreamErasure> = {}) => ({
   erasure: { deniesPurge: false, erasedEntries, storage, copies: [], ...more },
 });
@@ -17,6 +19,10 @@ const unknown = (problem: string) => ({
   erasedEntries: 0,
   problem: expect.stringContaining(problem),
 });
+const left = (confirmedEntries: number, leftMs = CREATED_MS) => ({
+  departures: [{ member: 'n9', confirmedEntries, leftMs }],
+});
+const inDoubt = (problem: string) => ({ ...unknown(problem), erasedEntries: 2 });
 const TIMED_OUT = { error: 'no answer', isMereSilence: true };
 const ERASED = { state: 'erased', erasedEntries: 2 };
 const OF_RELEASE_0_2 = { erasure: { deniesPurge: true, erasedEntries: 0 } };
@@ -50,6 +56,26 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
       ],
     },
   ],
+  [
+    'an older server has had it',
+    [found(2, { storage: { ...storage, refusesFirst: false } })],
+    false,
+    inDoubt('2.15.1'),
+  ],
+  [
+    'nothing was deleted from it, whatever the server and the members',
+    [found(2, { storage: { ...storage, refusesFirst: false, hasGaps: false }, ...left(0) })],
+    false,
+    ERASED,
+  ],
+  [
+    'a store has left before it confirmed these rules',
+    [found(2), found(0, left(1))],
+    false,
+    inDoubt('store of n9 left'),
+  ],
+  ['it has left afterwards', [found(2, left(2))], false, ERASED],
+  ['it has left before this stream was created', [found(2, left(0, CREATED_MS - 1))], false, ERASED],
   ['an earlier home may have one, and is silent', [found(2), undefined], false, { ...unknown('n2'), erasedEntries: 2 }],
   ['it cannot tell', [found(2), { error: 'away' }], false, { ...unknown('away'), erasedEntries: 2 }],
   [

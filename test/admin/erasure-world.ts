@@ -59,7 +59,7 @@ export class ErasureWorld {
   createStream(): void {
     this.hadStream = true;
     this.stream = new MemoryStream(this.#broker, this.clock, STREAM_SETTINGS.name, STREAM_SETTINGS.subjects.join());
-    serveMembers(this.#broker, this.stream);
+    serveMembers(this.#broker, this.stream, { '_nats.ver': '2.15.1', '_nats.req.level': '0' });
   }
 
   start(member: string): void {

@@ -4,6 +4,7 @@ import { run } from '../cli/support.ts';
 import { jetStreamConfig } from '../support/decisions-stream.ts';
 import { Embedding, troublesIn } from '../support/embedding.ts';
 import { freePort, natsServer } from '../support/host.ts';
+import { reportsOverwrites } from '../support/server-age.ts';
 import { undo } from '../support/undo.ts';
 import { openWire } from '../support/wire.ts';
 
@@ -72,5 +73,6 @@ test('a stream that is out of reach is not taken for erased, even after a restar
 
   wire.heal();
   await leaf.node(await leaf.connect(), { jetstreamDomain: 'hub' });
-  await expect.poll(verdict).toMatch(/^erased: yes/);
+  const report = async () => (await stele('retired', 'users.17')).stdout;
+  await expect.poll(report).toMatch(reportsOverwrites() ? /^erased: yes/m : /Readers no longer get the values/);
 });

@@ -42,13 +42,15 @@ async function startWorld(...denied: string[]) {
     await expect.poll(names, PATIENT).toEqual(expect.arrayContaining(all));
   };
   const isPurgeSafe = !/^2\.(9|1[0-4])\./.test(client.info?.version ?? '');
-  return { client, registers, start, names, stele, retired, write, isPurgeSafe };
+  // The same servers report an overwrite that fails.
+  const overwritten = { isErased: isPurgeSafe, stream: { state: isPurgeSafe ? 'erased' : 'unknown' } };
+  return { client, registers, start, names, stele, retired, write, isPurgeSafe, overwritten };
 }
 
 const numbered = (scope: string, count: number) => Array.from({ length: count }, (_, at) => `${scope}.${at}`);
 
 test('retired decisions leave the stream, also late ones, and the others stay', async () => {
-  const { client, registers, start, names, stele, retired, write } = await startWorld();
+  const { client, registers, start, names, stele, retired, write, overwritten } = await startWorld();
   await createDecisionsStream(client);
   const member = await start();
   await write('log.1', 'log.2', 'log.9', 'log.3', 'users.1', 'users.1.a', 'users.2');
@@ -61,7 +63,7 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
 
   const verified = await stele('stream', 'verify', '--json');
   expect(JSON.parse(verified.stdout)).toMatchObject({ isWhole: true, messages: 3, holes: 7, retired: 0 });
-  await expect.poll(() => retired('users.1'), PATIENT).toMatchObject({ isErased: true, stream: { state: 'erased' } });
+  await expect.poll(() => retired('users.1'), PATIENT).toMatchObject(overwritten);
   // What a mark has passed is not overwritten, also once its name is retired as a whole.
   const removed = { isErased: false, stream: { state: 'removed', remains: [{ where: 'blocks' }] } };
   expect(await retired()).toMatchObject(removed);
@@ -80,7 +82,7 @@ test.each([
   ['this release', {}],
   ['release 0.2', OF_RELEASE_0_2],
 ])('readers with a backlog get every live decision from a stream of %s', async (_, settings) => {
-  const { client, registers, start, names, retired, write, isPurgeSafe } = await startWorld();
+  const { client, registers, start, names, retired, write, isPurgeSafe, overwritten } = await startWorld();
   await createDecisionsStream(client, settings);
   await start();
   const live = numbered('users', 50).filter((name) => name !== 'users.17');
@@ -93,8 +95,8 @@ test.each([
   const stream =
     isOld && !isPurgeSafe
       ? { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) }
-      : { state: isOld ? 'removed' : 'erased' };
-  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: !isOld, stream });
+      : { state: isOld ? 'removed' : overwritten.stream.state };
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: !isOld && isPurgeSafe, stream });
   expect(await names()).toHaveLength(stream.state === 'not erasable' ? 51 : 49);
   await write('users.last');
   for (const options of readers) {
@@ -109,7 +111,7 @@ test.each([
   ['the shipped roles', []],
   ['roles that may not ask the leader', [`STREAM.MSG.GET.${STREAM}`]],
 ])('mirrors and sources change nothing, and are named (%s)', async (_, denied) => {
-  const { client, registers, start, names, stele, retired, write } = await startWorld(...denied);
+  const { client, registers, start, names, stele, retired, write, overwritten } = await startWorld(...denied);
   await createDecisionsStream(client);
   const from = (pattern: string) => ({ name: STREAM, filter_subject: subjectsOf().decidedOf(pattern) });
   const copies = {
@@ -138,7 +140,7 @@ test.each([
   expect(member.troubles()).toEqual([]);
 
   for (const name of ['all', 'audit']) await askJetStream(client, `STREAM.DELETE.${name}`);
-  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: true });
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject(overwritten);
 });
 
 test('a stream that can be neither deleted from nor purged is accepted, and retiring names the way out', async () => {

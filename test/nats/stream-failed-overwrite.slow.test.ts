@@ -7,16 +7,14 @@ import { run } from '../cli/support.ts';
 import { startCluster } from '../support/cluster.ts';
 import { askJetStream, createDecisionsStream, isInStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { filesWith } from '../support/files-with.ts';
+import { reportsOverwrites } from '../support/server-age.ts';
 import { undo } from '../support/undo.ts';
 
 const PATIENT = { timeout: 120_000, interval: 500 };
 const ADDRESS = 'ada@example.com';
 
-/** These servers do not report that an overwrite has failed. */
-const isOldServer = /v2\.(9|10)\./.test(execFileSync('nats-server', ['--version'], { encoding: 'utf8' }));
-
 // Only Linux can limit the file size of a running process.
-test.runIf(process.platform === 'linux' && !isOldServer)(
+test.runIf(process.platform === 'linux' && reportsOverwrites())(
   'a failed overwrite is never "erased", after a restart of NATS or of the home, or under another home',
   { timeout: 600_000 },
   async () => {

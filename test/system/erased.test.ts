@@ -8,12 +8,13 @@ import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
 import { run } from '../cli/support.ts';
 import { startCluster } from '../support/cluster.ts';
-import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
+import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
 import { LASTING } from '../support/embedding.ts';
 import { filesWith } from '../support/files-with.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { startJetStream } from '../support/jetstream-servers.ts';
 import { longTest } from '../support/long.ts';
+import { reportsOverwrites } from '../support/server-age.ts';
 import { undo } from '../support/undo.ts';
 
 const PATIENT = { timeout: 120_000, interval: 300 };
@@ -47,8 +48,14 @@ test('once a name counts as erased, no file of the stores, of JetStream or of th
   await expect.poll(() => placesOf(ADDRESS), PATIENT).toEqual(expect.arrayContaining(everywhere));
 
   await registers.retire('users.17');
+  if (!reportsOverwrites()) {
+    await expect.poll(retiredAt(cluster.url), PATIENT).toMatch(/before 2.15.1 .*stream create.*erased: not known/s);
+    await askJetStream(cluster.connection, 'STREAM.DELETE.register_decided');
+    await createDecisionsStream(cluster.connection);
+  }
   await expect.poll(retiredAt(cluster.url), PATIENT).toContain('erased: yes');
   expect(placesOf(ADDRESS)).toEqual([]);
+  await expect.poll(() => placesOf('bob@example.com'), PATIENT).toEqual(expect.arrayContaining(everywhere));
   await cluster.restartNats();
   await cluster.ready();
   await expect.poll(retiredAt(cluster.url), PATIENT).toContain('erased: yes');

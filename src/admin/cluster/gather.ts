@@ -50,6 +50,9 @@ const STATUS: z.ZodType<ServiceStatus> = z.object({
   storeDamaged: z.boolean().optional(),
   streamMissing: z.boolean().optional(),
   learners: z.array(z.object({ member: z.string(), storeId: z.string() })).default([]),
+  absent: z
+    .array(z.object({ member: z.string(), storeId: z.string(), observes: z.boolean(), erasedEntries: WHOLE }))
+    .optional(),
   retirement: z
     .object({
       entries: WHOLE,

@@ -1,8 +1,9 @@
 import type { NatsConnection } from 'nats';
-import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
+import { type AbsentStore, DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
+import { absentIn } from './absent.ts';
 import { answersOf, isObserver } from './answers.ts';
 import { askForStatus } from './gather.ts';
 
@@ -46,6 +47,8 @@ export interface Present {
   /** The home first. */
   readonly members: readonly Voter[];
   readonly learners: readonly PresentLearner[];
+  /** The learners and observers that are down, and were not removed. Left out if there is none. */
+  readonly absent?: readonly AbsentStore[];
 }
 
 /**
@@ -75,6 +78,7 @@ export function presentIn(all: readonly ServiceStatus[]): Present {
   const epoch = Math.max(...answers.map((answer) => answer.epoch));
   const [latest] = answers.filter((answer) => answer.epoch === epoch);
   const learners = answers.filter((answer) => answer.epoch === NO_EPOCH);
+  const absent = absentIn(answers);
   return {
     cluster: latest?.cluster ?? '',
     epoch,
@@ -85,6 +89,7 @@ export function presentIn(all: readonly ServiceStatus[]): Present {
       const contact = peers.some(({ up }) => up) ? { behindMs: answer.behindMs } : { behindMs: null, isCutOff: true };
       return { member, storeId, observes: isObserver(answer), registers, ...contact };
     }),
+    ...(absent.length > 0 && { absent }),
   };
 }
 

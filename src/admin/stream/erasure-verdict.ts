@@ -10,11 +10,13 @@ import { type Remain, remainOfUnconfirmed, remainsOf } from './remains.ts';
 /** The consequence of a stream that an earlier release has created. */
 export const NOT_ERASABLE = `The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. ${CREATE_AGAIN} See docs/STREAM.md.`;
 
+const UNREPORTED = `Readers no longer get the values, but nats-server before 2.15.1 does not report an overwrite that fails, and such a server has had this stream. To be sure, replace the stream; upgrade NATS first, or this repeats with the next rule. ${CREATE_AGAIN}`;
+
 /** How far the stream of decisions is erased. */
 export interface StreamProgress {
   /**
    * `removed` if it delivers none of the values, but some may be left elsewhere. `unknown` if no member has found
-   * it, but there may be one, or if a member has not answered.
+   * it, but there may be one, or if an overwrite may have failed unnoticed.
    */
   readonly state: 'erased' | 'removed' | 'erasing' | 'not erasable' | 'unknown';
   readonly erasedEntries: number;
@@ -72,7 +74,7 @@ export function streamProgressIn(
     return { state: 'removed', erasedEntries, remains: [remainOfUnconfirmed(unsure), ...others] };
   }
   if (remains.length > 0) return { state: 'removed', erasedEntries, remains };
-  const problem = doubtAboutOverwrites(evidence);
+  const problem = doubtAboutOverwrites(evidence) ?? doubtAboutReports(furthest, found, needed);
   return problem === undefined ? { state: 'erased', erasedEntries } : { state: 'unknown', erasedEntries, problem };
 }
 
@@ -83,6 +85,25 @@ function doubtAboutOverwrites({ answers }: StreamEvidence): string | undefined {
     return `${member} did not say whether JetStream has confirmed its overwrites. ${answer?.error ?? 'Try again.'}`;
   }
   return undefined;
+}
+
+/**
+ * Returns why an overwrite may have failed although every member says that none has: JetStream did not tell, or it told a
+ * member that is gone. A stream without gaps has had no overwrite.
+ */
+function doubtAboutReports(
+  { storage }: StreamErasure,
+  all: readonly StreamErasure[],
+  { entries }: Needed,
+): string | undefined {
+  if (storage === undefined || !storage.hasGaps) return undefined;
+  if (!storage.refusesFirst) return UNREPORTED;
+  const createdMs = Date.parse(storage.created ?? '');
+  const departed = all
+    .flatMap(({ departures = [] }) => departures)
+    .find(({ confirmedEntries, leftMs }) => confirmedEntries < entries && !(leftMs < createdMs));
+  if (departed === undefined) return undefined;
+  return `The store of ${departed.member} left the members before it had said that JetStream confirmed its overwrites, so a value may stay in JetStream's files. To be sure, replace the stream. ${CREATE_AGAIN}`;
 }
 
 /** Returns why there may be a stream although no member has found one. */

@@ -5,6 +5,7 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
+import { absentIn, removalOf } from '../cluster/absent.ts';
 import { clashAmong, distinct, isServingMember, votersAmong } from '../cluster/answers.ts';
 import { askCluster, presentIn, type Where } from '../cluster/present.ts';
 import { memberSource } from '../journal/pull.ts';
@@ -80,6 +81,7 @@ export async function verifyMembers(connection: NatsConnection, options: VerifyO
     ),
     ...stores.flatMap(({ member, problem }) => (problem === undefined ? [] : { member, reason: problem })),
     ...unansweredIn(answers),
+    ...stoppedObserversIn(all),
   ];
   const { differences, lost, contradicted, undecided } = comparison.found;
   return {
@@ -118,6 +120,14 @@ function unansweredIn(answers: readonly ServiceStatus[]): Verified['notCompared'
   const silent = heard.filter(({ storeId }) => answers.every((answer) => answer.storeId !== storeId));
   const reason = 'the members hear it as an observer or a learner, but it does not answer';
   return distinct(silent.map(({ member }) => member)).map((member) => ({ member, reason }));
+}
+
+/** Lists the observers that are down. One may hold the only copy of a decision that the members have lost. */
+function stoppedObserversIn(answers: readonly ServiceStatus[]): Verified['notCompared'] {
+  const reasonOf = (removal: string) => `this observer is down. Start it; if it is gone for good, run \`${removal}\``;
+  return absentIn(answers).flatMap((store) =>
+    store.observes ? { member: store.member, reason: reasonOf(removalOf(store, answers)) } : [],
+  );
 }
 
 function listed({ count, items }: Tally<ShownRegister>): Listed {

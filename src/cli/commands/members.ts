@@ -2,6 +2,7 @@ import { basename, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ChangeKind } from '../../admin/change/checks.ts';
 import { problemWithMemberId } from '../../contract/names.ts';
+import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { warnOfTwo } from '../members/member-notes.ts';
@@ -29,7 +30,7 @@ docs/OPERATIONS.md those for other changes.`;
 
 const CHANGE = `
 Exit codes:
-  0  the members have changed, and a majority of them votes
+  0  the members have changed, and a majority of them votes; or a store without a vote is removed
   2  bad usage or input; or the change is impossible, or would leave too few members up to serve:
      nothing was changed
   3  too few members are up, or a store got no closer to the others for --timeout, so nothing was
@@ -37,7 +38,8 @@ Exit codes:
      answered; or NATS cannot be reached or trusted, rejected this user, or does not permit it`;
 
 const LIST = `
-The first member is the home, which takes the writes.
+The first member is the home, which takes the writes. A learner or an observer that is down is shown
+as absent, until you remove it.
 
 Examples:
   stele members list
@@ -55,7 +57,8 @@ decisions each one lacks, and undecided votes that not all members share. Neithe
 member can be behind, and an abandoned write leaves such a vote. But a decision that no majority
 holds is lost, and its register can be written again.
 
-Learners are left out until they vote. With groups, run it for the prefix of each group.
+Learners are left out until they vote. An observer that is down counts as not compared, until you
+remove it. With groups, run it for the prefix of each group.
 
 Examples:
   stele members verify
@@ -89,12 +92,18 @@ Examples:
   stele members add n4`,
   ],
   remove: [
-    'Remove a member',
+    'Remove a member, or a learner or an observer that is down',
     `
-Its process exits with code 4. Its store can never vote again. You can delete it.
+The process of a member exits with code 4, and its store can never vote again. Delete its directory:
+names that are retired later are not erased there.
+
+Stop a learner or an observer first, and delete its directory. Until it is removed, stele retired
+waits for it. If it has the id of a member, name its store, which stele members list shows. Removing
+it begins no epoch, and the members list it again if it starts again.
 
 Examples:
-  stele members remove n4`,
+  stele members remove n4
+  stele members remove observer`,
   ],
   home: [
     'Make a member the home, which takes the writes',
@@ -153,7 +162,9 @@ async function listMembers(flags: ServiceFlags): Promise<number> {
   return await withConnection(flags, async (connection) => {
     const present = await lookAt(connection, flags);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
-    return EXIT.ok;
+    if (present.epoch !== NO_EPOCH) return EXIT.ok;
+    say('stele: Only learners or observers answered, so the members may be others. Run stele status.');
+    return EXIT.unavailable;
   });
 }
 
@@ -173,6 +184,7 @@ async function runVerify(flags: MembersFlags): Promise<number> {
 async function runChange(change: ChangeKind, id: string, flags: MembersFlags): Promise<number> {
   const { withConnection } = await import('../connect/connection.ts');
   const { changeMembers } = await import('../../admin/change/change.ts');
+  const { removeStore } = await import('../../admin/change/forget.ts');
   const { describe } = await import('../members/present-report.ts');
   return await withConnection(flags, async (connection) => {
     let told = '';
@@ -180,7 +192,10 @@ async function runChange(change: ChangeKind, id: string, flags: MembersFlags): P
       if (what !== told) say(what);
       told = what;
     };
-    const present = await changeMembers(connection, change, id, { ...flags, timeoutMs: flags.timeout, tell });
+    const options = { ...flags, timeoutMs: flags.timeout, tell };
+    const present = await (change === 'remove'
+      ? removeStore(connection, id, options)
+      : changeMembers(connection, change, id, options));
     warnOfTwo(present.members);
     await printLine(flags.json ? JSON.stringify(present) : describe(present));
     return EXIT.ok;

@@ -13,8 +13,9 @@ import { describeOverview, overviewOf } from '../retirement/overview.ts';
 const MORE = `
 The first table has the rules of \`stele retire\`, and the second the stores. With a name, both are
 about the rules for that name, for names below it, and those that cover it. An observer or a learner
-that is down is not shown. A name counts as erased only if it is retired itself: for the name of a
-mark, isCoveredErased of --json says whether all that the rules cover is erased.
+that is down is shown until you remove it with stele members remove. A name counts as erased only if
+it is retired itself: for the name of a mark, isCoveredErased of --json says whether all that the
+rules cover is erased.
 
 This user needs permission to publish on $SRV.STATS.register, _register.*.pull and
 _register.*.stream.check. A line says how far the stream of decisions is erased, if there is one.
@@ -30,7 +31,7 @@ Columns:
 Examples:
   stele retired
   stele retired users.17
-  stele retired users.17 --json | jq .isErased
+  stele retired users.17 --json | jq -e .isErased    # fails unless it is erased
 
 Exit codes:
   0  the rules were printed, whether or not all is erased

@@ -1,7 +1,7 @@
 import { hasSilentDisk, type Present } from '../../admin/cluster/present.ts';
 
 /** Formats the voters and learners for people. */
-export function describe({ cluster, epoch, members, learners }: Present): string {
+export function describe({ cluster, epoch, members, learners, absent = [] }: Present): string {
   const rows = [
     ...members.map((one, place) => [
       one.member,
@@ -13,6 +13,7 @@ export function describe({ cluster, epoch, members, learners }: Present): string
       `${observes ? 'observes' : 'learns'}, ${registers} registers so far`,
       storeId,
     ]),
+    ...absent.map(({ member, observes, storeId }) => [member, `absent ${observes ? 'observer' : 'learner'}`, storeId]),
   ];
   const table = [['member', 'state', 'store'], ...rows];
   const widths = [0, 1].map((column) => Math.max(...table.map((row) => row[column]?.length ?? 0)));

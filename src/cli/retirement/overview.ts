@@ -1,8 +1,9 @@
+import { absentIn, removalOf } from '../../admin/cluster/absent.ts';
 import { isObserver } from '../../admin/cluster/answers.ts';
 import { erasureVerdict, type StoreState, type StreamProgress } from '../../admin/stream/erasure-verdict.ts';
 import { counted, showKeep, showTime } from '../../contract/mark-words.ts';
 import { runbookOf } from '../../contract/runbook.ts';
-import type { RetirementStatus, ServiceStatus } from '../../contract/status.ts';
+import type { AbsentStore, RetirementStatus, ServiceStatus } from '../../contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { reportOf } from '../status/report.ts';
@@ -15,12 +16,12 @@ type Answer = ServiceStatus & { readonly version?: string };
 /** All releases before 0.2.0 report this version. */
 const VERSION_WITHOUT_RULES = '0.1.0';
 
-/** The progress of one store. Its numbers are absent if it did not answer. */
+/** The progress of one store. If it did not answer, it has at most `erasedEntries`. */
 interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLagMs'>> {
   readonly member: MemberId;
   readonly role: 'member' | 'observer' | 'learner';
   readonly state: StoreState;
-  /** The reason why it will never erase, as a sentence. */
+  /** The reason why it will not erase by itself, as a sentence. */
   readonly problem?: string;
 }
 
@@ -30,7 +31,7 @@ export interface Overview extends RuleList {
   readonly prefix: string;
   /** Whether a majority serves. Otherwise rules may be missing. */
   readonly quorum: boolean;
-  /** Whether every member, and every observer and learner that answered, and the stream have erased what the listed rules cover. */
+  /** Whether every member, and every observer and learner that is not removed, and the stream have erased what the listed rules cover. */
   readonly isCoveredErased: boolean;
   /** The same, but false for a name that is not retired. */
   readonly isErased: boolean;
@@ -51,6 +52,7 @@ export function overviewOf(list: RuleList, answers: readonly Answer[], stream?: 
   const stores = [
     ...answers.map((answer) => progressOf(answer, list.entries)),
     ...silent.map((member): StoreProgress => ({ member, role: 'member', state: 'down' })),
+    ...absentIn(answers).map((store) => progressOfAbsent(store, list.entries, answers)),
   ];
   const isCoveredErased =
     list.entries === 0 ? quorum && list.isRetired === undefined : erasureVerdict({ quorum, stores, stream }) === 'yes';
@@ -74,6 +76,15 @@ function progressOf(answer: Answer, needed: number): StoreProgress {
       problem: `${answer.member} runs a release before 0.2.0, which knows no rules: it keeps retired values, and gives them out. Upgrade it, or stop it and delete its store.`,
     }),
   };
+}
+
+/** A store that had erased the rules before it stopped cannot get their values again. */
+function progressOfAbsent(store: AbsentStore, needed: number, answers: readonly Answer[]): StoreProgress {
+  const { member, observes, erasedEntries } = store;
+  const role = observes ? 'observer' : 'learner';
+  if (erasedEntries >= needed) return { member, role, state: 'erased', erasedEntries };
+  const problem = `The ${role} ${member} is down, and its store may have the values. Start it; or delete its directory, and run \`${removalOf(store, answers)}\`.`;
+  return { member, role, state: 'down', erasedEntries, problem };
 }
 
 /** Formats an overview for people. The last line says whether erasure is complete. */

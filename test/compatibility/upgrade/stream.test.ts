@@ -5,6 +5,7 @@ import { startScript } from '../../cli/support.ts';
 import { exitOf, startCluster } from '../../support/cluster.ts';
 import { MAIN } from '../../support/command.ts';
 import { askJetStream, jetStreamConfig } from '../../support/decisions-stream.ts';
+import { reportsOverwrites } from '../../support/server-age.ts';
 import { undo } from '../../support/undo.ts';
 import { builtRelease } from './releases.ts';
 
@@ -53,5 +54,6 @@ test('a member of 0.2 fills a stream of this release, and leaves erasing it to i
   cluster.start('n1');
   await expect.poll(kept).toEqual(['users.18']);
   expect(await stele(MAIN, 'stream verify')).toMatchObject({ code: 0 });
-  await expect.poll(() => stele(MAIN, 'retired users.17')).toMatchObject({ isErased: true });
+  const erased = { isErased: reportsOverwrites(), stream: { erasedEntries: 1 } };
+  await expect.poll(() => stele(MAIN, 'retired users.17')).toMatchObject(erased);
 });

@@ -45,7 +45,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
         'isLastResort',
         'verdictOnSalvage',
       ],
-      'stream/erasure-verdict.ts': ['streamProgressIn', 'doubtAboutAbsence', 'erasureVerdict'],
+      'stream/erasure-verdict.ts': ['streamProgressIn', 'doubtAboutReports', 'doubtAboutAbsence', 'erasureVerdict'],
       'verify/verdict.ts': ['verdictOn', 'isKept', 'outcomeOf', 'findingIn', 'versionsIn', 'isChosen'],
     },
   },

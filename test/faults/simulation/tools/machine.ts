@@ -21,6 +21,7 @@ export class Machine {
   readonly #world: ToolsWorld;
   #process: VirtualProcess | undefined;
   #node: SteleNode | undefined;
+  #roster: unknown;
 
   constructor(world: ToolsWorld, disk: Disk) {
     this.#world = world;
@@ -60,7 +61,14 @@ export class Machine {
     const store = openUnjudged(disk, process);
     const connection = await this.#world.nats.connect();
     const options = { prefix: PREFIX, dataDir: '', isObserver: name === OBSERVER, jetstreamDomain: undefined };
-    const node = await assemble({ ...options, connection, settings: DEFAULT_SETTINGS, store }, [], FACILITIES);
+    const roster = {
+      read: async () => this.#roster,
+      write: async (saved: unknown) => {
+        this.#roster = saved;
+      },
+    };
+    const facilities = { ...FACILITIES, roster };
+    const node = await assemble({ ...options, connection, settings: DEFAULT_SETTINGS, store }, [], facilities);
     if (!process.isAlive) return;
     this.#node = node;
     node.subscribe((event) => {

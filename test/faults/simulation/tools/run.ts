@@ -33,6 +33,12 @@ const RECOVERIES = 8;
 export async function simulateTools(seed: number, damage?: DamageName): Promise<ToolsWorld> {
   const world = new ToolsWorld(seed);
   const plan = damage === undefined ? drawPlan(world.dice) : { ...SHORT, damage };
+  await runAsOperator(world, () => operate(world, plan));
+  return world;
+}
+
+/** Runs the work of an operator in virtual time. An error of it is a violation. */
+export async function runAsOperator(world: ToolsWorld, work: () => Promise<void>): Promise<void> {
   // The real function uses another thread, which virtual time would not wait for.
   crypto.subtle.digest = async (_, bytes) =>
     Uint8Array.from(
@@ -44,14 +50,13 @@ export async function simulateTools(seed: number, damage?: DamageName): Promise<
     let isOver = false;
     void world
       .spawn(OPERATOR)
-      .call(() => operate(world, plan))
+      .call(work)
       .catch((error: unknown) => world.check('nothing is thrown', false, Object(error).stack))
       .finally(() => {
         isOver = true;
       });
     world.check('every tool ends', await world.timeline.pass(RUN_MAX_MS, () => isOver), world.log.at(-1));
   }).finally(() => Reflect.deleteProperty(crypto.subtle, 'digest'));
-  return world;
 }
 
 function drawPlan(dice: Dice): Plan {
