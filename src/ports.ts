@@ -327,6 +327,8 @@ export interface Ports {
   readonly withdraw?: ((isWithdrawn: boolean) => void) | undefined;
   /** Asks NATS for more of the requests that this member takes, or for its usual share again: see `QueueWeight`. */
   readonly takeWeight?: ((takes: boolean) => void) | undefined;
+  /** Receives each announcement of a store of this cluster that has no vote. */
+  readonly onLearner?: ((learner: Pick<Credentials, 'member' | 'storeId'>) => void) | undefined;
   readonly announcer?: Announcing | undefined;
   readonly tracing?: StoreTracing | undefined;
   /** Tells the simulation where the member is: see `points.ts`. */

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { SteleError } from '../contract/errors.ts';
 import { runbookOf } from '../contract/runbook.ts';
+import type { LearnerStatus } from '../contract/status.ts';
 import { asError } from '../contract/thrown.ts';
 import { Announcer } from '../core/announcer/announcer.ts';
 import { hasAllRules } from '../follow/all-rules.ts';
@@ -14,10 +15,12 @@ import { followClosed } from '../nats-libraries/connection-status.ts';
 import type { MemberMetrics } from '../observe/metrics.ts';
 import { Tracer } from '../observe/tracer.ts';
 import type { Clock, Store } from '../ports.ts';
+import type { RosterFile, RosterKeeper } from '../retire/roster-keeper.ts';
 import { type RuleReport, RuleReporter } from '../retire/rule-reporter.ts';
 import type { Settings } from '../settings.ts';
 import { watchDeletion } from '../store/deletion.ts';
 import { overwritesFileIn } from '../store/overwrites-file.ts';
+import { rosterFileIn } from '../store/roster-file.ts';
 import { sqliteDriver } from '../store/sqlite/driver.ts';
 import type { SqliteStore } from '../store/sqlite-store.ts';
 import { type OverwritesFile, overwritesInMemory } from '../stream/overwrite-record.ts';
@@ -31,6 +34,7 @@ import { reportDamage, reportHungDisk, reportMissingLog } from './wiring/disk.ts
 import { drain } from './wiring/drain.ts';
 import { wireMetrics } from './wiring/metrics.ts';
 import { wirePeers } from './wiring/peers.ts';
+import { wireRoster } from './wiring/roster.ts';
 import { type WiredService, wireService } from './wiring/service.ts';
 import { reportLongCommits, reportOverload, reportSlowDisk } from './wiring/slowness.ts';
 import { type WiredStream, wireStream } from './wiring/stream.ts';
@@ -55,6 +59,7 @@ export interface Machine {
   readonly wallClock?: () => number;
   readonly positions: PositionFile;
   readonly overwrites?: OverwritesFile;
+  readonly roster?: RosterFile;
   /** See `SqliteStore.isOldVote`. */
   readonly isOldVote?: (name: string) => boolean;
   /** Returns the bytes of the store that are free for reuse. */
@@ -72,6 +77,7 @@ export function realMachine(dataDir: string, store: SqliteStore): Machine {
     random: randomFraction,
     positions: store.streamPosition,
     overwrites: overwritesFileIn(dataDir),
+    roster: rosterFileIn(dataDir),
     isOldVote: (name) => store.isOldVote(name),
     reusableBytes: () => store.reusableBytes(),
     schema: () => store.schema(),
@@ -132,16 +138,24 @@ export async function assemble(
   const ports = { store, clock, random: machine.random, wallClock: machine.wallClock, tracing: tracer, ...ofRole };
   const isStreamMissing = (): boolean => stream.isMissing();
   const forStatus = { isStreamMissing, heldWrites: () => heldWrites.waiting };
-  const member: Epochs = new Epochs(settings, { newTransport, takeRegionWrites, withdraw, ...forStatus, ...ports });
+  const ofRoster = {
+    onLearner: (learner: LearnerStatus): void => roster.onLearner(learner),
+    absent: (heard: readonly LearnerStatus[]) => roster.absent(heard),
+  };
+  const lasting = { newTransport, takeRegionWrites, withdraw, ...forStatus, ...ofRoster, ...ports };
+  const member: Epochs = new Epochs(settings, lasting);
   const heldWrites: HeldWrites = new HeldWrites({ member, settings, onFailure });
   const wiring = { member, nats, store, clock, settings, isObserver, endings, onFailure, onBroken };
   const erasedInStream = () => stream.erasedEntries();
   const { reusableBytes, schema } = machine;
+  const { overwrites = overwritesInMemory(), wallClock } = machine;
+  const roster: RosterKeeper = wireRoster(wiring, { file: machine.roster, overwrites, wallClock, erasedInStream });
   const metrics = wireMetrics(wiring, { dataDir, erasedInStream, reusableBytes, schema });
   const stream: WiredStream = wireStream(wiring, {
     announcer,
     positions: machine.positions,
-    overwrites: machine.overwrites ?? overwritesInMemory(),
+    overwrites,
+    departures: () => roster.departures(),
     domain: jetstreamDomain,
     counts: metrics.nats,
     isConnected: () => metrics.nats.isConnected,
@@ -156,7 +170,8 @@ export async function assemble(
   reportOverload(wiring, metrics.requests);
   reportDamage(wiring);
   reportMissingLog(wiring, machine.missingLog);
-  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight, heldWrites });
+  await roster.start();
+  const service = await wireService(wiring, { tracer, metrics, queueCheck, queueWeight, heldWrites, roster });
   const { subscriptions } = service;
   let isOpen = false;
   member.listeners.on('state', ({ state }) => {

@@ -2,7 +2,7 @@ import { type Actor, createActor } from 'xstate';
 import type { Amount, ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
 import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
 import { runbookOf, type Topic } from '../contract/runbook.ts';
-import type { MemberStatus } from '../contract/status.ts';
+import type { AbsentStore, LearnerStatus, MemberStatus } from '../contract/status.ts';
 import type { Listener, MemberState } from '../events.ts';
 import type { Load } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
@@ -20,6 +20,8 @@ export interface LastingPorts extends Omit<Ports, 'transport'> {
   readonly newTransport: () => Transport;
   /** Returns whether the stream of decisions is missing, for the status. */
   readonly isStreamMissing?: () => boolean;
+  /** Returns the learners and observers that are down, for the status. */
+  readonly absent?: (heard: readonly LearnerStatus[]) => readonly AbsentStore[];
   /** Returns the writes that wait to be begun, which count as pending. */
   readonly heldWrites?: () => Amount;
 }
@@ -139,7 +141,9 @@ export class Epochs {
 
   status(): MemberStatus {
     const own = this.#member.status();
-    const status = { ...own, pending: own.pending + (this.#ports.heldWrites?.().count ?? 0) };
+    const pending = own.pending + (this.#ports.heldWrites?.().count ?? 0);
+    const absent = this.#ports.absent?.(own.learners ?? []) ?? [];
+    const status = { ...own, pending, ...(absent.length > 0 && { absent }) };
     return this.#ports.isStreamMissing?.() ? { ...status, streamMissing: true } : status;
   }
 
@@ -214,7 +218,7 @@ export class Epochs {
   }
 
   #newMember(before?: Member): Member {
-    const { newTransport, isStreamMissing: _, heldWrites: __, ...lasting } = this.#ports;
+    const { newTransport, isStreamMissing: _, heldWrites: __, absent: ___, ...lasting } = this.#ports;
     const ports = { ...lasting, transport: newTransport() };
     return new Member(this.#settings, ports, this.#rules, this.listeners, before);
   }

@@ -10,6 +10,7 @@ import { doubtingRefusals } from '../../nats/service/refusal-in-doubt.ts';
 import { serveChanges, serveRetiring, serveTrace } from '../../nats/tools.ts';
 import type { MemberMetrics } from '../../observe/metrics.ts';
 import type { Tracer } from '../../observe/tracer.ts';
+import type { RosterKeeper } from '../../retire/roster-keeper.ts';
 import { VERSION } from '../../version.ts';
 import { Subscriptions } from '../subscriptions.ts';
 import type { Wiring } from './wiring.ts';
@@ -20,6 +21,7 @@ interface ServiceParts {
   readonly queueCheck: QueueCheck;
   readonly queueWeight: QueueWeight;
   readonly heldWrites: HeldWrites;
+  readonly roster: RosterKeeper;
 }
 
 /** The parts that answer the clients and the tools of a member. */
@@ -33,7 +35,7 @@ export interface WiredService {
 
 export async function wireService(
   { member, nats, store, clock, settings, isObserver, endings, onFailure }: Wiring,
-  { tracer, metrics, queueCheck, queueWeight, heldWrites }: ServiceParts,
+  { tracer, metrics, queueCheck, queueWeight, heldWrites, roster }: ServiceParts,
 ): Promise<WiredService> {
   const { connection, prefix } = nats;
   const tools = { connection, subjects: subjectsOf(prefix), queueWeight, onFailure };
@@ -70,7 +72,7 @@ export async function wireService(
   );
   const open = () => {
     service.open();
-    endings.push(serveChanges(tools, store.identity.member, (epoch, change) => member.change(epoch, change)));
+    endings.push(serveChanges(tools, store.identity.member, member, roster));
     if (!isObserver) subscriptions.set('takesRules', true);
   };
   return { subscriptions, open, stop };

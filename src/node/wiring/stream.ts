@@ -1,3 +1,4 @@
+import type { Departure } from '../../contract/decisions-stream.ts';
 import { runbookOf } from '../../contract/runbook.ts';
 import type { Announcer } from '../../core/announcer/announcer.ts';
 import type { DecisionPublisher } from '../../nats/decision-publisher.ts';
@@ -17,6 +18,7 @@ interface StreamParts extends Pick<NatsDecisionsStreamOptions, 'domain' | 'count
   readonly announcer: Announcer;
   readonly positions: PositionFile;
   readonly overwrites: OverwritesFile;
+  readonly departures: () => readonly Departure[];
   readonly isConnected: () => boolean;
 }
 
@@ -33,7 +35,7 @@ export interface WiredStream {
 
 export function wireStream(
   wiring: Wiring,
-  { announcer, positions, overwrites, isConnected, ...options }: StreamParts,
+  { announcer, positions, overwrites, departures, isConnected, ...options }: StreamParts,
 ): WiredStream {
   const { member, nats, store, clock, endings, onFailure, onBroken } = wiring;
   const { member: id } = store.identity;
@@ -75,10 +77,12 @@ export function wireStream(
     keeper.onStored(name, sequence);
     eraser.onStored(name, sequence);
   };
+  const erasure = async () => {
+    const own = await eraser.erasure();
+    return own && { ...own, departures: departures() };
+  };
   const start = () => {
-    endings.push(
-      stream.serve({ onStored, check: (request) => keeper.check(request), erasure: () => eraser.erasure() }),
-    );
+    endings.push(stream.serve({ onStored, check: (request) => keeper.check(request), erasure }));
     lifetime.run(announcer.run(lifetime));
     lifetime.run(keeper.run());
     lifetime.run(eraser.run());
