@@ -80,6 +80,11 @@ export class RosterKeeper {
     this.#reviewAgain(0);
   }
 
+  /** Resolves once no save is under way. */
+  async settled(): Promise<void> {
+    await this.#inTurn(async () => undefined);
+  }
+
   /** Called for each announcement of a store without a vote. */
   onLearner(learner: LearnerStatus): void {
     this.#roster = withLearner(this.#roster, learner);

@@ -92,11 +92,9 @@ test.each([
   for (const options of readers) for await (const _ of registers.decisions(options)) break;
   await registers.retire('users.17');
   const isOld = settings === OF_RELEASE_0_2;
-  const stream =
-    isOld && !isPurgeSafe
-      ? { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) }
-      : { state: isOld ? 'removed' : overwritten.stream.state };
-  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: !isOld && isPurgeSafe, stream });
+  const ofOld = isPurgeSafe ? { state: 'removed' } : { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) };
+  const { isErased, stream } = isOld ? { isErased: false, stream: ofOld } : overwritten;
+  await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased, stream });
   expect(await names()).toHaveLength(stream.state === 'not erasable' ? 51 : 49);
   await write('users.last');
   for (const options of readers) {

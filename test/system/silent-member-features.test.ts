@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
+import { removeStore } from '../../src/admin/change/forget.ts';
 import { makeLearner } from '../../src/admin/change/learner.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
@@ -39,11 +40,8 @@ longTest(
     const registers = createRegisters(await secured.connect('admin'), { timeoutMs: 30_000, cacheBytesMax: 1_024 });
     await registers.write('orders.1', 1);
     const [operator, dataDir] = [await secured.connect('operator'), await temporaryDirectory()];
-    await makeLearner(
-      operator,
-      { prefix: 'register', inboxPrefix: '_INBOX.operator' },
-      { member: 'observer', dataDir },
-    );
+    const where = { prefix: 'register', inboxPrefix: '_INBOX.operator' };
+    await makeLearner(operator, where, { member: 'observer', dataDir });
     const observer = await embed('observer', await secured.connect('observer'), { dataDir, observer: true });
     // NATS keeps the subscriptions of a silent member.
     const ghost = await secured.connect('n3');
@@ -63,6 +61,11 @@ longTest(
       return await observer.node.metrics();
     };
     await expect.poll(readMore).toMatch(/^stele_requests_total\{.*outcome="empty".*\} [1-9]/m);
+    await expect.poll(() => observer.node.status().retirement?.erasedEntries).toBe(1);
+    await observer.node.drain();
+    await expect.poll(() => n1.node.status().absent).toMatchObject([{ member: 'observer', erasedEntries: 1 }]);
+    await removeStore(operator, 'observer', { ...where, timeoutMs: 30_000, tell: () => undefined });
+    expect([n1.node.status().absent, n2.node.status().absent]).toEqual([undefined, undefined]);
     await n2.node.drain();
     expect(n2.hasWeight()).toBe(false);
     await expect.poll(n1.hasWeight).toBe(false);

@@ -54,6 +54,7 @@ export function wireRoster(
     lifetime.end();
     keeper.report();
     subscription.unsubscribe();
+    return keeper.settled();
   });
   return keeper;
 }
