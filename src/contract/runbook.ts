@@ -39,7 +39,7 @@ export const RUNBOOK = {
   'slow-change': 'RUNBOOK.md#a-change-of-members-takes-long',
   'members-differ': 'RUNBOOK.md#members-hold-different-decisions',
   'mark-stuck': 'RUNBOOK.md#a-mark-is-stuck',
-  roster: 'RETIRE.md#stores-that-are-down',
+  roster: 'RUNBOOK.md#erasure-is-not-known-or-an-observer-does-not-serve',
   'nats-lost': 'RUNBOOK.md#a-member-has-lost-nats',
   'nats-denies': 'RUNBOOK.md#nats-refuses-a-user',
   'nats-routing': 'REGIONS.md#what-stele-assumes-of-nats',

@@ -23,7 +23,7 @@ const INIT_DRAFT = /^stele\.sqlite\.draft-(?:[0-9a-f]+(?:-journal|-wal|-shm)?|lo
 /** All names that this release or an earlier one gives to files in the directory of a new store. */
 const STORE_NAMES = [
   /^stele(?:-index|-names)?\.sqlite(?:-journal|-wal|-shm)?$/,
-  /^stele-(?:scan|stream|overwrites)\.json(?:\.draft)?$/,
+  /^stele-(?:scan|stream|overwrites|prefix|roster)\.json(?:\.draft)?$/,
   /^stele\.lock(?:\.new)?$/,
   INIT_DRAFT,
 ];

@@ -132,6 +132,9 @@ export class StreamKeeper {
     const { commits } = this.#options.store;
     const page = new PageCheck(this.#options, repairs);
     const { commit: upTo } = await page.run({ commit: after, undecided: [] }, { last: commits });
+    if (repairs && page.isTooLarge) {
+      throw new Error('a value is larger than NATS carries, so the stream cannot get it. Raise max_payload.');
+    }
     const check = { upTo, commits, lacking: page.missing.size, names: [...page.missing].slice(0, NAMES_SHOWN) };
     return page.blocked.size === 0 ? check : { ...check, isBlocked: true };
   }

@@ -33,7 +33,7 @@ class World {
   skippedMs = 0;
   hasQuorum = true;
   lifetime = new Lifetime(this.clock, () => undefined);
-  #keeper: StreamKeeper | undefined;
+  keeper: StreamKeeper | undefined;
 
   readonly source: Source = (pull, filter) => {
     const transport = { payloadBytesMax: 1_048_576 };
@@ -43,7 +43,7 @@ class World {
   };
 
   reconnect(): void {
-    this.#keeper?.onReconnect();
+    this.keeper?.onReconnect();
   }
 
   start(isHome = true): void {
@@ -70,7 +70,7 @@ class World {
     const parts = { store, source, stream, clock, lifetime, read, window, positions };
     const keeper = new StreamKeeper({ ...parts, isHome: () => isHome });
     stream.onStored = (name, sequence) => keeper.onStored(name, sequence);
-    this.#keeper = keeper;
+    this.keeper = keeper;
     void keeper.run();
   }
 
@@ -194,6 +194,7 @@ test('a value that NATS does not carry holds up no other, and follows once NATS 
   world.stream.loses = 'nothing';
   await world.clock.pass(MINUTE_MS);
   expect(world.stream.messages).toEqual(['small']);
+  await expect(world.keeper?.check({ after: 0, repairs: true })).rejects.toThrow('Raise max_payload');
   world.stream.payloadBytesMax = 1_000;
   await world.clock.pass(MINUTE_MS);
   expect(world.stream.messages).toEqual(['small', 'large']);
