@@ -328,15 +328,20 @@ groups:
           runbook_url: docs/RUNBOOK.md#the-stream-keeps-retired-decisions
 
       # For daily backups. The second case keeps the alert working while the exporter of that time is down.
+      # The last two fire if Prometheus does not get that time: for one namespace of members, or at all.
       - alert: SteleBackupOld
         expr: >-
           time() - (
             stele_backup_timestamp_seconds
             or on (namespace) max by (namespace) (last_over_time(stele_backup_timestamp_seconds[7d]))
           ) > 25 * 3600
+          or group by (namespace) (
+            stele_quorum{namespace!=""} unless on (namespace) last_over_time(stele_backup_timestamp_seconds[7d])
+          )
+          or on () absent_over_time(stele_backup_timestamp_seconds[7d])
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: The last good set of backups is more than a day old
-          description: The scheduled backup fails, does not run, or has never succeeded. A restore would lose the writes since then.
+          summary: The last good set of backups is more than a day old, or its time is unknown
+          description: The scheduled backup fails, does not run, or has never succeeded; or Prometheus does not get its time. A restore may lose the writes since then.
           runbook_url: docs/RUNBOOK.md#the-last-backup-is-old

@@ -4,11 +4,13 @@
 #   sh as-admin.sh import registers.jsonl
 . "$(dirname "$0")/common.sh"
 [ $# -gt 0 ] || usage 'COMMAND...'
-certificates=$(dirname "$0")/../nats/certificates
+certificates=$HERE/../nats/certificates
 for file in admin.pem admin.key; do [ -r "$certificates/$file" ] || fail "$certificates/$file is missing."; done
+measure "$TOOLBOX" toolbox /data /backups
 # shellcheck disable=SC2016
-tar -c -f - -C "$certificates" admin.pem admin.key | kubectl exec --stdin "$TOOLBOX" -- sh -ec '
+tar -c -f - -C "$certificates" admin.pem admin.key | patiently in_pod --stdin "$TOOLBOX" toolbox '
   keys=$(mktemp -d -p /dev/shm)
   trap "rm -r $keys" EXIT
+  trap "exit 1" HUP TERM
   tar -x -C "$keys"
-  STELE_TLS_CERT=$keys/admin.pem STELE_TLS_KEY=$keys/admin.key STELE_INBOX_PREFIX=_INBOX.admin stele "$@"' sh "$@"
+  STELE_TLS_CERT=$keys/admin.pem STELE_TLS_KEY=$keys/admin.key STELE_INBOX_PREFIX=_INBOX.admin stele "$@"' "$@"

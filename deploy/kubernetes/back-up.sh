@@ -7,9 +7,10 @@
 job=$(kubectl create job "stele-backup-$(date +%s)-$$" --from cronjob/stele-backup --output name)
 echo "Waiting for $job."
 outcome=''
+# Kubernetes ends the job after its activeDeadlineSeconds.
 while [ -z "$outcome" ]; do
   sleep 1
   outcome=$(kubectl get "$job" --output 'jsonpath={.status.conditions[?(@.status=="True")].type}')
 done
 kubectl logs --selector "job-name=${job#*/}" --tail 20
-case $outcome in *Fail*) fail "$job has failed." ;; esac
+case $outcome in *Complete* | *Success*) ;; *) fail "$job has not succeeded: $outcome." ;; esac

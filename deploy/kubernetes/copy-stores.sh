@@ -13,15 +13,21 @@ stop_members $ids
 # shellcheck disable=SC2016
 in_toolbox 'earlier=$(ls -d old-n? saved 2>/dev/null) || true; [ -z "$earlier" ] || mv $earlier "$(mktemp -d earlier.XXXXXX)"'
 
+copy() {
+  in_pod "$(pod_of "$1")" store 'find . -maxdepth 1 -type f | tar -c -T -' |
+    in_pod --stdin "$TOOLBOX" toolbox 'rm -rf copying; mkdir -m 700 copying; tar -x -C copying' &&
+    original=$(in_store "$1" "$CHECKSUMS") && copied=$(in_toolbox "cd copying; $CHECKSUMS") && [ "$original" = "$copied" ]
+}
+
 failed=''
 for id in $ids; do
-  if [ "$(in_store "$id" '[ -e stele.sqlite ] || echo empty')" = empty ]; then
+  has_store=$(in_store "$id" "$HAS_STORE")
+  if [ "$has_store" = no ]; then
     echo "$id has no store, so leave old-$id out."
     continue
   fi
-  in_store "$id" 'find . -maxdepth 1 -type f | tar -c -T -' |
-    kubectl exec --stdin "$TOOLBOX" -- flock /data sh -ec 'rm -rf copying; mkdir -m 700 copying; tar -x -C copying' || true
-  if sums=$(in_store "$id" "$CHECKSUMS") && [ "$sums" = "$(in_toolbox "cd copying; $CHECKSUMS")" ]; then
+  measure "$(pod_of "$id")" store /data
+  if patiently copy "$id"; then
     in_toolbox "mv -T copying old-$id"
     echo "The store of $id is in old-$id."
   else

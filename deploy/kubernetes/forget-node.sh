@@ -7,19 +7,20 @@
 # volumes are kept. Make sure first that the machine is off.
 . "$(dirname "$0")/common.sh"
 case $#/${1:-} in 1/[!-]*) dead=$1 ;; *) usage NODE ;; esac
-[ "$(get "node/$dead" '{.status.conditions[?(@.type=="Ready")].status}')" != True ] ||
+if look "node/$dead" '{.status.conditions[?(@.type=="Ready")].status}' && [ "$seen" = True ]; then
   fail "$dead is ready, so nothing was changed. To empty a running node, use \"kubectl drain\"."
-host=$(get "node/$dead" '{.metadata.labels.kubernetes\.io/hostname}')
+fi
+host=$dead
+if look "node/$dead" '{.metadata.labels.kubernetes\.io/hostname}'; then host=$seen; fi
 
 claims=$(kubectl get pvc --selector 'app.kubernetes.io/name in (stele, nats, stele-toolbox)' --output 'jsonpath={.items[*].metadata.name}')
 local_claims=''
 for claim in $claims; do
-  volume=$(get "pvc/$claim" '{.spec.volumeName}')
-  [ -n "$volume" ] || continue
-  places=$(get "pv/$volume" '{.spec.nodeAffinity.required.nodeSelectorTerms[*].matchExpressions[*].values[*]}')
-  case $places in "$dead" | "${host:-$dead}") local_claims="$local_claims $claim" ;; esac
+  look "pvc/$claim" '{.spec.volumeName}' || continue
+  look "pv/$seen" '{.spec.nodeAffinity.required.nodeSelectorTerms[*].matchExpressions[*].values[*]}' || continue
+  case $seen in "$dead" | "$host") local_claims="$local_claims $claim" ;; esac
 done
-if [ -z "$local_claims$(get "node/$dead" '{.metadata.name}')" ]; then
+if [ -z "$local_claims" ] && ! look "node/$dead"; then
   echo "There is no node $dead, and no claim of a volume on it. Nothing was changed."
   exit
 fi

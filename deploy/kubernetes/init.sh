@@ -12,20 +12,31 @@ cluster=$1
 ids=$(ids_of_pods)
 await_toolbox
 
-has_started() { has_left_store "$1" || in_store "$1" true; }
+has_store() { if has_left_store "$1"; then echo yes; else in_store "$1" "$HAS_STORE"; fi; }
 empty=''
 for id in $ids; do
-  await "the pod of $id runs" has_started "$id"
-  if [ "$(in_store "$id" '[ -e stele.sqlite ] || echo empty' 2>/dev/null)" = empty ]; then empty="${empty:+$empty }$id"; fi
+  await "the pod of $id runs" has_store "$id"
+  case $said in *no) empty="${empty:+$empty }$id" ;; esac
 done
+
+# A member that is silent may be the one that has served.
+ask_members() {
+  served=$(members_where 'one.state === "serving" || one.registers > 0 || it.epoch > 0') || exit
+  [ -z "$served" ] || { echo served && return; }
+  fresh=$(members_where 'one.registers === 0 && one.state === "joining"') || exit
+  for id in $ids; do is_among "$id" "$empty $fresh" || fail "$id does not answer."; done
+  echo new
+}
 if [ -n "$empty" ] && [ "$empty" != "$ids" ]; then
-  await 'a member with a store answers' stele members list
-  served=$(members_where 'one.state === "serving" || one.registers > 0 || it.epoch > 0')
-  [ -z "$served" ] ||
-    fail "This cluster has served, but there is no store for $empty. Nothing was changed. See docs/RUNBOOK.md#a-disk-is-lost"
+  await 'the members with a store answer' ask_members
+  case $said in
+    *new) ;;
+    *) fail "This cluster has served, but there is no store for $empty. Nothing was changed. See docs/RUNBOOK.md#a-disk-is-lost" ;;
+  esac
 fi
-if [ -n "$empty" ] && [ -n "$(in_toolbox 'find /backups -maxdepth 1 -name latest')" ]; then
-  fail "The toolbox has backups, so this cluster has served. Nothing was changed. See docs/RUNBOOK.md#most-members-are-lost. To begin with an empty cluster instead, delete the link /backups/latest."
+latest=$(in_toolbox 'find /backups -maxdepth 1 -name latest')
+if [ -n "$empty" ] && [ -n "$latest" ]; then
+  fail "The toolbox has backups, so this cluster has served. Nothing was changed. See docs/RUNBOOK.md#most-members-are-lost. To begin with an empty cluster instead, delete /backups/latest."
 fi
 
 for id in $empty; do

@@ -32,8 +32,10 @@ if is_among "$member" "$sound"; then
 fi
 [ $((2 * $(echo "$others" | wc -w))) -gt "$(echo "$members" | wc -w)" ] ||
   fail "Too few other members serve: ${others:-none}. Nothing was changed. See docs/RUNBOOK.md#no-quorum"
+# shellcheck disable=SC2086
+measure_member $others
 # shellcheck disable=SC2016,SC2086
-in_toolbox 'trap "rm -rf checking" EXIT
+patiently in_toolbox 'trap "rm -rf checking" EXIT
   for id; do
     rm -rf checking; mkdir checking
     stele backup checking/backup --member "$id" && stele verify checking/backup && exit
@@ -42,7 +44,7 @@ in_toolbox 'trap "rm -rf checking" EXIT
 
 if [ $# = 2 ]; then
   release_claim "data-$(pod_of "$member")"
-  kubectl delete "pod/$(pod_of "$member")" --ignore-not-found --timeout "${WAIT_SECONDS}s"
+  (limit=$WAIT_SECONDS && kubectl delete "pod/$(pod_of "$member")" --ignore-not-found)
 fi
 start_learner "$member"
 echo "$member runs on a new store, which has no vote yet."

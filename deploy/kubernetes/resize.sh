@@ -11,7 +11,7 @@ wanted=$(seq "$size" | sed 's/^/n/' | xargs)
 await_toolbox
 require_stoppable
 for id in $wanted; do
-  [ -n "$(get secret/stele-certificates "{.data.$id\\.pem}")" ] ||
+  look secret/stele-certificates "{.data.$id\\.pem}" ||
     fail "The secret stele-certificates has no $id.pem. Make it, and run secrets.sh. Nothing was changed."
 done
 members=$(members_where true)
@@ -20,31 +20,37 @@ for id in $members; do
 done
 
 scale() { kubectl scale statefulset/stele --replicas "$1"; }
-ensure_pod() { is_among "$1" "$(ids_of_pods)" || scale "${1#n}"; }
+ensure_pod() {
+  running=$(ids_of_pods) || exit
+  is_among "$1" "$running" || scale "${1#n}"
+}
 remaining_serve() { all_serve "one.member <= 'n$size'"; }
 
 # Applying a stele.yaml with too few replicas has stopped members.
 for id in $members; do if is_among "$id" "$wanted"; then ensure_pod "$id"; fi; done
 await 'the members that stay serve' remaining_serve
 members=$(members_where true)
+serving=$(members_where 'one.state === "serving"')
+# shellcheck disable=SC2086
+measure_member $serving
 for new in $wanted; do
   is_among "$new" "$members" && continue
   ensure_pod "$new"
   is_learner "$new" || start_learner "$new"
-  stele members add "$new"
+  patiently stele members add "$new"
   await "$new serves" remaining_serve
 done
 for old in n9 n8 n7 n6 n5 n4 n3 n2; do
-  if is_among "$old" "$members" && ! is_among "$old" "$wanted"; then stele members remove "$old"; fi
+  if is_among "$old" "$members" && ! is_among "$old" "$wanted"; then patiently stele members remove "$old"; fi
 done
 scale "$size"
 await 'all members serve' all_serve
 
 for index in 2 3 4 5 6 7 8 9; do
   [ "$index" -gt "$size" ] || continue
-  [ -n "$(get "pvc/data-stele-$index" '{.metadata.name}')" ] || continue
+  look "pvc/data-stele-$index" || continue
   mark null "n$index"
-  stele members verify || fail "The members could not be compared, or differ, so the volume of n$index is kept."
+  patiently stele members verify || fail "The members could not be compared, or differ, so the volume of n$index is kept."
   kubectl delete "pvc/data-stele-$index" --wait=false
 done
 echo "The members are $wanted. Keep \"replicas: $size\" in your stele.yaml, or the next \"kubectl apply\" changes the pods."

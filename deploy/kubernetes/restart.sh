@@ -6,20 +6,15 @@
 #
 # It evicts a ready pod only while all pods serve and have caught up, and any member outside the StatefulSet is up.
 # Otherwise it says why, and exits with 1: after an hour, if waiting can help. Pods that are not ready are replaced at once,
-# so that a wrong setting can be corrected. It is safe to interrupt, and needs no other file.
-set -eu
+# so that a wrong setting can be corrected.
+. "$(dirname "$0")/common.sh"
 name=${1:-stele}
+HOUR=$((60 * PATIENCE))
 # The problem while all pods seem well.
 ONE_IS_DOWN='a member is down'
+BLIND='so this cannot check that all members are up. Nothing was changed. See docs/RUNBOOK.md#a-script-gets-no-answer'
 field() { kubectl get "statefulset/$name" --output "jsonpath={$1}"; }
 pods() { kubectl get pods --selector "app.kubernetes.io/name=$name${1:-}" --output 'jsonpath={.items[*].metadata.name}'; }
-
-warn() { echo "restart.sh: warning: $1, so this cannot check that all members are up." >&2; }
-
-refuse() {
-  echo "restart.sh: $1" >&2
-  exit 1
-}
 
 # Prints True for a pod that is ready. A time comes first if it is being deleted.
 readiness() {
@@ -35,7 +30,7 @@ evict() {
 # Prints the state of a pod's member, its place in the list of members, their number, that list, and how many are down.
 ask() {
   # An agent in the pod may print other lines.
-  kubectl exec "$1" --container member --request-timeout 10s -- node --eval '
+  kubectl exec "$1" --container member -- node --eval '
     const say = (...words) => console.log("answer:", ...words);
     fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {
       const { error, state, epoch, member, members, behindMs, peers } = await response.json();
@@ -45,17 +40,21 @@ ask() {
       const down = peers.filter(({ up }) => !up).length;
       say(isBehind ? "behind" : state, members.indexOf(member), members.length, members.join(), down);
     })' 2>/dev/null | sed -n 's/^answer: //p' | grep . && return
-  kubectl exec "$1" --container store --request-timeout 10s -- sh -c '[ -e /data/stele.sqlite ] && echo down || echo empty' \
-    2>/dev/null || echo unknown
+  case $(kubectl exec "$1" --container store -- sh -c "$HAS_STORE" 2>/dev/null) in
+    yes) echo down ;;
+    no) echo empty ;;
+    *) echo unknown ;;
+  esac
 }
 
 # Sets `problem` to the reason why no ready pod may stop now, and `order` to the pods, the home last.
 survey() {
-  replicas=$(field .spec.replicas)
+  replicas=$(field .spec.replicas) && all=$(pods) || exit
   problem='' order='' count=0 members='' is_any_down='' learners='' unknown=''
-  for pod in $(pods); do
+  for pod in $all; do
     count=$((count + 1))
-    [ "$(readiness "$pod")" = True ] || problem="$pod is not ready"
+    state=$(readiness "$pod") || exit
+    [ "$state" = True ] || problem="$pod is not ready"
     if [ -n "$asks" ]; then answer=$(ask "$pod"); else answer="serving $count"; fi
     # shellcheck disable=SC2086
     set -- $answer
@@ -64,8 +63,8 @@ survey() {
     case $1 in
       serving) ;;
       learner) learners="$learners $pod" ;;
-      unknown) unknown="$unknown $pod" ;;
-      empty) refuse "$pod has no store. See docs/RUNBOOK.md#a-disk-is-lost" ;;
+      unknown) [ "$state" != True ] || unknown="$unknown $pod" problem="$pod gives no status" ;;
+      empty) fail "$pod has no store. See docs/RUNBOOK.md#a-disk-is-lost" ;;
       opening | behind) problem="$pod is catching up" ;;
       *) problem="the member of $pod is $1" ;;
     esac
@@ -79,27 +78,28 @@ survey() {
 # Refuses at once what waiting cannot mend.
 check_first() {
   survey
-  [ -z "$unknown" ] || [ -n "$problem" ] || warn "\"kubectl exec\" gets no status from STELE_HTTP in$unknown"
+  [ -z "$unknown" ] || fail "\"kubectl exec\" gets no status from STELE_HTTP in$unknown, $BLIND"
   [ -n "$members" ] || return 0
   size=$(echo "$members" | tr , ' ' | wc -w)
   numbers="The cluster has $size members ($members), but the StatefulSet has $replicas pods. Run resize.sh with the number that you want, and set it as replicas in stele.yaml."
-  [ $((size + $(echo "$learners" | wc -w))) -ge "$replicas" ] || refuse "$numbers"
+  [ $((size + $(echo "$learners" | wc -w))) -ge "$replicas" ] || fail "$numbers"
   [ "$problem" = "$ONE_IS_DOWN" ] || return 0
   [ -z "$learners" ] ||
-    refuse "A member is down, and a learner runs in$learners. Finish with \"stele members replace\" or resize.sh."
-  [ "$size" -le "$replicas" ] || refuse "A member is down. $numbers"
+    fail "A member is down, and a learner runs in$learners. Finish with \"stele members replace\" or resize.sh."
+  [ "$size" -le "$replicas" ] || fail "A member is down. $numbers"
 }
 
 # Replaces the outdated pods that are not ready, until a ready one may stop.
 await_all() {
-  since=$(date +%s) said=''
+  said=''
   while survey && [ -n "$problem" ]; do
-    for pod in $(pods "$outdated"); do
-      state=$(readiness "$pod") || continue
+    remaining=$(pods "$outdated")
+    for pod in $remaining; do
+      state=$(readiness "$pod")
       case $state in True | [0-9]*) ;; *) evict "$pod" || true ;; esac
     done
-    [ $(($(date +%s) - since)) -lt 3600 ] ||
-      refuse "No further pod may stop, because $problem. See docs/RUNBOOK.md#one-member-is-down"
+    [ $(($(date +%s) - since)) -lt "$HOUR" ] ||
+      fail "No further pod may stop, because $problem. See docs/RUNBOOK.md#one-member-is-down"
     [ "$problem" = "$said" ] || echo "Waiting, because $problem."
     said=$problem
     sleep 2
@@ -109,23 +109,27 @@ await_all() {
 kubectl get "poddisruptionbudget/$name" >/dev/null
 namespace=$(field .metadata.namespace)
 asks=$(field '.spec.template.spec.containers[?(@.name=="member")].name')
-if [ -n "$asks" ] && ! kubectl auth can-i create pods --subresource exec --quiet; then
-  warn 'You may not exec in pods'
-  asks=''
-fi
+[ -z "$asks" ] || may create pods --subresource exec || fail "You may not exec in pods, $BLIND"
 # shellcheck disable=SC2016
-stopped=$(kubectl get "configmap/$name-stopped" --output 'go-template={{range $id, $_ := .data}} {{$id}}{{end}}' 2>/dev/null) || stopped=''
-[ -z "$stopped" ] || refuse "These members are stopped:$stopped. Finish the work on them, or run \"member.sh start$stopped\"."
+stopped=$(kubectl get "configmap/$name-stopped" --ignore-not-found --output 'go-template={{range $id, $_ := .data}} {{$id}}{{end}}')
+[ -z "$stopped" ] || fail "These members are stopped:$stopped. Finish the work on them, or run \"member.sh start$stopped\"."
 check_first
 
 kubectl rollout restart "statefulset/$name"
-kubectl wait "statefulset/$name" --for "jsonpath={.status.observedGeneration}=$(field .metadata.generation)" >/dev/null
-outdated=",controller-revision-hash!=$(field .status.updateRevision)"
+generation=$(field .metadata.generation)
+kubectl wait "statefulset/$name" --for "jsonpath={.status.observedGeneration}=$generation" >/dev/null
+revision=$(field .status.updateRevision)
+outdated=",controller-revision-hash!=$revision"
+since=$(date +%s)
 await_all
 
-while remaining=$(pods "$outdated") || exit 1; [ -n "$remaining" ]; do
-  for pod in $order; do
-    case " $remaining " in *" $pod "*) evict "$pod" || sleep 2; break ;; esac
-  done
+while remaining=$(pods "$outdated") || exit; [ -n "$remaining" ]; do
+  for pod in $order; do if is_among "$pod" "$remaining"; then break; fi; done
+  if is_among "$pod" "$remaining" && evict "$pod"; then
+    since=$(date +%s)
+  else
+    [ $(($(date +%s) - since)) -lt "$HOUR" ] || fail "$pod cannot be evicted. Correct the cause above, and run this again."
+    sleep 2
+  fi
   await_all
 done

@@ -7,7 +7,7 @@
 # Members and NATS servers use changed files after restart.sh.
 . "$(dirname "$0")/common.sh"
 case $* in '' | nats) ;; *) usage '[nats]' ;; esac
-cd "$(dirname "$0")/../nats/certificates" 2>/dev/null || fail 'There are no certificates. Run deploy/nats/certificates.sh.'
+cd "$HERE/../nats/certificates" 2>/dev/null || fail 'There are no certificates. Run deploy/nats/certificates.sh.'
 
 require_files() {
   for file; do [ -f "$file" ] || fail "$PWD/$file is missing. Nothing was changed."; done
@@ -15,8 +15,8 @@ require_files() {
 
 # A new run of certificates.sh in another checkout makes another authority, which would lock everybody out.
 require_same_authority() {
-  stored=$(get "secret/$1" '{.data.servers\.pem}')
-  [ -z "$stored" ] || [ "$stored" = "$(base64 <servers.pem | tr -d '\n')" ] ||
+  look "secret/$1" '{.data.servers\.pem}' || return 0
+  [ "$seen" = "$(base64 <servers.pem | tr -d '\n')" ] ||
     fail "The secret $1 has another servers.pem. Nothing was changed. To change the authority, delete the secret first."
 }
 
@@ -27,8 +27,9 @@ put() {
   object=${kind% *}/$name
   # shellcheck disable=SC2086
   set -- kubectl create $kind "$name" --from-file "$(echo "$*" | tr ' ' ,)"
-  if [ -z "$(get "$object" '{.metadata.name}')" ]; then "$@"; return; fi
-  "$@" --dry-run=client --output 'jsonpath={"{\"data\":"}{.data}{"}"}' | kubectl patch "$object" --type merge --patch-file /dev/stdin
+  if ! look "$object"; then "$@"; return; fi
+  patch=$("$@" --dry-run=client --output 'jsonpath={"{\"data\":"}{.data}{"}"}')
+  printf %s "$patch" | kubectl patch "$object" --type merge --patch-file /dev/stdin
 }
 
 if [ $# = 1 ]; then

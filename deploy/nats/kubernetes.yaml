@@ -32,14 +32,16 @@ spec:
             - { topologyKey: kubernetes.io/hostname, labelSelector: *servers }
       containers:
         - name: nats
-          image: nats:2.15
+          # This variant has the wget of the probe.
+          image: nats:2.15-alpine
           workingDir: /var/lib/nats
-          args: [--config, /etc/nats/server.conf, --http_port, "8222"]
+          args: [--config, /etc/nats/pod.conf]
           env:
             - { name: NATS_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
           readinessProbe:
-            httpGet: { path: /healthz, port: 8222 }
+            exec: { command: [wget, -q, -Y, "off", -O, /dev/null, "http://127.0.0.1:8222/healthz"] }
             periodSeconds: 5
+            timeoutSeconds: 5
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -50,12 +52,23 @@ spec:
             - { name: configuration, mountPath: /etc/nats }
       volumes:
         - { name: certificates, secret: { secretName: nats-certificates } }
-        - { name: configuration, configMap: { name: nats } }
+        - name: configuration
+          projected: { sources: [{ configMap: { name: nats } }, { configMap: { name: nats-pod } }] }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 20Gi } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: nats-pod
+data:
+  pod.conf: |
+    include "server.conf"
+    # The monitoring has no password, and shows the names that clients wait for. So only the pod itself may reach it.
+    http: "127.0.0.1:8222"
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

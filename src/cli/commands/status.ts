@@ -60,6 +60,10 @@ There is one table for each prefix, or one line with --json. Without --prefix, i
 answers, it is shown whatever its prefix. This user needs permission to publish on
 $SRV.STATS.register.
 
+A failure does not show that the cluster is down: the cause may be a certificate, or a slow member.
+--expect-down succeeds only if each member has answered or NATS has said that it does not listen,
+and there is no quorum. It also needs permission to publish on _<prefix>.*.status.get.
+
 Columns:
   incarnation  rises with each start and with each change of members
   registers    how many registers the member has a state of
@@ -80,10 +84,12 @@ Examples:
 
 Exit codes:
   0  there is a quorum: a majority of the members serve and hear each other, on each prefix; with
-     --watch: stopped on request
+     --watch: stopped on request; with --expect-down: there is none, on each prefix
+  1  with --expect-down: there is a quorum
   2  bad usage or input; or members of several clusters answered: choose one with --cluster
   3  there is no quorum, or two clusters with one name hide whether there is; or no member answered;
-     or NATS cannot be reached or trusted, rejected this user, or does not permit the request`;
+     or NATS cannot be reached or trusted, rejected this user, or does not permit the request; with
+     --expect-down: it is not known whether there is a quorum`;
 
 interface StatusFlags extends NatsFlags {
   readonly prefix: readonly string[];
@@ -91,6 +97,7 @@ interface StatusFlags extends NatsFlags {
   readonly timeout?: number;
   readonly cluster?: string;
   readonly watch?: true;
+  readonly expectDown?: true;
 }
 
 export function addStatusCommand(program: Command): void {
@@ -100,6 +107,7 @@ export function addStatusCommand(program: Command): void {
     .option('--cluster <name>', 'the cluster to show, if several share the prefix')
     .addOption(statusTimeoutOption())
     .option('--watch', 'repeat until Ctrl-C')
+    .addOption(new Option('--expect-down', 'succeed only if there is certainly no quorum').conflicts('watch'))
     .option('--json', 'print the report as JSON, one line each')
     .addHelpText('after', MORE)
     .action(action(EXIT.unavailable, status));
@@ -118,10 +126,15 @@ async function status(flags: StatusFlags): Promise<number> {
 }
 
 async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise<number> {
-  const { prefix, cluster, timeout, json, inboxPrefix } = flags;
+  const { prefix, cluster, timeout, json, inboxPrefix, expectDown } = flags;
   const { askForStatus, silentOf } = await import('../../admin/cluster/gather.ts');
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: prefix }, timeout);
-  const prefixes = prefix === UNGIVEN ? prefixesAmong(answers, cluster) : prefix;
+  // Without any answer, NATS has said that nobody listens.
+  if (expectDown && answers.length === 0) {
+    await printLine(json ? JSON.stringify({ quorum: false, members: [] }) : 'quorum: no, no member is connected to NATS');
+    return EXIT.ok;
+  }
+  const prefixes = prefix === UNGIVEN && !expectDown ? prefixesAmong(answers, cluster) : prefix;
   const silent = silentOf(prefixes, answers);
   const reports = prefixes
     .filter((prefix) => !silent.includes(prefix))
@@ -134,7 +147,11 @@ async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise
   if (flags.watch && process.stdout.isTTY) await writeOut(CLEAR_SCREEN);
   if (shown.length > 0) await printLine(shown.join(json ? '\n' : '\n\n'));
   if (silent.length > 0) throw silence(answers, silent, cluster);
-  return reports.every(({ quorum }) => quorum) ? EXIT.ok : EXIT.unavailable;
+  if (!expectDown) return reports.every(({ quorum }) => quorum) ? EXIT.ok : EXIT.unavailable;
+  if (reports.some(({ quorum }) => quorum)) return EXIT.otherwise;
+  const { confirmOutage } = await import('../status/outage.ts');
+  for (const report of reports) await confirmOutage(connection, report, timeout);
+  return EXIT.ok;
 }
 
 /**

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the root file system of Debian 12 in CACHE/debian, and unpacks Docker into CACHE/docker, unless they are there.
+# Makes the root file system of Debian 12 in CACHE/debian, and unpacks CACHE/docker and CACHE/busybox, unless they are there.
 #
 #   debian.sh CACHE [kubernetes]
 #
@@ -7,7 +7,7 @@
 # mirror that this machine uses. Nothing is installed on the system.
 set -euo pipefail
 cache=$1
-[ -d "$cache/debian" ] && [ -d "$cache/docker" ] && [ -d "$cache/${2:-docker}" ] && exit
+[ -d "$cache/debian" ] && [ -d "$cache/docker" ] && [ -d "$cache/busybox" ] && [ -d "$cache/${2:-docker}" ] && exit
 
 release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
 # shellcheck disable=SC2016
@@ -47,6 +47,11 @@ fi
 if [ ! -d "$cache/docker" ]; then
   unpack sid docker docker.io docker-cli docker-compose docker-buildx containerd
   mv docker "$cache"
+fi
+
+if [ ! -d "$cache/busybox" ]; then
+  unpack bookworm busybox busybox-static
+  mv busybox "$cache"
 fi
 
 if [ "${2:-}" = kubernetes ] && [ ! -d "$cache/kubernetes" ]; then

@@ -12,6 +12,8 @@ export interface Supplies {
   readonly debian: string;
   readonly docker: string;
   readonly programs: string;
+  /** The program that has the `wget` of Alpine. */
+  readonly busybox: string;
   /** The directory that has `bin/node` of Node 24. */
   readonly node24: string;
   /** The file of `npm pack`, and a directory with its contents and dependencies. */
@@ -66,6 +68,7 @@ export async function gatherSupplies(work: string): Promise<Supplies> {
     debian: join(cache, 'debian'),
     docker: join(cache, 'docker'),
     programs: join(work, 'programs'),
+    busybox: join(cache, 'busybox/bin/busybox'),
     node24: dirname(dirname(realpathSync(node24))),
     packed,
     installed: join(work, 'installed'),

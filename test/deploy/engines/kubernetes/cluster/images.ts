@@ -14,7 +14,7 @@ export const IMAGES = { present: 'localhost/stele:present', released: 'localhost
 /**
  * Builds the images of this code and of the last release, each from its Dockerfile, and those of NATS and of a pod's
  * sandbox. Both builds have the packages of this checkout.
- * @returns the archive of all four.
+ * @returns the archive of them all.
  */
 export async function buildImages(work: string, supplies: Supplies, undo: Undo): Promise<string> {
   const released = join(work, 'released');
@@ -25,13 +25,15 @@ export async function buildImages(work: string, supplies: Supplies, undo: Undo):
     cd ${quoted(work)}
     chmod +x released/app/dist/cli/main.js
     cp -a ${quoted(supplies.installed)}/node_modules released/app
-    mkdir context; cp ${quoted(join(ROOT, 'Dockerfile'))} context`);
+    mkdir context; cp ${quoted(join(ROOT, 'Dockerfile'))} context
+    mkdir alpine; cp ${quoted(supplies.busybox)} alpine/wget`);
   const { shell, firstStage = '' } = await startDocker(work, supplies, undo);
   await shell(`
     docker build --tag ${IMAGES.present} --build-context build=${quoted(firstStage)} context
     cp released/app/Dockerfile context
     docker build --tag ${IMAGES.released} --build-context build=released context
     printf '%s\\n' 'FROM node:24-bookworm-slim' 'USER 65535' 'ENTRYPOINT ["sleep", "infinity"]' | docker build --tag localhost/pause:1 -
-    docker save --output images.tar ${IMAGES.present} ${IMAGES.released} nats:2.15 localhost/pause:1`);
+    printf '%s\\n' 'FROM nats:2.15' 'COPY wget /usr/bin/' | docker build --tag nats:2.15-alpine --file - alpine
+    docker save --output images.tar ${IMAGES.present} ${IMAGES.released} nats:2.15 nats:2.15-alpine localhost/pause:1`);
   return join(work, 'images.tar');
 }
