@@ -4,85 +4,177 @@
 #   backup.sh [--sets N] DIRECTORY
 #
 # It connects as the operator, with the variables of `stele`. A set is a directory with a verified backup of each member of
-# a majority. N sets are kept, 7 by default, and DIRECTORY/latest leads to the newest. DIRECTORY/stele-backup.prom has the time
-# of that set for Prometheus. See docs/OPERATIONS.md#scheduled-backups. It needs GNU coreutils and flock.
+# a majority, and of the stream of decisions if there is one. N sets of this cluster are kept, 7 by default, and all sets
+# of other clusters. DIRECTORY/latest leads to the newest. DIRECTORY/stele-backup.prom has the time of the last complete
+# set for Prometheus. See docs/OPERATIONS.md#scheduled-backups. It needs GNU coreutils, diff and flock.
 #
-# Exit codes: 0 there is a new set; 1 there is none, and the earlier sets are unchanged; 2 bad usage.
+# Exit codes: 0 there is a new set; 1 there is none, and the earlier sets are unchanged; 2 bad usage; 3 the new set lacks
+# the stream.
 set -eu
 umask 077
 export LC_ALL=C
+UNCHANGED='The earlier sets are unchanged.'
 
 fail() {
   echo "stele-backup: $2" >&2
   exit "$1"
 }
 
-sets=7
+sets=7 patience=${STELE_PATIENCE_SECONDS:-60}
 if [ "${1:-}" = --sets ] && [ $# -ge 2 ]; then
   sets=$2
   shift 2
 fi
 case $sets in '' | 0* | *[!0-9]* | ?????*) fail 2 "--sets must be a number from 1 to 9999, not \"$sets\"." ;; esac
+case $patience in 0* | *[!0-9]* | ??????*) fail 2 "STELE_PATIENCE_SECONDS must be from 1 to 99999, not \"$patience\"." ;; esac
 case $#/${1:-} in 1/[!-]*) ;; *) fail 2 'Usage: stele-backup [--sets N] DIRECTORY' ;; esac
-{ mkdir -p "$1" && cd "$1" && [ -w . ]; } || fail 1 "This user cannot write to the directory $1."
+# Prometheus must get at its file. The working directory stays, because the variables may have relative paths.
+{ (umask 022 && mkdir -p "$1") && [ -w "$1" ] && home=$(realpath "$1"); } || fail 1 "This user cannot write to the directory $1."
+draft=$home/.draft
 
-exec 9>.lock
+exec 9>"$home/.lock"
 flock --nonblock 9 || fail 1 "Another backup is running in $1."
+
+# Runs stele, and ends it if it hangs. Its time grows with the registers of the cluster, and with the bytes of the set.
+run() {
+  timeout --kill-after 5 0 stele "$@" 9>&- &
+  running=$!
+  (
+    seconds=0
+    while sleep 1 && kill -0 "$running"; do
+      seconds=$((seconds + 1))
+      [ $((seconds % patience)) = 0 ] || continue
+      kib=$(du -sk --apparent-size "$draft" | cut -f 1)
+      [ "$seconds" -lt $((patience * (1 + registers / 20000 + kib / 4096))) ] || kill -ALRM "$running"
+    done
+  ) >/dev/null 2>&1 9>&- &
+  status=0
+  wait "$running" || status=$?
+  running=''
+  [ "$status" != 124 ] || echo "stele-backup: \"stele $*\" has not ended in time." >&2
+  return "$status"
+}
 
 # field EXPRESSION: evaluates JavaScript on `it`, the JSON on the standard input.
 field() {
   node --print "const it = JSON.parse(require('fs').readFileSync(0, 'utf8')); String($1)"
 }
 
+# inspect SCRIPT SET...: runs JavaScript with `sets`, and `heads(set)`, which returns what its backups say of their members.
+# The head of a backup's first page is JSON. It follows its length, which is at byte 24.
+inspect() {
+  script=$1
+  shift
+  (cd "$home" && node --eval "const sets = process.argv.slice(1);
+    const heads = (set) => fs.readdirSync(set).flatMap((file) => {
+      try {
+        const [bytes, descriptor] = [Buffer.alloc(65_600), fs.openSync(path.join(set, file))];
+        fs.readSync(descriptor, bytes);
+        fs.closeSync(descriptor);
+        return JSON.parse(bytes.subarray(26, 26 + bytes.readUInt16BE(24)));
+      } catch {
+        return [];
+      }
+    }); $script" "$@")
+}
+
 # report SECONDS
 report() {
-  printf '%s\n' '# TYPE stele_backup_timestamp_seconds gauge' "stele_backup_timestamp_seconds $1" >.metrics
-  chmod 644 .metrics
-  mv .metrics stele-backup.prom
+  (umask 022 && printf '%s\n' '# TYPE stele_backup_timestamp_seconds gauge' "stele_backup_timestamp_seconds $1" >"$draft/metrics")
+  mv "$draft/metrics" "$home/stele-backup.prom"
 }
 
 # Lists the sets, the newest first. They are numbered, because a clock can be wrong.
 list_sets() {
-  ls -r | grep -E '^[0-9]{8}-[0-9]{8}T[0-9]{6}Z$' || true
+  # shellcheck disable=SC2010
+  ls -r "$home" | grep -E '^[0-9]{8}-[0-9]{8}T[0-9]{6}Z$' || true
+}
+
+# Moves a `latest` that is a directory out of the way. It is kept unless a set has the same files.
+clear_latest() {
+  for one in $(list_sets); do
+    if diff -rq "$home/latest" "$home/$one" >/dev/null 2>&1; then mv "$home/latest" "$draft/copy" && return; fi
+  done
+  mv -T "$home/latest" "$(mktemp -d "$home/latest.XXXXXX")"
 }
 
 # A learner with the id of a member could answer in its place, so such a member is left out.
 ANSWERING='it.members.filter((one) => one.storeId && !it.learners.some(({ member }) => member === one.member))'
 MEMBERSHIP='[it.cluster, it.epoch, it.members.map((one) => it.learners.some(({ member }) => member === one.member))]'
+# A name does not tell a cluster from the one that has replaced it, but the random ids of its stores do. A set that lacks
+# the stream yields to the next one, so that repeated attempts do not push out the complete ones.
+VERDICTS='const stores = new Set();
+  let kept = 0;
+  for (const set of sets) {
+    const ids = heads(set).flatMap(({ sender, replicas = [] }) => [sender, ...replicas].map((one) => one.storeId));
+    const isOwn = set === sets[0] || ids.some((id) => id !== "-" && stores.has(id));
+    if (isOwn) for (const id of ids) stores.add(id);
+    const isSuperseded = set !== sets[0] && fs.existsSync(path.join(set, "lacks-stream"));
+    console.log(!isOwn ? "foreign" : isSuperseded || ++kept > keptMax ? "dropped" : "kept", set);
+  }'
 
-# The alert also fires if no backup ever succeeds.
-[ -e stele-backup.prom ] || report 0
-rm -rf .draft .dropped
-trap 'rm -rf .draft' EXIT
+running='' registers=0
+rm -rf "$draft" "$home/.dropped"
+trap 'if [ -n "$running" ]; then kill "$running" && wait "$running" || true; fi; rm -rf "$draft"' EXIT
 trap 'exit 1' HUP INT TERM
-mkdir .draft
+mkdir "$draft" "$draft/set"
+# The alert also fires if no backup ever succeeds.
+[ -e "$home/stele-backup.prom" ] || report 0
+# The PATH of cron lacks /usr/local/bin, where npm puts stele.
+PATH=$PATH:$(dirname "$0")
+for program in stele node; do
+  command -v "$program" >/dev/null || fail 1 "The program $program is not on the PATH, $PATH. Add its directory. $UNCHANGED"
+done
 
 started=$(date +%s)
-before=$(stele members list --json) || fail 1 'No member answers. The earlier sets are unchanged.'
-needed=$(echo "$before" | field '(it.members.length >> 1) + 1')
-saved=0
+before=$(run members list --json) || fail 1 "The members could not be asked, for the reason above. $UNCHANGED"
+needed=$(printf %s "$before" | field '(it.members.length >> 1) + 1')
+registers=$(printf %s "$before" | field 'Math.max(0, ...it.members.map((one) => one.registers))')
 # The home comes last, because it has the most work.
-for member in $(echo "$before" | field "$ANSWERING.map((one) => one.member).reverse().join(' ')"); do
+members=$(printf %s "$before" | field "$ANSWERING.map((one) => one.member).reverse().join(' ')")
+saved=0
+for member in $members; do
   [ "$saved" -lt "$needed" ] || break
-  file=.draft/$member.backup
-  if stele backup "$file" --member "$member" && stele verify "$file"; then saved=$((saved + 1)); else rm -f "$file"; fi
+  file=$draft/set/$member.backup
+  # Cron mails the standard error, where stele reports its progress.
+  if run backup "$file" --member "$member" 2>&1 && run verify "$file" 2>&1; then saved=$((saved + 1)); else rm -f "$file"*; fi
 done
-[ "$saved" -ge "$needed" ] ||
-  fail 1 "A set needs the backups of $needed members, but $saved succeeded. The earlier sets are unchanged."
-after=$(stele members list --json) || fail 1 'The members no longer answer. The earlier sets are unchanged.'
-[ "$(echo "$after" | field "$MEMBERSHIP")" = "$(echo "$before" | field "$MEMBERSHIP")" ] ||
-  fail 1 'The members changed meanwhile, so these backups may not be of a majority. The earlier sets are unchanged.'
+[ "$saved" -ge "$needed" ] || fail 1 "A set needs the backups of $needed members, but $saved succeeded. $UNCHANGED"
+after=$(run members list --json) || fail 1 "The members could not be asked again, for the reason above. $UNCHANGED"
+before=$(printf %s "$before" | field "$MEMBERSHIP")
+after=$(printf %s "$after" | field "$MEMBERSHIP")
+[ "$after" = "$before" ] || fail 1 "The members changed meanwhile, so these backups may not be of a majority. $UNCHANGED"
+
+# The members remember a stream while JetStream is down. Those of earlier releases do not say.
+stream=$(inspect 'if (heads(sets[0]).some((head) => head.stream)) console.log("known")' "$draft/set")
+also='' file=$draft/set/decided.stream.backup
+if [ -n "$stream" ] || run stream info >/dev/null 2>&1; then
+  if run stream backup "$file" 2>&1 && run verify "$file" 2>&1; then
+    also=' and of the stream'
+  else
+    rm -f "$file"*
+    touch "$draft/set/lacks-stream"
+  fi
+fi
 
 last=$(list_sets | sed -n '1 { s/-.*//; s/^0*//; p; }')
 name=$(printf %08d $((${last:-0} + 1)))-$(date -u -d "@$started" +%Y%m%dT%H%M%SZ)
-mv .draft "$name"
-ln -sfn "$name" .latest
-mv -T .latest latest
+ln -s "$name" "$draft/latest" 2>/dev/null || cp -r "$draft/set" "$draft/latest" ||
+  fail 1 "$1 takes neither a link nor a copy as latest. $UNCHANGED"
+mv "$draft/set" "$home/$name"
+if [ -L "$home/latest" ]; then [ -L "$draft/latest" ] || rm "$home/latest"; elif [ -d "$home/latest" ]; then clear_latest; fi
+mv -T "$draft/latest" "$home/latest"
 # The new set is on disk before an old one goes.
-sync -f .
-report "$started"
-for old in $(list_sets | sed "1,${sets}d"); do
-  mv "$old" .dropped
-  rm -r .dropped
+sync -f "$home"
+[ -e "$home/$name/lacks-stream" ] || report "$started"
+# shellcheck disable=SC2046
+verdicts=$(inspect "const keptMax = $sets; $VERDICTS" $(list_sets))
+echo "$verdicts" | while read -r verdict old; do
+  case $verdict in
+    dropped) mv "$home/$old" "$draft/dropped"; rm -r "$draft/dropped" ;;
+    foreign) echo "The set $old is kept, because it is not known to be of this cluster. Delete it when you no longer need it." ;;
+  esac
 done
-echo "The set $PWD/$name has verified backups of $saved members."
+[ ! -e "$home/$name/lacks-stream" ] ||
+  fail 3 "The set $home/$name has verified backups of $saved members, but the stream could not be backed up. See docs/RUNBOOK.md#the-last-backup-is-old"
+echo "The set $home/$name has verified backups of $saved members$also."

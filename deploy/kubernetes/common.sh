@@ -2,7 +2,7 @@
 #
 # A call that fails is no answer. `set -e` misses one in a condition, in a poll, and in a `$(…)` that is an argument. So
 # each answer goes into a variable first, and the functions that conditions use end the script themselves.
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2030,SC2031,SC2034
 set -eu
 HERE=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 TOOLBOX=stele-toolbox-0

@@ -24,9 +24,15 @@ for id in $ids; do
   [ "$owner" = "$id $cluster" ] || fail "$directory/$id is the store of \"$owner\", not of \"$id $cluster\". Nothing was changed."
 done
 
-if [ -z "$force" ] && ! doubt=$(stele status --expect-down 2>&1); then
-  serving=$(evaluate it.cluster status 2>/dev/null) || fail "$doubt
-It is not known whether a cluster serves, so nothing was changed. Correct the cause above, and run this again. To replace the cluster even if it serves, add --force. See docs/RUNBOOK.md#a-script-gets-no-answer"
+# Prints the name of the cluster that serves, or nothing if it is certain that none does.
+ask_members() { stele status --expect-down >/dev/null || evaluate it.cluster status; }
+serving=''
+if [ -z "$force" ]; then
+  # A member that is just starting or ending leaves the answer open.
+  serving=$(ask_members 2>/dev/null) || serving=$(sleep 5 && ask_members) ||
+    fail 'It is not known whether a cluster serves, so nothing was changed. Correct the cause above, and run this again. To replace the cluster even if it serves, add --force. See docs/RUNBOOK.md#a-script-gets-no-answer'
+fi
+if [ -n "$serving" ]; then
   [ "$serving" = "$cluster" ] ||
     fail "The cluster $serving serves, so nothing was changed. To replace it, and lose the writes that only it has, add --force."
   echo "The cluster $cluster already serves, so nothing was changed. To return it to these files, add --force."

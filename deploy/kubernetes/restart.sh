@@ -30,6 +30,7 @@ evict() {
 # Prints the state of a pod's member, its place in the list of members, their number, that list, and how many are down.
 ask() {
   # An agent in the pod may print other lines.
+  # shellcheck disable=SC2016
   kubectl exec "$1" --container member -- node --eval '
     const say = (...words) => console.log("answer:", ...words);
     fetch(`http://127.0.0.1:${process.env.STELE_HTTP.replace(/.*:/, "")}/status`).then(async (response) => {

@@ -60,16 +60,6 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 20Gi } }
 ---
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: nats-pod
-data:
-  pod.conf: |
-    include "server.conf"
-    # The monitoring has no password, and shows the names that clients wait for. So only the pod itself may reach it.
-    http: "127.0.0.1:8222"
----
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -80,6 +70,16 @@ spec:
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app.kubernetes.io/name: nats }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: nats-pod
+data:
+  pod.conf: |
+    include "server.conf"
+    # The monitoring has no password, and shows the names that clients wait for. So only the pod itself may reach it.
+    http: "127.0.0.1:8222"
 ---
 apiVersion: v1
 kind: Service

@@ -225,6 +225,25 @@ test('--watch shows the status again and again, also after a time without an ans
   expect(await running.ended).toMatchObject({ code: 0 });
 });
 
+test('--expect-down succeeds only if NATS says of each silent member that it does not listen', async () => {
+  const server = await natsServer();
+  const expectDown = (...flags: string[]) => run(['status', '--expect-down', '--nats', server.url, ...flags]);
+  expect(await expectDown()).toMatchObject({ code: 0, stdout: 'quorum: no, no member is connected to NATS\n' });
+  await cluster(server.url, 'other', {});
+  expect(await expectDown('--timeout', '300')).toMatchObject({ code: 3 });
+  await cluster(server.url, 'register', {}, ['n1']);
+  expect(await expectDown()).toMatchObject({ code: 0, stdout: expect.stringContaining('quorum: no, 1 of 3') });
+
+  const frozen = await connectTo(server.url);
+  frozen.subscribe('_register.n2.status.get');
+  await frozen.flush();
+  expect(await expectDown()).toMatchObject({ code: 3, stderr: expect.stringContaining('has a connection of n2,') });
+  await cluster(server.url, 'register', {}, ['n2', 'n3']);
+  expect(await expectDown()).toMatchObject({ code: 1, stdout: expect.stringContaining('quorum: yes') });
+  await server.kill();
+  expect(await expectDown()).toMatchObject({ code: 3 });
+});
+
 test('an observer that is farther away than the members is shown too', async () => {
   const { url } = await natsServer();
   await cluster(url, 'register', { cluster: 'stele', learners: [{ member: 'o1', storeId: 'of-o1' }] });

@@ -78,6 +78,7 @@ const FIRING: Readonly<Record<string, readonly [minute: number, series: Series]>
 
 /** A busy cluster in which all is well, and whose writes changed hands once. */
 const HEALTHY: Series = {
+  [LAST_SET]: '0x90',
   [`stele_quorum{${OF_N1}}`]: '1x60',
   'stele_quorum{cluster="stele",member="n2"}': '0x60',
   'up{job="stele",instance="n1:8223"}': '1x60',
@@ -217,7 +218,7 @@ describe('on written series', () => {
       [`stele_incarnation{${OF_N1}}`]: '1x24 2x36',
       [`stele_charges_total{${OF_N1}}`]: '1x24 0 1x35',
     };
-    check(series, 'ALERTS', [27, 30]);
+    check({ ...series, [LAST_SET]: '0x90' }, 'ALERTS', [27, 30]);
   });
 
   test('none fires while erasure follows a moving mark, and one clock is a day ahead', () => {
@@ -226,7 +227,7 @@ describe('on written series', () => {
       [`stele_retirement_entries{${OF_N1}}`]: '10+1x90',
       [`stele_retirement_erased_entries{${OF_N1}}`]: '0+1x90',
     };
-    check(series, 'ALERTS', [30, 89]);
+    check({ ...series, [LAST_SET]: '0x90' }, 'ALERTS', [30, 89]);
   });
 
   test.each([
@@ -258,6 +259,19 @@ describe('on written series', () => {
   ])('SteleBackupOld %s', (_, times, alerts) => {
     const query = 'count(ALERTS{alertname="SteleBackupOld",alertstate="firing"})';
     check({ [LAST_SET]: times }, query, [27 * 60, 48 * 60], alerts, '1h');
+  });
+
+  test.each<[string, Series]>([
+    ['at all', { [`stele_quorum{${OF_N1}}`]: '1x5' }],
+    [
+      'for one namespace',
+      {
+        ...inNamespace('production', { [`stele_quorum{${OF_N1}}`]: '1x5' }),
+        ...inNamespace('staging', { [`stele_quorum{${OF_N1}}`]: '1x5', [LAST_SET]: '0x5' }),
+      },
+    ],
+  ])('SteleBackupOld fires if Prometheus does not get the time of the backups %s', (_, series) => {
+    check(series, 'count(ALERTS{alertname="SteleBackupOld",alertstate="firing",namespace!="staging"})', [120], 1, '1h');
   });
 
   test('SteleNoMember fires if only the time of the backups is scraped', () => {

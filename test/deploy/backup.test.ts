@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdir, readdir, readFile, readlink, rename, stat } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, readlink, rename, stat, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
@@ -8,6 +8,7 @@ import { ROOT } from '../docs/page.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';
 import { temporaryDirectory } from '../support/host.ts';
+import { undo } from '../support/undo.ts';
 
 const SCRIPT = join(ROOT, 'deploy/backup.sh');
 
@@ -62,6 +63,51 @@ test('a set has private backups of a majority, and spares the home', async () =>
 test('a second run at the same time is refused', async () => {
   const refused = await execute(['flock', join(directory, '.lock'), SCRIPT, directory]);
   expect(refused).toEqual({ code: 1, said: expect.stringContaining('Another backup is running') });
+});
+
+test('a good run is silent on the standard error, and Prometheus can read in a directory that it creates', async () => {
+  const created = join(await temporaryDirectory(), 'backups/sets');
+  const ended = await execute(['sh', '-c', '"$0" "$1" >/dev/null', SCRIPT, created]);
+  expect(ended).toEqual({ code: 0, said: '' });
+  const paths = [join(created, '..'), created, join(created, 'stele-backup.prom'), join(created, 'latest')];
+  const modes = await Promise.all(paths.map(async (path) => (await stat(path)).mode & 0o777));
+  expect(modes).toEqual([0o755, 0o755, 0o644, 0o700]);
+});
+
+test('it names a program that is not on the PATH', async () => {
+  const programs = await temporaryDirectory();
+  for (const name of ['mkdir', 'realpath', 'flock', 'rm', 'mv', 'dirname', 'date'])
+    await symlink(`/usr/bin/${name}`, join(programs, name));
+  const failed = await execute(['env', `PATH=${programs}`, SCRIPT, await temporaryDirectory()]);
+  expect(failed).toEqual({ code: 1, said: expect.stringContaining('The program stele is not on the PATH') });
+});
+
+test('where links are copied or impossible, latest is a copy of the newest set, and older sets go', async () => {
+  const [copied, programs] = await Promise.all([temporaryDirectory(), temporaryDirectory()]);
+  await cp(directory, copied, { recursive: true, dereference: true });
+  await writeFile(join(programs, 'ln'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+  for (const [number, first] of [
+    ['2', programs],
+    ['3', copied],
+  ]) {
+    const ended = await execute(['sh', '-c', 'PATH=$1:$PATH "$0" --sets 1 "$2"', SCRIPT, first ?? '', copied]);
+    expect(ended).toMatchObject({ code: 0 });
+    const [lock, set = '', ...others] = (await readdir(copied)).sort();
+    expect([lock, set[7], ...others]).toEqual(['.lock', number, 'latest', 'stele-backup.prom']);
+    expect(await execute(['diff', '-r', join(copied, set), join(copied, 'latest')])).toEqual({ code: 0, said: '' });
+  }
+});
+
+test('the sets of a lost cluster stay, even if an empty one has its name and its members', async () => {
+  const [copied, empty] = await Promise.all([temporaryDirectory(), startCluster()]);
+  undo.add(() => empty.stop());
+  await Promise.all([cp(directory, copied, { recursive: true, verbatimSymlinks: true }), empty.ready()]);
+  const [lost] = await listSets();
+  for (const _ of ['first', 'again']) {
+    const ended = await execute(['env', `STELE_NATS=${empty.url}`, SCRIPT, '--sets', '1', copied]);
+    expect((await readdir(copied)).filter((name) => /^\d/.test(name)).sort()).toEqual([lost, await readlink(join(copied, 'latest'))]);
+    expect(ended).toEqual({ code: 0, said: expect.stringContaining(`The set ${lost} is kept`) });
+  }
 });
 
 test('with a member down, a new set restores every register, and replaces the oldest whatever its date', async () => {

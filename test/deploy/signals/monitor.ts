@@ -14,6 +14,9 @@ const OFFSETS = [0, 2, 4, 6, 8, 10, 12, 14];
 const OF_MACHINE = 'SteleWritesSlow|SteleCommitsVerySlow|SteleEventLoopLag|SteleDiskLow|SteleDiskFullSoon';
 const FIRING = `ALERTS{alertstate="firing",alertname!~"${OF_MACHINE}"}`;
 
+/** The clock of `promtool` begins at 0, so that is the time of a new set of backups. */
+const LAST_SET = 'stele_backup_timestamp_seconds{job="backup",namespace="production"}';
+
 /** The value of each series at one moment. */
 type Scrape = ReadonlyMap<string, number>;
 
@@ -100,7 +103,7 @@ export class Monitor {
 
   async #scrapeAll(): Promise<Scrape> {
     const targets = await Promise.all([...this.#site.targets.keys()].map((id) => this.#scrapeOne(id)));
-    return new Map(targets.flat());
+    return new Map([...targets.flat(), [LAST_SET, 0]]);
   }
 
   async #scrapeOne(id: string): Promise<[string, number][]> {

@@ -40,7 +40,7 @@ export async function upgrade(site: Site): Promise<void> {
   await clients.check();
   clients.forget();
   await operator.run(`
-    kubectl delete --filename deploy/kubernetes,deploy/nats/kubernetes.yaml --cascade=foreground
+    kubectl delete --filename deploy/kubernetes,deploy/nats/kubernetes.yaml --cascade=foreground --ignore-not-found
     kubectl delete pvc,secrets --all; kubectl delete configmap nats; rm -r deploy`);
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { step } from '../deployed.ts';
+import { guards } from './guards.ts';
 import { start, upgrade } from './installing.ts';
 import { disk, node, restore, salvage } from './losses.ts';
 import type { Site } from './site.ts';
@@ -9,7 +10,7 @@ import { backups, drain, resize } from './upkeep.ts';
  * In the order in which they run. Those after `start` use its cluster, and leave three members that serve. `node` needs
  * a member beside the toolbox, so it comes before `disk`, which can move one.
  */
-const SCENARIOS = { upgrade, start, backups, resize, drain, node, disk, restore, salvage };
+const SCENARIOS = { upgrade, start, backups, guards, resize, drain, node, disk, restore, salvage };
 
 export const SCENARIO_NAMES = Object.keys(SCENARIOS);
 

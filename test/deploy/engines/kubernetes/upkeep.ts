@@ -30,7 +30,7 @@ export async function backups({ cluster, operator, clients }: Site): Promise<voi
     await operator.isRefused(RESTART, /These members are stopped: n3/);
     await until(run, "kubectl get cronjob/stele-backup --output 'jsonpath={.status.lastScheduleTime}'", /^2/);
     await schedule(daily);
-    await until(run, `${IN_TOOLBOX} ls /backups/latest/`, /^n1\.backup\nn2\.backup\n$/);
+    await until(run, `${IN_TOOLBOX} ls /backups/latest/`, /^decided\.stream\.backup\nn1\.backup\nn2\.backup\n$/);
     assert((await lastSet()) > before, 'The metric has not moved');
     for (let times = 0; times < 3; times += 1) await run(STOP_WHILE_STARTING);
     await operator.paste(blocksOf(OPERATIONS, 'Give space back')[0], 4);

@@ -1,0 +1,81 @@
+import { readdir, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { createRegisters } from '../../../src/index.ts';
+import { run } from '../../cli/support.ts';
+import { ROOT } from '../../docs/page.ts';
+import { type Cluster, startCluster } from '../../support/cluster.ts';
+import { MAIN } from '../../support/command.ts';
+import { temporaryDirectory } from '../../support/host.ts';
+import { longTest } from '../../support/long.ts';
+import { quoted } from '../engines/shell.ts';
+import { type Fault, type NumberedCall, Stage } from './stage.ts';
+
+const COMPLETE = ['decided.stream.backup', 'n2.backup', 'n3.backup'];
+
+const stage = new Stage();
+const home = join(stage.directory, 'sets');
+let cluster: Cluster;
+let calls: readonly NumberedCall[];
+
+/** Runs the script with the real `stele`, but for the fault. */
+function backUp(fault?: Fault) {
+  const command = [process.execPath, MAIN].map(quoted).join(' ');
+  return stage.run(
+    [join(ROOT, 'deploy/backup.sh'), '--sets', '2', 'sets'],
+    ({ args }) => `STELE_NATS=${cluster.url} exec ${command} ${args.map(quoted).join(' ')}`,
+    fault,
+  );
+}
+
+const listSets = async () => (await readdir(home)).filter((name) => /^\d{8}-/.test(name)).sort();
+const filesOf = async (set: string) => (await readdir(join(home, set))).sort();
+
+beforeAll(async () => {
+  cluster = await startCluster({ config: `jetstream { store_dir: "${join(stage.directory, 'jetstream')}" }` });
+  await cluster.ready();
+  await run(['stream', 'create', '--nats', cluster.url]);
+  await createRegisters(cluster.connection, { timeoutMs: 60_000 }).write('orders.1', 'alice');
+  await run(['stream', 'repair', '--nats', cluster.url]);
+  ({ calls } = await backUp());
+});
+afterAll(async () => {
+  await cluster?.stop();
+  stage.remove();
+});
+
+test('a set has the stream, saved after the members, and is restored without accepting a loss', async () => {
+  expect(await filesOf('latest')).toEqual(COMPLETE);
+  expect(calls.findLast(({ text }) => text.includes('backup /'))?.text).toMatch(/^stele stream backup/);
+  const files = COMPLETE.map((file) => join(home, 'latest', file));
+  const data = await temporaryDirectory();
+  expect(await run(['restore', ...files, '--id', 'a', '--members', 'a', '--data', data])).toMatchObject({ code: 0 });
+});
+
+longTest.each(['an error', 'a hang'] as const)(
+  'after %s of any call it keeps a complete set, and fails unless it has made one',
+  { timeout: 900_000 },
+  async (by) => {
+    for (const at of calls) {
+      const before = await listSets();
+      const { code, isStruck, said } = await backUp({ at, by });
+      const isOfMember = /\/n\d\.backup/.test(at.text);
+      expect([isStruck, code], said).toEqual([true, isOfMember ? 0 : at.text.includes('stream') ? 3 : 1]);
+      if (code === 1) expect(await listSets()).toEqual(before);
+      else expect(await listSets()).toEqual([before.at(-1), await readlink(join(home, 'latest'))]);
+      if (code === 0) expect(await filesOf('latest')).toHaveLength(COMPLETE.length);
+      expect(await backUp()).toMatchObject({ code: 0 });
+      expect(await filesOf('latest')).toEqual(COMPLETE);
+    }
+  },
+);
+
+longTest('while JetStream is down it keeps the backups of the members, fails, and pushes no complete set out', async () => {
+  const [complete] = (await listSets()).slice(-1);
+  await cluster.reloadNats('');
+  for (const _ of ['first', 'again']) {
+    expect(await backUp()).toMatchObject({ code: 3, stderr: expect.stringContaining('stream could not be backed up') });
+    expect(await filesOf('latest')).toEqual(['lacks-stream', 'n2.backup', 'n3.backup']);
+    expect(await listSets()).toEqual([complete, await readlink(join(home, 'latest'))]);
+  }
+});
