@@ -15,10 +15,11 @@ await_toolbox
 groups=$(evaluate "[
   it.members,
   it.learners,
+  it.members.filter((one) => one.state === 'down'),
   it.members.filter((one) => one.state === 'serving' && !one.storeDamaged && !(one.savingMs > 3000)),
   it.members.filter((one) => one.state === 'serving' && one.member !== '$member'),
 ].map((group) => group.map((one) => one.member).join(' ')).join('/')" members list)
-IFS=/ read -r members learners sound others <<END
+IFS=/ read -r members learners silent sound others <<END
 $groups
 END
 is_among "$member" "$members" || fail "$member is not among the members, $members. To add it, run resize.sh."
@@ -29,6 +30,10 @@ fi
 if is_among "$member" "$sound"; then
   echo "$member serves from a sound store, so nothing was changed. To replace that, first run: member.sh stop $member"
   exit
+fi
+if is_among "$member" "$silent" && look "pod/$(pod_of "$member")" '{.status.conditions[?(@.type=="Ready")].status}'; then
+  [ "$seen" != True ] ||
+    fail "$member does not answer, but its pod is ready, so its store may be sound. Nothing was changed. To replace that, first run: member.sh stop $member"
 fi
 [ $((2 * $(echo "$others" | wc -w))) -gt "$(echo "$members" | wc -w)" ] ||
   fail "Too few other members serve: ${others:-none}. Nothing was changed. See docs/RUNBOOK.md#no-quorum"

@@ -123,6 +123,7 @@ function fieldsOf(site: FakeSite, object: string): Record<string, unknown> | und
         pod && {
           '{.status.conditions[?(@.type=="Initialized")].status}': word(pod.isStarted),
           '{.metadata.labels.controller-revision-hash}': pod.revision,
+          [READY]: word(site.running(id)),
           '{.spec.nodeName}': site.nodeOf(id),
         }
       );

@@ -141,6 +141,13 @@ export const PROCEDURES: Readonly<Record<string, Procedure>> = {
     upMin: 2,
     replaceable: /^stele backup .* n1$/,
   },
+  'new-store.sh for a member that is only slow': {
+    command: 'new-store.sh n3',
+    given: (site) => {
+      site.silent = ['n3'];
+    },
+    end: /n3 does not answer, but its pod is ready/,
+  },
   'new-store.sh on a dead node': {
     command: 'new-store.sh n3 --new-volume',
     given: (site) => site.nodes.set('node3', false),
