@@ -105,7 +105,10 @@ test('the sets of a lost cluster stay, even if an empty one has its name and its
   const [lost] = await listSets();
   for (const _ of ['first', 'again']) {
     const ended = await execute(['env', `STELE_NATS=${empty.url}`, SCRIPT, '--sets', '1', copied]);
-    expect((await readdir(copied)).filter((name) => /^\d/.test(name)).sort()).toEqual([lost, await readlink(join(copied, 'latest'))]);
+    expect((await readdir(copied)).filter((name) => /^\d/.test(name)).sort()).toEqual([
+      lost,
+      await readlink(join(copied, 'latest')),
+    ]);
     expect(ended).toEqual({ code: 0, said: expect.stringContaining(`The set ${lost} is kept`) });
   }
 });

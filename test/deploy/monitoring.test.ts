@@ -23,6 +23,8 @@ test('on Kubernetes only its own pod reaches the monitoring of a NATS server, an
   undo.add(() => server.stop());
   await expect.poll(() => readFile(log, 'utf8')).toContain('Server is ready');
 
-  await expect(fetch(`http://127.0.0.2:${port}/connz?subs=1`)).rejects.toMatchObject({ cause: { code: 'ECONNREFUSED' } });
+  await expect(fetch(`http://127.0.0.2:${port}/connz?subs=1`)).rejects.toMatchObject({
+    cause: { code: 'ECONNREFUSED' },
+  });
   expect((await fetch(readinessProbe.exec.command.at(-1))).status).toBe(200);
 });

@@ -131,7 +131,9 @@ async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: prefix }, timeout);
   // Without any answer, NATS has said that nobody listens.
   if (expectDown && answers.length === 0) {
-    await printLine(json ? JSON.stringify({ quorum: false, members: [] }) : 'quorum: no, no member is connected to NATS');
+    await printLine(
+      json ? JSON.stringify({ quorum: false, members: [] }) : 'quorum: no, no member is connected to NATS',
+    );
     return EXIT.ok;
   }
   const prefixes = prefix === UNGIVEN && !expectDown ? prefixesAmong(answers, cluster) : prefix;

@@ -105,7 +105,10 @@ function deployedOn(machines: Machines, operator: Shell): Deployed {
         for (const _ of ['first', 'again']) await shell(blockOf(OPERATIONS, 'Scheduled backups', 1));
         await machines.n2.shell('systemctl start stele');
         assert.match(await shell('systemctl list-timers stele-backup.timer'), /03:17:00 UTC/);
-        assert.equal(await shell('ls /var/lib/stele-backup/00000002-*'), 'decided.stream.backup\nn1.backup\nn3.backup\n');
+        assert.equal(
+          await shell('ls /var/lib/stele-backup/00000002-*'),
+          'decided.stream.backup\nn1.backup\nn3.backup\n',
+        );
         assert.match(await shell('runuser -u nobody cat /var/lib/stele-backup/stele-backup.prom'), /seconds [1-9]/);
         await untilWhole();
       },

@@ -128,7 +128,10 @@ function fieldsOf(site: FakeSite, object: string): Record<string, unknown> | und
         }
       );
     case 'node': {
-      const fields = { [READY]: word(site.nodes.get(name)), '{.metadata.labels.kubernetes\\.io/hostname}': `${name}.lan` };
+      const fields = {
+        [READY]: word(site.nodes.get(name)),
+        '{.metadata.labels.kubernetes\\.io/hostname}': `${name}.lan`,
+      };
       return site.nodes.has(name) ? fields : undefined;
     }
     case 'pvc':

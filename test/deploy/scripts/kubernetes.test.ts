@@ -19,7 +19,8 @@ const GUARDS: readonly (readonly [procedure: string, by: Fault['by'], call: RegE
   ['secrets.sh with another authority', 'an error', /secret/],
 ];
 
-const CHANGES = /^kubectl (create|patch|delete|scale|rollout)|^stele (init|restore|import|members (add|remove))|mv |tar /;
+const CHANGES =
+  /^kubectl (create|patch|delete|scale|rollout)|^stele (init|restore|import|members (add|remove))|mv |tar /;
 
 /**
  * Fails a call, and runs the script again. A script that survives must fail if that call keeps failing.
@@ -34,7 +35,9 @@ async function failCall(procedure: Procedure, fault: Fault, isNew: (check: strin
     return ended;
   });
   if (code !== 0 || procedure.replaceable?.test(text) || !isNew(JSON.stringify(fault.at))) return;
-  const lasting = await Rehearsal.of(procedure, (rehearsal) => rehearsal.run({ ...fault, by: 'an error', lasts: true }));
+  const lasting = await Rehearsal.of(procedure, (rehearsal) =>
+    rehearsal.run({ ...fault, by: 'an error', lasts: true }),
+  );
   expect(lasting.code, `${text}\n${lasting.said}`).toBeGreaterThan(0);
 }
 
@@ -43,7 +46,7 @@ test('each script has a procedure', () => {
   expect(new Set(Object.values(PROCEDURES).map(({ command }) => command.split(' ')[0]))).toEqual(new Set(scripts));
 });
 
-describe.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
+describe.concurrent.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
   let undisturbed: Promise<readonly NumberedCall[]> | undefined;
   const calls = () => {
     undisturbed ??= Rehearsal.of(procedure, async (rehearsal) => (await rehearsal.run()).calls);
@@ -64,14 +67,12 @@ describe.each(Object.entries(PROCEDURES))('%s', (title, procedure) => {
   for (const [, by, call] of GUARDS.filter(([of]) => of === title))
     test(`harms nothing after ${by} of ${call}`, () => failEach(by, call));
 
-  longTest.concurrent.each(['an error', 'a hang'] as const)(
-    'harms nothing after %s of any call',
-    { timeout: 1_800_000 },
-    (by) => failEach(by, /^/),
+  longTest.each(['an error', 'a hang'] as const)('harms nothing after %s of any call', { timeout: 1_800_000 }, (by) =>
+    failEach(by, /^/),
   );
 
   if (!(procedure.end instanceof RegExp))
-    longTest.concurrent('harms nothing if it misses that a change was made', { timeout: 1_800_000 }, () =>
+    longTest('harms nothing if it misses that a change was made', { timeout: 1_800_000 }, () =>
       failEach('a lost answer', CHANGES),
     );
 });

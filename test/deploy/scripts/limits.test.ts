@@ -23,9 +23,7 @@ async function inScript(commands: string, prepare: (data: string) => void = () =
 }
 
 test('a command that hangs in a pod is ended there too, and frees the volume for the next run', async () => {
-  const { stdout, stderr } = await inScript(
-    "in_toolbox 'sleep 100' || echo failed; flock --wait 50 data echo free",
-  );
+  const { stdout, stderr } = await inScript("in_toolbox 'sleep 100' || echo failed; flock --wait 50 data echo free");
   expect([stdout, stderr]).toEqual(['failed\nfree\n', expect.stringContaining('has not ended within 1 seconds')]);
 });
 

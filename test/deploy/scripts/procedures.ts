@@ -153,7 +153,10 @@ export const PROCEDURES: Readonly<Record<string, Procedure>> = {
     given: (site) => site.nodes.set('node3', false),
     end: /node3, the node of n3, is not ready/,
   },
-  'forget-node.sh for a node that is ready': { command: 'forget-node.sh node3', end: /is ready, so nothing was changed/ },
+  'forget-node.sh for a node that is ready': {
+    command: 'forget-node.sh node3',
+    end: /is ready, so nothing was changed/,
+  },
   'forget-node.sh for a dead node': {
     command: 'forget-node.sh node3',
     given: (site) => site.nodes.set('node3', false),

@@ -53,7 +53,7 @@ export class Rehearsal {
       return reply;
     };
     const ended = await this.#stage.run(`kubernetes/${command}`.split(' '), perform, fault);
-    const story = `${JSON.stringify(fault)}\n${ended.said}`;
+    const story = `${JSON.stringify(fault) ?? 'Without a fault'}\n${ended.said}`;
     const after = site.summary();
     expect(Math.min(fewestUp, site.runningVoters.length), story).toBeGreaterThanOrEqual(upMin);
     expect(site.storeFiles(), story).toEqual(expect.arrayContaining([...this.#files]));

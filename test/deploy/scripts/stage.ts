@@ -8,7 +8,7 @@ import { runInNewContext } from 'node:vm';
 import { quoted } from '../engines/shell.ts';
 
 /** A script that takes longer has waited for a call that hangs. */
-const SCRIPT_TIMEOUT_MS = 60_000;
+const SCRIPT_TIMEOUT_MS = 170_000;
 
 export const STAND_INS = join(import.meta.dirname, 'stand-ins');
 
@@ -31,7 +31,7 @@ export const fails = (text: string, code = 1) => `echo ${quoted(text)} >&2; exit
 export const FAILURES = {
   'an error': () => fails('error: the stand-in fails'),
   // A child holds the output open, as under a wrapper of kubectl.
-  'a hang': () => `trap 'rm "$STAGE/hanging"; exit 143' TERM; : >"$STAGE/hanging"; /bin/sleep 70 & wait`,
+  'a hang': () => `trap 'rm "$STAGE/hanging"; exit 143' TERM; : >"$STAGE/hanging"; /bin/sleep 200 & wait`,
   'a lost answer': (perform: () => string) => `(${perform()}) >/dev/null; ${fails('error: the answer is lost')}`,
   'an end without a word': () => 'exit 0',
 } satisfies Record<string, (perform: () => string) => string>;
