@@ -145,10 +145,13 @@ before=$(printf %s "$before" | field "$MEMBERSHIP")
 after=$(printf %s "$after" | field "$MEMBERSHIP")
 [ "$after" = "$before" ] || fail 1 "The members changed meanwhile, so these backups may not be of a majority. $UNCHANGED"
 
-# The members remember a stream while JetStream is down. Those of earlier releases do not say.
-stream=$(inspect 'if (heads(sets[0]).some((head) => head.stream)) console.log("known")' "$draft/set")
+# The members remember a stream while JetStream is down. Those of earlier releases do not say, so only NATS can deny it.
+stream=$(inspect 'const said = heads(sets[0]).map((head) => head.stream);
+  console.log(said.some(Boolean) ? "yes" : said.includes(null) ? "no" : "unsaid")' "$draft/set")
+if [ "$stream" != yes ] && info=$(run stream info 2>&1); then stream=yes; fi
+case $stream/${info:-} in unsaid/*'There is no stream'* | unsaid/*'JetStream does not answer'*) stream=no ;; esac
 also='' file=$draft/set/decided.stream.backup
-if [ -n "$stream" ] || run stream info >/dev/null 2>&1; then
+if [ "$stream" != no ]; then
   if run stream backup "$file" 2>&1 && run verify "$file" 2>&1; then
     also=' and of the stream'
   else

@@ -130,12 +130,7 @@ async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise
   const { askForStatus, silentOf } = await import('../../admin/cluster/gather.ts');
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: prefix }, timeout);
   // Without any answer, NATS has said that nobody listens.
-  if (expectDown && answers.length === 0) {
-    await printLine(
-      json ? JSON.stringify({ quorum: false, members: [] }) : 'quorum: no, no member is connected to NATS',
-    );
-    return EXIT.ok;
-  }
+  if (expectDown && answers.length === 0) return await showNobody(flags);
   const prefixes = prefix === UNGIVEN && !expectDown ? prefixesAmong(answers, cluster) : prefix;
   const silent = silentOf(prefixes, answers);
   const reports = prefixes
@@ -149,10 +144,23 @@ async function showOnce(connection: NatsConnection, flags: StatusFlags): Promise
   if (flags.watch && process.stdout.isTTY) await writeOut(CLEAR_SCREEN);
   if (shown.length > 0) await printLine(shown.join(json ? '\n' : '\n\n'));
   if (silent.length > 0) throw silence(answers, silent, cluster);
-  if (!expectDown) return reports.every(({ quorum }) => quorum) ? EXIT.ok : EXIT.unavailable;
+  if (expectDown) return await judgeOutage(connection, reports, timeout);
+  return reports.every(({ quorum }) => quorum) ? EXIT.ok : EXIT.unavailable;
+}
+
+async function showNobody({ json }: StatusFlags): Promise<number> {
+  await printLine(json ? JSON.stringify({ quorum: false, members: [] }) : 'quorum: no, no member is connected to NATS');
+  return EXIT.ok;
+}
+
+async function judgeOutage(
+  connection: NatsConnection,
+  reports: readonly ClusterReport[],
+  timeoutMs?: number,
+): Promise<number> {
   if (reports.some(({ quorum }) => quorum)) return EXIT.otherwise;
   const { confirmOutage } = await import('../status/outage.ts');
-  for (const report of reports) await confirmOutage(connection, report, timeout);
+  for (const report of reports) await confirmOutage(connection, report, timeoutMs);
   return EXIT.ok;
 }
 

@@ -1,4 +1,4 @@
-import { readdir, readlink } from 'node:fs/promises';
+import { cp, readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../../src/index.ts';
@@ -9,25 +9,29 @@ import { MAIN } from '../../support/command.ts';
 import { temporaryDirectory } from '../../support/host.ts';
 import { longTest } from '../../support/long.ts';
 import { quoted } from '../engines/shell.ts';
-import { type Fault, type NumberedCall, Stage } from './stage.ts';
+import { type Fault, type NumberedCall, type Performer, prints, Stage } from './stage.ts';
 
 const COMPLETE = ['decided.stream.backup', 'n2.backup', 'n3.backup'];
 
 const stage = new Stage();
 const home = join(stage.directory, 'sets');
 let cluster: Cluster;
+let members: string;
 let calls: readonly NumberedCall[];
 
-/** Runs the script with the real `stele`, but for the fault. */
-function backUp(fault?: Fault) {
-  const command = [process.execPath, MAIN].map(quoted).join(' ');
-  return stage.run(
-    [join(ROOT, 'deploy/backup.sh'), '--sets', '2', 'sets'],
-    ({ args }) => `STELE_NATS=${cluster.url} exec ${command} ${args.map(quoted).join(' ')}`,
-    fault,
-  );
-}
+const real: Performer = ({ args }) =>
+  `STELE_NATS=${cluster.url} exec ${[process.execPath, MAIN, ...args].map(quoted).join(' ')}`;
 
+/** Repeats what the real command has given before, which is much quicker. */
+const recorded: Performer = ({ args }) => {
+  if (args[0] === 'members') return prints(members);
+  if (!args.includes('backup')) return '';
+  const [from, to = ''] = args[0] === 'stream' ? [COMPLETE[0], args[2]] : ['n2.backup', args[1]];
+  return `cp "$STAGE/recorded/${from}" ${quoted(to)}`;
+};
+
+const backUp = (performer: Performer, fault?: Fault) =>
+  stage.run([join(ROOT, 'deploy/backup.sh'), '--sets', '2', 'sets'], performer, fault);
 const listSets = async () => (await readdir(home)).filter((name) => /^\d{8}-/.test(name)).sort();
 const filesOf = async (set: string) => (await readdir(join(home, set))).sort();
 
@@ -37,7 +41,9 @@ beforeAll(async () => {
   await run(['stream', 'create', '--nats', cluster.url]);
   await createRegisters(cluster.connection, { timeoutMs: 60_000 }).write('orders.1', 'alice');
   await run(['stream', 'repair', '--nats', cluster.url]);
-  ({ calls } = await backUp());
+  ({ calls } = await backUp(real));
+  await cp(join(home, 'latest'), join(stage.directory, 'recorded'), { recursive: true, dereference: true });
+  members = (await run(['members', 'list', '--json', '--nats', cluster.url])).stdout;
 });
 afterAll(async () => {
   await cluster?.stop();
@@ -58,13 +64,14 @@ longTest.each(['an error', 'a hang'] as const)(
   async (by) => {
     for (const at of calls) {
       const before = await listSets();
-      const { code, isStruck, said } = await backUp({ at, by });
-      const isOfMember = /\/n\d\.backup/.test(at.text);
-      expect([isStruck, code], said).toEqual([true, isOfMember ? 0 : at.text.includes('stream') ? 3 : 1]);
+      const { code, isStruck, said } = await backUp(recorded, { at, by });
+      // Another member's backup will do, and the stream is backed up without its info.
+      const isReplaceable = /\/n\d\.backup|stream info/.test(at.text);
+      expect([isStruck, code], said).toEqual([true, isReplaceable ? 0 : at.text.includes('stream') ? 3 : 1]);
       if (code === 1) expect(await listSets()).toEqual(before);
       else expect(await listSets()).toEqual([before.at(-1), await readlink(join(home, 'latest'))]);
       if (code === 0) expect(await filesOf('latest')).toHaveLength(COMPLETE.length);
-      expect(await backUp()).toMatchObject({ code: 0 });
+      expect(await backUp(recorded)).toMatchObject({ code: 0 });
       expect(await filesOf('latest')).toEqual(COMPLETE);
     }
   },
@@ -76,7 +83,7 @@ longTest(
     const [complete] = (await listSets()).slice(-1);
     await cluster.reloadNats('');
     for (const _ of ['first', 'again']) {
-      expect(await backUp()).toMatchObject({
+      expect(await backUp(real)).toMatchObject({
         code: 3,
         stderr: expect.stringContaining('stream could not be backed up'),
       });

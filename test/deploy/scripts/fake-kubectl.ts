@@ -17,7 +17,6 @@ const word = (is: unknown) => (is ? 'True' : 'False');
 export function kubectl(site: FakeSite, call: Call): string {
   const { args, input } = call;
   const [verb, object = ''] = args;
-  const [kind, name = ''] = object.split('/');
   switch (verb) {
     case 'get':
       return get(site, args);
@@ -45,14 +44,19 @@ export function kubectl(site: FakeSite, call: Call): string {
       patch(site, object, JSON.parse(flag(args, '--patch') || input).data);
       break;
     case 'delete':
-      if (kind === 'pvc') site.release(idIn(name));
-      else if (kind === 'node') site.nodes.delete(name);
-      else site.pods.delete(idIn(kind === 'pod' ? name : flag(args, '--field-selector')));
+      remove(site, args);
       break;
     default:
       assert.fail(`The stand-in does not know: kubectl ${args.join(' ')}`);
   }
   return '';
+}
+
+function remove(site: FakeSite, args: readonly string[]): void {
+  const [kind, name = ''] = (args[1] ?? '').split('/');
+  if (kind === 'pvc') site.release(idIn(name));
+  else if (kind === 'node') site.nodes.delete(name);
+  else site.pods.delete(idIn(kind === 'pod' ? name : flag(args, '--field-selector')));
 }
 
 function patch(site: FakeSite, object: string, data: Record<string, string> = {}): void {
