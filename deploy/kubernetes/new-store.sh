@@ -15,10 +15,11 @@ await_toolbox
 groups=$(evaluate "[
   it.members,
   it.learners,
+  it.members.filter((one) => one.state === 'down'),
   it.members.filter((one) => one.state === 'serving' && !one.storeDamaged && !(one.savingMs > 3000)),
   it.members.filter((one) => one.state === 'serving' && one.member !== '$member'),
 ].map((group) => group.map((one) => one.member).join(' ')).join('/')" members list)
-IFS=/ read -r members learners sound others <<END
+IFS=/ read -r members learners silent sound others <<END
 $groups
 END
 is_among "$member" "$members" || fail "$member is not among the members, $members. To add it, run resize.sh."
@@ -30,10 +31,16 @@ if is_among "$member" "$sound"; then
   echo "$member serves from a sound store, so nothing was changed. To replace that, first run: member.sh stop $member"
   exit
 fi
+if is_among "$member" "$silent" && look "pod/$(pod_of "$member")" '{.status.conditions[?(@.type=="Ready")].status}'; then
+  [ "$seen" != True ] ||
+    fail "$member does not answer, but its pod is ready, so its store may be sound. Nothing was changed. To replace that, first run: member.sh stop $member"
+fi
 [ $((2 * $(echo "$others" | wc -w))) -gt "$(echo "$members" | wc -w)" ] ||
   fail "Too few other members serve: ${others:-none}. Nothing was changed. See docs/RUNBOOK.md#no-quorum"
+# shellcheck disable=SC2086
+measure_member $others
 # shellcheck disable=SC2016,SC2086
-in_toolbox 'trap "rm -rf checking" EXIT
+patiently in_toolbox 'trap "rm -rf checking" EXIT
   for id; do
     rm -rf checking; mkdir checking
     stele backup checking/backup --member "$id" && stele verify checking/backup && exit
@@ -42,7 +49,7 @@ in_toolbox 'trap "rm -rf checking" EXIT
 
 if [ $# = 2 ]; then
   release_claim "data-$(pod_of "$member")"
-  kubectl delete "pod/$(pod_of "$member")" --ignore-not-found --timeout "${WAIT_SECONDS}s"
+  (limit=$WAIT_SECONDS && kubectl delete "pod/$(pod_of "$member")" --ignore-not-found)
 fi
 start_learner "$member"
 echo "$member runs on a new store, which has no vote yet."
