@@ -14,6 +14,7 @@ const SWITCHES = [
   'NO_RETIRE',
   'SALVAGE',
   'ACCEPT_LOSS',
+  'EXPECT_DOWN',
 ].map((name) => `STELE_${name}`);
 /** Without these, `stele retire` retires a whole name. So an empty one stays, and is an error. */
 const MARKS = ['STELE_BEFORE', 'STELE_KEEP'];
