@@ -101,16 +101,17 @@ clear_latest() {
 # A learner with the id of a member could answer in its place, so such a member is left out.
 ANSWERING='it.members.filter((one) => one.storeId && !it.learners.some(({ member }) => member === one.member))'
 MEMBERSHIP='[it.cluster, it.epoch, it.members.map((one) => it.learners.some(({ member }) => member === one.member))]'
-# A name does not tell a cluster from the one that has replaced it, but the random ids of its stores do. A set that lacks
-# the stream yields to the next one, so that repeated attempts do not push out the complete ones.
+# A name does not tell a cluster from the one that has replaced it, but the random ids of its stores do. Sets that lack
+# the stream count apart, so that they push out no complete one, and go once there is a later complete one.
 VERDICTS='const stores = new Set();
-  let kept = 0;
+  const seen = { complete: 0, partial: 0 };
   for (const set of sets) {
     const ids = heads(set).flatMap(({ sender, replicas = [] }) => [sender, ...replicas].map((one) => one.storeId));
     const isOwn = set === sets[0] || ids.some((id) => id !== "-" && stores.has(id));
     if (isOwn) for (const id of ids) stores.add(id);
-    const isSuperseded = set !== sets[0] && fs.existsSync(path.join(set, "lacks-stream"));
-    console.log(!isOwn ? "foreign" : isSuperseded || ++kept > keptMax ? "dropped" : "kept", set);
+    const kind = fs.existsSync(path.join(set, "lacks-stream")) ? "partial" : "complete";
+    const isSuperseded = kind === "partial" && seen.complete > 0;
+    console.log(!isOwn ? "foreign" : isSuperseded || ++seen[kind] > keptMax ? "dropped" : "kept", set);
   }'
 
 running='' registers=0

@@ -110,6 +110,8 @@ export interface KnownStream {
   readonly lastSequence: number;
   /** In a backup of the stream: the sequences without a message, unless the members have explained them. */
   readonly gaps?: number | undefined;
+  /** When the stream was created, by the clock of its server. Backups of members do not say. */
+  readonly created?: string | undefined;
 }
 
 /** One page of a member's journal. */

@@ -97,6 +97,7 @@ export async function assemble(
   endings: Endings,
   machine: Machine,
 ): Promise<SteleNode> {
+  const savedRoster = await machine.roster?.read().catch(() => null);
   // These parts are ports of the member, so they exist first. They report to it only once it runs.
   const tracer: Tracer = new Tracer({ store, nowMs: sharedNow, subscribe: (listener) => member.subscribe(listener) });
   const onFailure = (error: unknown): void => {
@@ -177,7 +178,7 @@ export async function assemble(
   reportDamage(wiring);
   reportMissingLog(wiring, machine.missingLog);
   if (machine.recordPlacement !== undefined) recordPlacement(wiring, machine.recordPlacement);
-  await roster.start();
+  roster.start(savedRoster);
   const service = await wireService(wiring, { group, tracer, metrics, queueCheck, queueWeight, heldWrites, roster });
   const { subscriptions } = service;
   let isOpen = false;

@@ -26,7 +26,7 @@ export interface RosterFile {
 
 export interface RosterParts {
   readonly store: Pick<Store, 'identity' | 'enrolled' | 'peers' | 'retired' | 'erasure'>;
-  readonly file: RosterFile;
+  readonly file: Pick<RosterFile, 'write'>;
   readonly lifetime: Lifetime;
   readonly wallClock: () => number;
   readonly isObserver: boolean;
@@ -35,6 +35,8 @@ export interface RosterParts {
   /** Returns whether this member may have an overwrite that JetStream has not confirmed. */
   readonly hasUnconfirmed: () => Promise<boolean>;
   readonly publish: (report: RosterReport) => void;
+  /** Begins to pass the reports of the others to `onReport`. */
+  readonly listen: () => void;
   /** Called once if the file cannot be read, before anybody listens to the member. */
   readonly onUnreadable: (what: string) => void;
   readonly onTrouble: (what: string) => void;
@@ -54,21 +56,21 @@ export class RosterKeeper {
   #saveProblem: string | undefined;
   #isSaving = false;
   #isConfirming = false;
+  #isAwake = false;
 
   constructor(parts: RosterParts) {
     this.#parts = parts;
   }
 
-  /** Reads the file, and reviews the roster until its lifetime ends. */
-  async start(): Promise<void> {
-    const { store, file, onUnreadable } = this.#parts;
-    try {
-      const content = await file.read();
-      const saved = content === undefined ? undefined : ROSTER_REPORT.parse(content);
+  /** @param content that of the file: undefined if there is none, and null if it cannot be read. */
+  start(content: unknown): void {
+    const { store, onUnreadable } = this.#parts;
+    const saved = ROSTER_REPORT.safeParse(content).data;
+    if (content === undefined || saved !== undefined) {
       // The file may have outlasted an earlier store in this directory.
       if (saved?.storeId === store.identity.storeId) this.#add(saved.roster);
       this.#saved = JSON.stringify(this.#roster);
-    } catch {
+    } else {
       this.#roster = withLearner(this.#roster, UNLISTED);
       onUnreadable(
         `The roster of learners and observers cannot be read, so erasure counts as not known. If the other members have theirs, or no such store is down, run "stele members remove ${UNLISTED.member}".`,
@@ -77,6 +79,14 @@ export class RosterKeeper {
     // Only a restored store has rules before it is enrolled.
     if (!store.enrolled && store.retired.entries > 0)
       this.#add({ voters: [{ ...BEFORE_RESTORE, epoch: 0, confirmedEntries: 0, left: this.#leaving() }] });
+    this.wake();
+  }
+
+  /** Reviews the roster until its lifetime ends, from the first call at which it matters. */
+  wake(): void {
+    if (this.#isAwake || !this.#matters || this.#parts.lifetime.hasEnded) return;
+    this.#isAwake = true;
+    this.#parts.listen();
     this.#reviewAgain(0);
   }
 
@@ -88,6 +98,7 @@ export class RosterKeeper {
   /** Called for each announcement of a store without a vote. */
   onLearner(learner: LearnerStatus): void {
     this.#roster = withLearner(this.#roster, learner);
+    this.wake();
   }
 
   /** Takes in the report of another process. Only a peer speaks for other stores than its own. */
@@ -140,7 +151,7 @@ export class RosterKeeper {
     return this.#parts.store.identity.epoch !== NO_EPOCH;
   }
 
-  /** A cluster without rules and without learners has nothing to save or to tell. */
+  /** A cluster without rules and without learners has nothing to save, to tell or to hear. */
   get #matters(): boolean {
     return !this.#votes || this.#roster.learners.length > 0 || this.#parts.store.retired.entries > 0;
   }
@@ -155,7 +166,7 @@ export class RosterKeeper {
     this.#noteVoters();
     this.report(isRepeat);
     if (this.#votes && !this.#isConfirming) lifetime.run(this.#confirm());
-    if (this.#matters && !this.#isSaving && (isRepeat || this.#saveProblem === undefined)) lifetime.run(this.#save());
+    if (!this.#isSaving && (isRepeat || this.#saveProblem === undefined)) lifetime.run(this.#save());
     lifetime.after(REVIEW_MS, () => this.#reviewAgain(reviews + 1));
   }
 

@@ -166,6 +166,13 @@ test.each<[string, Source[], string]>([
 });
 
 test.each<[string, Source[]]>([
+  [
+    'it was created again, and a copy without a time knows only the first',
+    [
+      ...[N1, N2].map((one) => ({ ...one, stream: { lastSequence: 5, created: '2026-01-01T00:00:00Z' } })),
+      { ...upTo(2), stream: { lastSequence: 2, created: '2026-01-02T00:00:00Z' } },
+    ],
+  ],
   ['it was deleted since', [...withStream(9), ...[N1, N2].map((one) => ago(1, { ...one, stream: null }))]],
   ['it has a new backup beside an old one', [...withStream(600), ago(601, upTo(4)), ago(1, upTo(9))]],
   ['it has not grown since its backup', [...withStream(1), ago(2, upTo(5))]],

@@ -34,7 +34,7 @@ describe('an empty result', () => {
     ['tenants.acme', 2, "'tenants.acme.>'"],
     ['tenants.*', 2, "'tenants.\\*.>'"],
     ['users.bob.>', 2, "'users.bob'"],
-    ['tenants.acne', 1, 'has not been written'],
+    ['tenants.acne', 1, 'has no value'],
   ])('of export %s is no file, and exit code %i', async (pattern, code, advice) => {
     const directory = await temporaryDirectory();
     expect(await stele(`export ${pattern} --to ${directory}/a.jsonl`)).toMatchObject({ code, stderr: said(advice) });
@@ -106,6 +106,14 @@ describe('a time mark', () => {
     const bytes = createHash('sha256').update(String(seed)).digest().subarray(0, 26);
     return Array.from(bytes, (byte, at) => DIGITS[byte % (at === 0 ? 8 : 32)]).join('');
   };
+
+  test('goes on over real ids, most of which are older than generators are', async () => {
+    await write(
+      ...['00', '012', '014'].map((start) => `backfill.${start}${OLD_ULID.slice(start.length)}`),
+      `backfill.${OLD_ULID}`,
+    );
+    expect(await stele('retire backfill --before 2019-01-01 --yes')).toMatchObject({ code: 0 });
+  });
 
   test('is refused over random ids, of which one looks old by chance', async () => {
     await write(`random.${OLD_ULID}`, ...Array.from({ length: 50 }, (_, seed) => `random.${randomId(seed)}`));

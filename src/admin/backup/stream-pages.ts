@@ -40,10 +40,10 @@ export interface StreamMessages extends KnownStream {
 
 /** Converts the messages of the stream of decisions into the pages of a backup. An empty first page describes the stream. */
 export async function* streamPages(messages: StreamMessages): AsyncGenerator<Pulled> {
-  const { batches, lastSequence, gaps, timeMs, subjects, onForeign } = messages;
+  const { batches, lastSequence, gaps, created, timeMs, subjects, onForeign } = messages;
   const sender = { ...SENDER, commits: lastSequence };
   const end = { commit: lastSequence, openingsAfter: 0, incarnation: 0, opening: 0, registers: 0, timeMs };
-  yield { type: 'pulled', sender, next: JOURNAL_START, end, stream: { lastSequence, gaps }, registers: [] };
+  yield { type: 'pulled', sender, next: JOURNAL_START, end, stream: { lastSequence, gaps, created }, registers: [] };
   let registers: PulledRegister[] = [];
   for await (const batch of batches) {
     let bytes = 0;

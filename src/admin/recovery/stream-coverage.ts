@@ -32,7 +32,8 @@ export async function sourceIn(
   { identity, commits }: Pick<Store, 'identity' | 'commits'>,
 ): Promise<Source> {
   const position = await new StreamPositionFile(path, identity.storeId, { covers: () => false }).read<Position>();
-  const known = position?.sighting || position?.created ? { lastSequence: position.lastSequence ?? 0 } : null;
+  const { sighting, created, lastSequence = 0 } = position ?? {};
+  const known = sighting || created ? { lastSequence, created } : null;
   return { ...identity, path, commits, stream: position && known };
 }
 
@@ -77,6 +78,8 @@ function faultOf(backup: Source, witnesses: readonly Source[], hasRules: boolean
   return `The stream of decisions has gaps: ${path} lacks ${stream.gaps} of its messages, and no rule of retirement explains that. So JetStream has lost them, or the rules are missing here.`;
 }
 
-function isAfter({ timeMs = Number.NaN }: Source, other: Source): boolean {
-  return timeMs > (other.timeMs ?? Number.NaN);
+/** A directory has no time, but knows when its stream was created. */
+function isAfter({ timeMs = Number.NaN, stream }: Source, other: Source): boolean {
+  const isOfLaterStream = Date.parse(stream?.created ?? '') > Date.parse(other.stream?.created ?? '');
+  return isOfLaterStream || timeMs > (other.timeMs ?? Number.NaN);
 }

@@ -97,7 +97,7 @@ async function exportRegisters(pattern: string, flags: ExportFlags): Promise<num
       .finally(() => output.close());
   const code = await interruptible(() => output.ifInterrupted, work);
   if (code !== EXIT.ok) {
-    say(`empty: ${pattern} has not been written, so nothing was exported`);
+    say(`empty: ${pattern} has no value on the prefix ${flags.prefix}, so nothing was exported`);
     return code;
   }
   const { registers, rules, advice } = selection;

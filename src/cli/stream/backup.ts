@@ -46,7 +46,8 @@ export async function backup(context: StreamContext, file: string): Promise<Comm
     progress.show(states, next.commit / lastSequence);
   };
   async function* pages(): AsyncGenerator<Pulled> {
-    yield* streamPages({ batches, lastSequence, gaps: gaps.unexplained, timeMs, subjects, onForeign });
+    const known = { lastSequence, gaps: gaps.unexplained, created: before.created };
+    yield* streamPages({ ...known, batches, timeMs, subjects, onForeign });
     progress.end();
     raiseDoubts(oversight, await doubtsOnShortfall(context, before, saved + foreign, await look()));
   }

@@ -22,7 +22,7 @@ type Trait =
   | 'timed'
   /** Its token looks like an id from before the mark, but no generator has made it. */
   | 'doubtful'
-  /** Its token has the shape of an id, and a time that no generator has given it. */
+  /** Its token has the shape of an id, and a time far in the future. */
   | 'impossible'
   /** Its token has the shape of an id, whose time the mark compares. */
   | 'comparedId'
@@ -72,10 +72,12 @@ export class Survey {
   }
 
   #addId(name: string, token: string, isStrict: boolean): void {
-    if (timeIn(token, false) === undefined || periodIn(token) !== undefined) return;
+    const timeMs = timeIn(token, false);
+    if (timeMs === undefined || periodIn(token) !== undefined) return;
     this.ids.all += 1;
     if (timeIn(token, isStrict) !== undefined) this.first.comparedId ??= name;
-    if ((timeIn(token, true) ?? Number.POSITIVE_INFINITY) <= this.#nowMs + AHEAD_MS_MAX) return;
+    // Nearly all random ids lie in the far future. Those of a backfill may be of any past time.
+    if (timeMs <= this.#nowMs + AHEAD_MS_MAX) return;
     this.ids.impossible += 1;
     this.first.impossible ??= name;
   }

@@ -1,6 +1,5 @@
 import type { Msg } from 'nats';
 import { jsonIn } from '../../contract/json-bytes.ts';
-
 import { runbookOf } from '../../contract/runbook.ts';
 import { subjectsOf } from '../../contract/subjects.ts';
 import { ROSTER_REPORT } from '../../formats/roster.ts';
@@ -18,7 +17,7 @@ interface Surroundings extends Pick<RosterParts, 'erasedInStream'> {
   readonly wallClock: (() => number) | undefined;
 }
 
-const NO_FILE: RosterFile = { read: async () => undefined, write: async () => undefined };
+const NO_FILE = { write: async () => undefined };
 
 /** Connects the roster of a process to its file, and to the rosters of the others. */
 export function wireRoster(
@@ -42,6 +41,10 @@ export function wireRoster(
       ),
     // A report that is not sent is a lost one, and the next has all of it.
     publish: (report) => void send(connection, rosterOf(store.identity.member), JSON.stringify(report)),
+    listen: () => {
+      const subscription = receiveOn(connection, rosterOf('*'), receive, onFailure);
+      lifetime.onEnd(() => subscription.unsubscribe());
+    },
     onUnreadable: (what) => member.reportLasting(what, 'roster'),
     onTrouble: (what) => member.report(what, runbookOf('roster')),
   });
@@ -49,11 +52,10 @@ export function wireRoster(
     const report = ROSTER_REPORT.safeParse(jsonIn(data)).data;
     if (report !== undefined) keeper.onReport(senderIn(subject), report);
   };
-  const subscription = receiveOn(connection, rosterOf('*'), receive, onFailure);
+  member.listeners.on('committed', () => keeper.wake());
   endings.push(() => {
     lifetime.end();
     keeper.report();
-    subscription.unsubscribe();
     return keeper.settled();
   });
   return keeper;

@@ -80,15 +80,17 @@ longTest.each(['an error', 'a hang'] as const)(
 longTest(
   'while JetStream is down it keeps the backups of the members, fails, and pushes no complete set out',
   async () => {
-    const [complete] = (await listSets()).slice(-1);
+    const complete = await listSets();
     await cluster.reloadNats('');
-    for (const _ of ['first', 'again']) {
+    const partial: string[] = [];
+    for (const _ of ['first', 'second', 'third']) {
       expect(await backUp(real)).toMatchObject({
         code: 3,
         stderr: expect.stringContaining('stream could not be backed up'),
       });
       expect(await filesOf('latest')).toEqual(['lacks-stream', 'n2.backup', 'n3.backup']);
-      expect(await listSets()).toEqual([complete, await readlink(join(home, 'latest'))]);
+      partial.push(await readlink(join(home, 'latest')));
+      expect(await listSets()).toEqual([...complete, ...partial.slice(-2)]);
     }
   },
 );

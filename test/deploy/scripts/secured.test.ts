@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { readdir } from 'node:fs/promises';
+import { copyFile, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ROOT } from '../../docs/page.ts';
+import { Certificates } from '../../support/certificates.ts';
 import { MAIN } from '../../support/command.ts';
 import { temporaryDirectory } from '../../support/host.ts';
 import { SecuredNats } from '../../support/secured-nats.ts';
@@ -14,15 +15,14 @@ import { Rehearsal } from './rehearsal.ts';
 let nats: SecuredNats;
 beforeAll(async () => {
   nats = await SecuredNats.start();
-  await expire('mallory');
 });
 afterAll(() => nats?.stop());
 
 /** Makes a certificate whose time is over. */
 async function expire(user: string): Promise<void> {
-  nats.issue(user);
-  const [pem, key] = [nats.path(`${user}.pem`), nats.path(`${user}.key`)];
-  await promisify(execFile)('openssl', ['x509', '-in', pem, '-signkey', key, '-days', '-1', '-out', pem]);
+  const { cert, key } = new Certificates(await temporaryDirectory()).issue(user, `DNS:${user}`, -1);
+  await copyFile(cert, nats.path(`${user}.pem`));
+  await copyFile(key, nats.path(`${user}.key`));
 }
 
 /** Runs restore.sh, with the real `stele status` as a user of the shipped roles. No member is connected to this NATS. */
@@ -37,6 +37,7 @@ function restoreAs(user: string, procedure: Procedure) {
 }
 
 test('restore.sh replaces nothing while the certificate of the toolbox has expired', async () => {
+  await expire('mallory');
   const end = /which expired on.*not known whether a cluster serves, so nothing was changed/s;
   const procedure = { command: 'restore.sh', ...PROCEDURES['restore.sh beside a cluster that serves'], end };
   expect(await restoreAs('mallory', procedure)).toMatchObject({ code: 1 });
