@@ -1,8 +1,9 @@
-import { rename } from 'node:fs/promises';
+import { rename, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { StoreFailedError, StoreLockedError } from '../contract/errors.ts';
+import { BadInputError, StoreFailedError, StoreLockedError } from '../contract/errors.ts';
 import { whileLocked } from './check.ts';
+import { removeLeftDrafts } from './drafts.ts';
 import { compactFailure } from './failures.ts';
 import {
   copyOf,
@@ -45,6 +46,7 @@ export interface Compacted {
 
 /**
  * Gives the free pages of a stopped member's store back to the file system. It first erases what is retired.
+ * @throws BadInputError if its file has another name.
  * @throws StoreFailedError if the disk has no room for a copy, or fails; otherwise as `verifyStore`.
  */
 export async function compactStore(dataDir: string): Promise<Compacted> {
@@ -57,6 +59,7 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
     const { stored, progress, missingLog } = await whileLocked(file, async (checked) => checked);
     if (progress !== undefined) await finishErasing(dataDir);
     await whileLocked(file, async ({ lastCommit }, lock) => {
+      await requireOneName(file);
       await lock.handOverToSqlite();
       await lock.claim();
       await compactAll(file, lastCommit).finally(() => removeCopies(file));
@@ -69,6 +72,15 @@ export async function compactStore(dataDir: string): Promise<Compacted> {
       `${(await holderOf(file)) ?? 'Another process'} has the store ${file} open. Nothing was changed. Stop its member while the others serve, or wait for the command that works on it; then run this again.`,
     );
   }
+}
+
+/** Another name of the file, such as a draft that cannot be deleted, would keep the old one out of the reach of erasing. */
+async function requireOneName(file: string): Promise<void> {
+  await removeLeftDrafts(file);
+  if ((await stat(file)).nlink <= 1) return;
+  throw new BadInputError(
+    `${file} has another name, a hard link. That would keep the old file, with its space and its values, also once they are retired. It was not compacted. Find that name (find / -xdev -samefile ${file}), delete it, and run this again.`,
+  );
 }
 
 async function finishErasing(dataDir: string): Promise<void> {

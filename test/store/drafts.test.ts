@@ -24,3 +24,12 @@ test.each([
   });
   expect(filesWith(dataDir, /a secret/)).toEqual([]);
 });
+
+test('a store with any other hard link is not compacted, so erasing still reaches that', async () => {
+  const dataDir = await freshStore();
+  await withStore(dataDir, (store) => store.save([change('gone.1', accepted('a secret'))]));
+  await link(fileOf(dataDir), join(dataDir, 'other'));
+  await expect(compactStore(dataDir)).rejects.toThrow('has another name');
+  await withStore(dataDir, (store) => retire(store, whole('gone')));
+  expect(filesWith(dataDir, /a secret/)).toEqual([]);
+});

@@ -88,32 +88,35 @@ test('after a start an observer gives out no value until it has the rules', asyn
   await expect(registers.read('users.17')).rejects.toMatchObject({ code: 'STELE_RETIRED' });
 });
 
-test.runIf(reportsOverwrites())('a member that leaves during erasure leaves the stream in doubt', async () => {
-  const { config, remove } = await jetStreamConfig();
-  undo.add(remove);
-  const { cluster, stele, registers, stop, retired } = await startWorld({ config });
-  await createDecisionsStream(cluster.connection);
-  await registers.write('users.16', ADDRESS);
-  await expect.poll(() => isInStream(cluster.connection, 'users.17')).toBe(true);
-  await registers.retire('users.16');
-  await expect.poll(() => retired('users.16')).toMatch(YES);
-  const confirmed = async () => JSON.parse(await readFile(join(cluster.dataDir('n3'), 'stele-roster.json'), 'utf8'));
-  await expect.poll(confirmed).toMatchObject({ roster: { voters: Array(3).fill({ confirmedEntries: 1 }) } });
+test.runIf(IS_LONG && reportsOverwrites())(
+  'a member that leaves during erasure leaves the stream in doubt',
+  async () => {
+    const { config, remove } = await jetStreamConfig();
+    undo.add(remove);
+    const { cluster, stele, registers, stop, retired } = await startWorld({ config });
+    await createDecisionsStream(cluster.connection);
+    await registers.write('users.16', ADDRESS);
+    await expect.poll(() => isInStream(cluster.connection, 'users.17')).toBe(true);
+    await registers.retire('users.16');
+    await expect.poll(() => retired('users.16')).toMatch(YES);
+    const confirmed = async () => JSON.parse(await readFile(join(cluster.dataDir('n3'), 'stele-roster.json'), 'utf8'));
+    await expect.poll(confirmed).toMatchObject({ roster: { voters: Array(3).fill({ confirmedEntries: 1 }) } });
 
-  await stop('n3');
-  await registers.retire('users.17');
-  expect(await stele('members', 'remove', 'n3')).toMatchObject({ code: 0 });
-  await expect.poll(retired).toMatch(/erased: (yes|not known)/);
-  expect(await retired()).toMatch(/The store of n3 left .*stream create.*erased: not known/s);
-  expect(await retired('users.16')).toMatch(YES);
+    await stop('n3');
+    await registers.retire('users.17');
+    expect(await stele('members', 'remove', 'n3')).toMatchObject({ code: 0 });
+    await expect.poll(retired).toMatch(/erased: (yes|not known)/);
+    expect(await retired()).toMatch(/The store of n3 left .*stream create.*erased: not known/s);
+    expect(await retired('users.16')).toMatch(YES);
 
-  await askJetStream(cluster.connection, 'STREAM.DELETE.register_decided');
-  await createDecisionsStream(cluster.connection);
-  await registers.write('users.18', ADDRESS);
-  await expect.poll(() => isInStream(cluster.connection, 'users.18')).toBe(true);
-  await registers.retire('users.18');
-  await expect.poll(() => retired('users')).toMatch(/^erased: only what these rules cover/m);
-});
+    await askJetStream(cluster.connection, 'STREAM.DELETE.register_decided');
+    await createDecisionsStream(cluster.connection);
+    await registers.write('users.18', ADDRESS);
+    await expect.poll(() => isInStream(cluster.connection, 'users.18')).toBe(true);
+    await registers.retire('users.18');
+    await expect.poll(() => retired('users')).toMatch(/^erased: only what these rules cover/m);
+  },
+);
 
 test.runIf(IS_LONG && reportsOverwrites())('a restored cluster knows nothing of the overwrites before it', async () => {
   const { config, remove } = await jetStreamConfig();

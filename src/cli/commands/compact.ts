@@ -17,7 +17,7 @@ Examples:
 Exit codes:
   0  the store is compact
   1  the disk is full or fails, or the store is another user's; the store is intact
-  2  bad usage
+  2  bad usage; or stele.sqlite has another name, a hard link
   4  the store is missing, in use, of another version, or damaged: the message says which`;
 
 const MIB_BYTES = 1_048_576;

@@ -14,7 +14,7 @@ const VERSIONS = ['0.1.3', '0.1.4', '0.2.1', '0.4.1', '0.5.0', '0.6.0', '0.7.0',
 /** The releases that must also serve from the stores that this code has used. */
 const WITH_RETURN = [LAST_VERSION, '0.10.0'] as const;
 
-test.each([...(IS_LONG ? VERSIONS : []), ...WITH_RETURN])(
+test.each(IS_LONG ? [...VERSIONS, ...WITH_RETURN] : WITH_RETURN.slice(-1))(
   'members of %s are replaced one at a time, and every write and read is right',
   { timeout: 540_000 },
   async (version) => {

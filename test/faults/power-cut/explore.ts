@@ -88,8 +88,10 @@ export const tearHeaders: Explore = async (lab, saves, dice, tally) => {
   const first = await lifeOf(lab, BEGINNING, saves, tally);
   if ('problem' in first) return first;
   const opened = first.findIndex((one) => one.type === 'say' && one.said.type === 'opened');
-  const inFirstCommit = movedOn(BEGINNING, first.slice(0, opened - 1));
-  const halfCommit = ended(inFirstCommit, 'half a page', dice, whereIs(first, opened - 1));
+  // The last sync before that is the watermark's.
+  const ofCommit = syncsOf(first.slice(0, opened)).at(-2) ?? 0;
+  const inFirstCommit = movedOn(BEGINNING, first.slice(0, ofCommit));
+  const halfCommit = ended(inFirstCommit, 'half a page', dice, whereIs(first, ofCommit));
   for (const moment of [BEGINNING, halfCommit]) {
     const operations = await lifeOf(lab, moment, saves, tally);
     if ('problem' in operations) return operations;
