@@ -1,10 +1,22 @@
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import type { Change } from '../../src/protocol/register.ts';
+import { lockFileOf } from '../../src/store/files.ts';
 import { blockOf } from '../../src/store/journal/block.ts';
 import { Database, type Parameter } from '../../src/store/sqlite/database.ts';
 import { checksumOf } from '../../src/store/sqlite/schema.ts';
 import type { Edit } from '../support/edited-source.ts';
-import { accepted, change, edit, fileOf, freshDirectory, freshStore, indexOf, peek, withStore } from './world.ts';
+import {
+  accepted,
+  change,
+  edit,
+  fileOf,
+  freshDirectory,
+  freshStore,
+  indexOf,
+  killedStore,
+  peek,
+  withStore,
+} from './world.ts';
 
 /** One check of a start, and a store with a damage that this check alone finds. */
 export interface StartCheck {
@@ -40,7 +52,7 @@ function changesOf(save: number): Change[] {
 }
 
 /** As kill -9 leaves it, once bytes of its log have been changed: so many commits are in the log, and none in the file. */
-function killed(damage: (log: Buffer) => void, commits = 20): () => Promise<string> {
+function killedWithWatermark(damage: (log: Buffer) => void, commits = 20): () => Promise<string> {
   return async () => {
     const source = await freshStore();
     const dataDir = await freshDirectory();
@@ -51,6 +63,15 @@ function killed(damage: (log: Buffer) => void, commits = 20): () => Promise<stri
     const log = await readFile(`${fileOf(dataDir)}-wal`);
     damage(log);
     await writeFile(`${fileOf(dataDir)}-wal`, log);
+    return dataDir;
+  };
+}
+
+/** Leaves a store without a watermark, as 0.10.0 does. That would find most damage of the log too. */
+function killed(damage: (log: Buffer) => void, commits?: number): () => Promise<string> {
+  return async () => {
+    const dataDir = await killedWithWatermark(damage, commits)();
+    await writeFile(lockFileOf(fileOf(dataDir)), '');
     return dataDir;
   };
 }
@@ -124,6 +145,16 @@ async function withOtherByteOrder(): Promise<string> {
 const without = (file: string, from: string, to: string): Edit => ({ file: `store/${file}`, from, to });
 
 const OF_THE_LOG: readonly StartCheck[] = [
+  {
+    name: 'the watermark',
+    without: without('check.ts', 'if (watermark !== undefined)', 'if (false)'),
+    damaged: async () => {
+      const dataDir = await killedStore((store) => store.save(changesOf(1)));
+      await rm(`${fileOf(dataDir)}-wal`);
+      return dataDir;
+    },
+    right: 'STELE_STORE_CORRUPT',
+  },
   {
     name: 'a frame of the log that was written behind a commit, where one before it is not whole',
     without: without('log/verify-log.ts', 'if (bad !== undefined && previous', 'if (false && previous'),
