@@ -5,14 +5,14 @@ import { subjectsOf } from '../../contract/subjects.ts';
 import { ROSTER_REPORT } from '../../formats/roster.ts';
 import { receiveOn } from '../../nats/connection.ts';
 import { send } from '../../nats-libraries/sending.ts';
-import { type RosterFile, RosterKeeper, type RosterParts } from '../../retire/roster-keeper.ts';
+import { RosterKeeper, type RosterParts } from '../../retire/roster-keeper.ts';
 import type { OverwritesFile } from '../../stream/overwrite-record.ts';
 import { Lifetime } from '../../timing/lifetime.ts';
 import type { Wiring } from './wiring.ts';
 
 interface Surroundings extends Pick<RosterParts, 'erasedInStream'> {
   /** Undefined for a member without a directory. */
-  readonly file: RosterFile | undefined;
+  readonly file: RosterParts['file'] | undefined;
   readonly overwrites: OverwritesFile;
   readonly wallClock: (() => number) | undefined;
 }
