@@ -185,7 +185,9 @@ const HEAD = z.object({
   retirements: z.optional(WHOLE),
   table: z.optional(z.object({ rules: z.string(), next: z.optional(WHOLE) })),
   replicas: z.optional(z.array(z.object({ member: TOKEN, storeId: TOKEN }))),
-  stream: z.optional(z.nullable(z.object({ lastSequence: WHOLE, gaps: z.optional(WHOLE) }))),
+  stream: z.optional(
+    z.nullable(z.object({ lastSequence: WHOLE, gaps: z.optional(WHOLE), created: z.optional(z.string()) })),
+  ),
 });
 
 /** The first byte, and the checksum of everything after it. */
