@@ -50,7 +50,7 @@ export class JournalPages {
   readonly #acceptor: { readonly journalEnd: JournalEnd };
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
-  #hasReportedEarlier = false;
+  #hasReportedTooOld = false;
 
   constructor(context: PagesContext, acceptor: { readonly journalEnd: JournalEnd }) {
     this.#context = context;
@@ -59,15 +59,16 @@ export class JournalPages {
 
   /**
    * Answers a peer or a tool, unless the member has ended: its store is about to close. A page that needs a damaged
-   * block gets no answer, because every release takes that for a failed copy, and asks another member.
+   * block gets no answer, so its reader takes the copy for failed, and asks another member.
    */
   pull(pull: Pull, respond: Respond): void {
     const { lifetime, fail } = this.#context;
-    if (this.#waiting >= WAITING_MAX) return;
+    if (pull.isTooOld) this.#reportTooOld();
+    if (pull.isTooOld || this.#waiting >= WAITING_MAX) return;
     this.#waiting += 1;
     this.#last = this.#last.then(async () => {
       try {
-        if (!lifetime?.hasEnded) this.#answer(pull, await this.read(pull), respond);
+        if (!lifetime?.hasEnded) respond(await this.read(pull));
       } catch (cause) {
         if (!lifetime?.hasEnded && !(cause instanceof DamagedBlockError)) fail(cause);
       } finally {
@@ -98,14 +99,13 @@ export class JournalPages {
     };
   }
 
-  #answer({ overlooksRetirement }: Pull, page: Pulled, respond: Respond): void {
-    if (!overlooksRetirement || page.retirements === undefined) respond(page);
-    else if (!this.#hasReportedEarlier) {
-      this.#hasReportedEarlier = true;
-      const what =
-        'A member or a command of a release before 0.2.0 asked for the journal. It gets no answer, because it would take retired registers for empty ones. Upgrade it.';
-      this.#context.emit?.({ type: 'trouble', what, runbook: runbookOf('other-version') });
-    }
+  /** Reports only the first such pull, because a pull names no sender. */
+  #reportTooOld(): void {
+    if (this.#hasReportedTooOld) return;
+    this.#hasReportedTooOld = true;
+    const what =
+      'A member or a command of a release that is too old asked for the journal, and gets no answer because it would misread it: run it with this release.';
+    this.#context.emit?.({ type: 'trouble', what, runbook: runbookOf('other-version') });
   }
 
   async #read(pull: Pull, filter: PageFilter): Promise<Pick<Pulled, 'next' | 'end' | 'registers'>> {
@@ -156,7 +156,6 @@ export class JournalPages {
     const end = {
       ...this.#acceptor.journalEnd,
       registers: store.registers,
-      ...(pull.followed !== undefined && { followed: 0 }),
       ...(pull.withTime && { timeMs: wallClock?.() }),
     };
     return { end, registers: [] };

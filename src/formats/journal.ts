@@ -29,11 +29,9 @@ export function crc32(bytes: Uint8Array): number {
  * The format for pulling the journal of a member, page by page. Members and tools use the same one. Numbers are
  * big-endian.
  *
- * The request is JSON: `{"commit":0}` for the start, `"proposals":false` for names only, `"names":[…]` for certain
- * registers wherever they are. Members also send `"bytes"` and `"time"`, which earlier
- * releases ignore. A member that has retired names answers only a request with `"retirements":true`. Tools ask
- * for its rules with `"table"`, which releases before 0.3.0 ignore, and for the stores of its cluster with `"replicas"`,
- * which releases before 0.5.0 ignore.
+ * The request is JSON: `{"commit":0,"retirements":true}` for the start, with `"proposals":false` for names only, or
+ * `"names":[…]` for certain registers wherever they are. Members also send `"bytes"` and `"time"`. Tools ask for the
+ * rules of a member with `"table"`, and for the stores of its cluster with `"replicas"`.
  *
  * A page has the byte 01, a CRC-32 of everything after it, the length of a head (2 bytes) and the head as JSON, and
  * the number of registers (2 bytes). Each register has a byte that says whether its proposal is known to be chosen,
@@ -64,19 +62,17 @@ export interface Pull {
   readonly names?: readonly string[] | undefined;
   /** Asks for a page of about this size at most, because the link is slow. */
   readonly bytes?: number | undefined;
-  /**
-   * The id of a store of 0.2.0 or 0.2.1 that is about to enter an epoch. It asks after which of its own commits it has to
-   * look for votes to replace. The only safe answer is 0: see `EndOfPage`.
-   */
-  readonly followed?: string | undefined;
   /** Asks for the time of the member's clock: see `Pulled.end`. */
   readonly withTime?: boolean | undefined;
   /** Asks for the rules of retirement too, without this many groups: see `Retired.groups`. */
   readonly table?: number | undefined;
   /** Asks for the stores of the members too: see `Pulled.replicas`. */
   readonly withReplicas?: boolean | undefined;
-  /** Set if the sender would take a retired register for one that was never written, as releases before 0.2.0 do. */
-  readonly overlooksRetirement?: true | undefined;
+  /**
+   * Set for a request that must get no answer. Without `"retirements":true`, its sender would take a retired register for
+   * one that was never written. With `"followed"`, it would enter an epoch with stale votes, since no page has that field.
+   */
+  readonly isTooOld?: true | undefined;
 }
 
 /** A register of a journal, with its latest state, which may be later than the page. */
@@ -90,8 +86,6 @@ export interface PulledRegister {
 
 interface EndOfPage {
   readonly registers: number;
-  /** 0 if the pull asked for it, so that its sender looks through its whole journal. */
-  readonly followed?: number | undefined;
   /** The member's clock, in milliseconds since 1970, if the pull asked for it. */
   readonly timeMs?: number | undefined;
 }
@@ -178,7 +172,6 @@ const HEAD = z.object({
       incarnation: WHOLE,
       opening: WHOLE,
       registers: WHOLE,
-      followed: z.optional(WHOLE),
       timeMs: z.optional(z.number()),
     }),
   ),
@@ -194,13 +187,12 @@ const REGISTER_HEAD_BYTES = 8;
 const NO_VALUE = new Uint8Array(0);
 
 export function encodePull(pull: Pull): Uint8Array {
-  const { after, withProposals, names, bytes, followed, withTime, table, withReplicas } = pull;
+  const { after, withProposals, names, bytes, withTime, table, withReplicas } = pull;
   const fields = {
     ...after,
     proposals: withProposals,
     names,
     bytes,
-    followed,
     time: withTime,
     retirements: true,
     table,
@@ -219,18 +211,16 @@ export function decodePull(payload: Uint8Array): Pull {
     payload,
     'The position in a journal',
   );
-  const overlooksRetirement = retirements ? undefined : true;
   return {
     type: 'pull',
     after,
     withProposals: proposals,
     names,
     bytes,
-    followed,
     withTime: time,
     table,
     withReplicas: replicas,
-    overlooksRetirement,
+    isTooOld: retirements && followed === undefined ? undefined : true,
   };
 }
 

@@ -1,6 +1,8 @@
 import { RecentNames } from '../contract/recent-names.ts';
+import { runbookOf } from '../contract/runbook.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { isTooOld } from '../protocol/capabilities.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type {
   AdmissionResult as Admitted,
@@ -50,7 +52,8 @@ export class Admission {
   /** Decides on one hello at a time. The decision is on disk before the next hello is considered. */
   consider(sender: Credentials, hello: Hello): Promise<Objection> {
     const considered = this.#last.then(async () => {
-      const refusal = await this.#admit(hello);
+      const { credentials } = hello;
+      const refusal = isTooOld(credentials.session) ? this.#ignoreTooOld(credentials) : await this.#admit(hello);
       // Record the current commit count, so that a copy of the store with fewer commits is refused. The hello itself
       // has only the count at the start of the process.
       if (refusal === undefined) this.#peers.noteSender(sender);
@@ -127,6 +130,13 @@ export class Admission {
     // The hello lists the members of the earlier epoch, so that list is not compared.
     const admission = rules.admit(store.identity, record, { ...hello, members: store.identity.members });
     return admission.admitted ? 'earlier-epoch' : admission.refusal;
+  }
+
+  /** Reports a process once. It gets no refusal, because its release could not decode a new reason. */
+  #ignoreTooOld({ member, session }: Credentials): 'no-answer' {
+    const what = `Member ${member} runs a release that is too old, so this member ignores it: stop all members and observers that run a release before 0.10.0, then start them with this one.`;
+    if (this.#told.add(session)) this.#context.emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
+    return 'no-answer';
   }
 
   /** Reports a refused process once, however often it says hello. */

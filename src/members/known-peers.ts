@@ -2,6 +2,7 @@ import { runbookOf } from '../contract/runbook.ts';
 import type { PeerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
+import { isTooOld } from '../protocol/capabilities.ts';
 import type { Credentials, KnownStore, PeerRecord, Refusal } from '../protocol/membership.ts';
 
 /** The state of another member, as far as this one knows it. */
@@ -71,7 +72,8 @@ export class KnownPeers {
     if (!hasRecord(peer) || !rules.isOfEpoch(store.identity.epoch, sender)) return undefined;
     const { storeId, incarnation, session } = peer.record;
     const isSame = session === sender.session && storeId === sender.storeId && incarnation === sender.incarnation;
-    return isSame ? peer : undefined;
+    // The record may be from before this store was upgraded, and name a process that would not be admitted now.
+    return isSame && !isTooOld(session) ? peer : undefined;
   }
 
   #noteMessage(peer: AdmittedPeer, { member, commits }: Credentials): void {

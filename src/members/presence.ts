@@ -4,7 +4,6 @@ import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
-import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import type { Peers } from './peers.ts';
@@ -41,12 +40,6 @@ export class HeardNonVoters {
   heard(): readonly LearnerStatus[] {
     this.#forgetSilent();
     return Array.from(this.#heard.values(), ({ member, storeId }) => ({ member, storeId }));
-  }
-
-  /** Returns their member ids, by session. */
-  sessions(): ReadonlyMap<string, MemberId> {
-    this.#forgetSilent();
-    return new Map(Array.from(this.#heard, ([session, { member }]) => [session, member]));
   }
 
   #forgetSilent(): void {
@@ -117,11 +110,6 @@ export class PrefixWatch {
   /** See `MemberStatus`. */
   get nonVoters(): readonly LearnerStatus[] {
     return this.#nonVoters.heard();
-  }
-
-  /** The learners and observers that it hears, by their sessions, which show their releases. */
-  get nonVoterSessions(): ReadonlyMap<string, MemberId> {
-    return this.#nonVoters.sessions();
   }
 
   start(): void {

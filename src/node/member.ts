@@ -133,7 +133,7 @@ export class Member {
       { peers, inCharge, catchUp, sourceOf: journals.admittedSourceOf },
       before === undefined ? 'start' : before.#inCharge.isRelieved ? 'stood-aside' : 'took-part',
     );
-    const ruleLog = new RuleLog(context, { tasks, acceptor, presence, sourceOf: journals.admittedSourceOf });
+    const ruleLog = new RuleLog(context, { tasks, acceptor, sourceOf: journals.admittedSourceOf });
     this.#retirer = new Retirer(context, ruleLog);
     this.#markMover = new MarkMover(context, ruleLog, inCharge);
 

@@ -1,20 +1,15 @@
 /*
- * The session of a process begins with the capabilities of its release, and continues with hexadecimal digits. Peers save
- * the session, so even after a restart they know what a member that is down would understand.
+ * The session of a process begins with the capabilities of its release, and continues with hexadecimal digits. Members
+ * compare its start only, so a release may append to the prefix.
  */
 
-export const SESSION_PREFIX = '6-sr';
+/** Floors and retirement (`6-`), strict marks (`s`) and regions (`r`). Members of 0.10.0 use each only if all have it. */
+const REQUIRED = '6-sr';
 
-/** Returns whether a process speaks version 6 of the messages: it knows floors and retirement. */
-export function speaksVersion6(session: string): boolean {
-  return session.startsWith('6-');
-}
+/** `v11` lets a later release tell 0.11 from 0.4 to 0.10, whose sessions are alike. */
+export const SESSION_PREFIX = `${REQUIRED}v11-`;
 
-/** Returns whether a process can apply a strict mark. Any other would stop at it. */
-export function knowsStrictMarks(session: string): boolean {
-  return session.startsWith('6-s');
-}
-
-export function knowsRegions(session: string): boolean {
-  return session.startsWith('6-sr');
+/** Returns whether a process lacks a capability that members rely on. Its votes and requests must not count. */
+export function isTooOld(session: string): boolean {
+  return !session.startsWith(REQUIRED);
 }

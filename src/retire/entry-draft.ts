@@ -1,6 +1,5 @@
 import { type Refused, refused } from '../contract/outcomes.ts';
 import type { MarkOutlook } from '../contract/retirement.ts';
-import type { MemberId } from '../protocol/ballot.ts';
 import { stepOf } from '../protocol/marks.ts';
 import { KEEPS_MAX, RETIREMENTS_MAX, type Retired, type Retirement } from '../protocol/retirement.ts';
 
@@ -13,16 +12,11 @@ export class EntryDraft {
   readonly rules: Retirement[] = [];
   readonly #retired: Retired;
   readonly #agreedMs: number;
-  readonly #earlier: MemberId | undefined;
   #newRules = 0;
   #newKeeps = 0;
 
-  /**
-   * @param agreedMs see `agreedTime`.
-   * @param earlier a process that would stop at a strict mark. New time marks are strict unless there is one.
-   */
-  constructor(retired: Retired, agreedMs: number, earlier?: MemberId) {
-    this.#earlier = earlier;
+  /** @param agreedMs see `agreedTime`. */
+  constructor(retired: Retired, agreedMs: number) {
     this.#retired = retired;
     this.#agreedMs = agreedMs;
   }
@@ -34,12 +28,6 @@ export class EntryDraft {
       return refused(400, `The mark ${mark} is in the future: by the members' clocks it is ${now}. ${NOTHING}`);
     }
     const rules = this.#rulesOf(request).filter((rule) => this.#changes(rule));
-    if (this.#earlier !== undefined && rules.some((rule) => this.#isNewStrictMark(rule))) {
-      return refused(
-        409,
-        `${this.#earlier} last ran a release before 0.3.0, which cannot apply a strict mark. ${NOTHING} Upgrade it first.`,
-      );
-    }
     const newRules = this.#newRules + rules.filter((rule) => this.#isNewRule(rule)).length;
     const newKeeps = this.#newKeeps + rules.filter((rule) => this.#isNewKeep(rule)).length;
     if (this.#retired.size + newRules > RETIREMENTS_MAX) {
@@ -93,11 +81,7 @@ export class EntryDraft {
   /** A mark keeps the form that it was made with, whatever a request asks for. */
   #isStrict(request: Retirement): boolean {
     const asked = request.kind === 'time' ? request.isStrict : undefined;
-    return this.#retired.isStrict(request.name) ?? asked ?? this.#earlier === undefined;
-  }
-
-  #isNewStrictMark(rule: Retirement): boolean {
-    return rule.kind === 'time' && rule.isStrict === true && this.#isNewRule(rule);
+    return this.#retired.isStrict(request.name) ?? asked ?? true;
   }
 
   #changes(rule: Retirement): boolean {

@@ -60,7 +60,7 @@ export class MarkMover {
     const lateMs = this.#inCharge.takesWrites ? 0 : OVERDUE_MS;
     const isDue = this.#moves(nowMs - atMs > TRUST_MS ? Number.POSITIVE_INFINITY : nowMs + aheadMs, lateMs).length > 0;
     const isVoting = life.state === 'serving' && store.identity.epoch !== NO_EPOCH;
-    if (!isDue || !isVoting || this.#log.earlierMember !== undefined) return;
+    if (!isDue || !isVoting) return;
     const agreedMs = await this.#log.catchUp();
     if (agreedMs === undefined || lifetime.hasEnded) return;
     this.#asked = { atMs: nowMs, aheadMs: agreedMs - nowMs };
@@ -78,7 +78,7 @@ export class MarkMover {
       const before = wasDue ? rules.movedMark(mark, timeMs) : undefined;
       if (before === undefined) continue;
       // A keep that reaches back before 1970 has no mark at first.
-      const isStrict = store.retired.isStrict(name) ?? this.#log.stoppedByStrictMarks === undefined;
+      const isStrict = store.retired.isStrict(name) ?? true;
       moves.push({ kind: 'time', name, before, ...(isStrict && { isStrict }) });
       room -= name.length + AROUND_BYTES;
       if (room < 0) break;

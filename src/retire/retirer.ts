@@ -43,7 +43,7 @@ export class Retirer {
   /** @param done called once, within `operationTimeoutMs`. */
   retire({ by, isDryRun = false, ...rule }: RetireRequest, done: (result: RetireResult) => void): void {
     const { lifetime, settings } = this.#context;
-    const refusal = this.#refusal(rule);
+    const refusal = this.#refusal();
     if (refusal !== undefined) {
       done(refusal);
       return;
@@ -54,23 +54,8 @@ export class Retirer {
     if (!this.#isWorking) lifetime.run(this.#work());
   }
 
-  #refusal(rule: Retirement): Refused | undefined {
+  #refusal(): Refused | undefined {
     if (this.#context.lifetime.hasEnded) return STOPPED;
-    const earlier = this.#log.earlierMember;
-    if (earlier !== undefined) {
-      return refused(
-        409,
-        `Member ${earlier} last ran a release before 0.2.0, which cannot retire registers. Nothing was retired. Upgrade it first, or remove it.`,
-      );
-    }
-    const nonVoter = this.#log.earlierNonVoter;
-    // Stopping a mark retires nothing, and may be urgent.
-    if (nonVoter !== undefined && (rule.kind !== 'keep' || rule.keepMs !== null)) {
-      return refused(
-        409,
-        `The observer or learner ${nonVoter} runs a release before 0.2.0, which would keep the values and give them out. Nothing was retired. Upgrade it first, or stop it and delete its store.`,
-      );
-    }
     return this.#waiting.size < WAITING_MAX ? undefined : BUSY;
   }
 
@@ -110,7 +95,7 @@ export class Retirer {
   }
 
   #newDraft(agreedMs: number): EntryDraft {
-    return new EntryDraft(this.#context.store.retired, agreedMs, this.#log.stoppedByStrictMarks);
+    return new EntryDraft(this.#context.store.retired, agreedMs);
   }
 
   /** Selects as many of the oldest requests as fit into an entry, one for each name. */

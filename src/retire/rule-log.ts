@@ -1,12 +1,9 @@
 import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
-import { memberWithout, nonVoterWithout } from '../core/earlier-peers.ts';
 import type { TaskResult } from '../core/proposer/task.ts';
 import type { Tasks } from '../core/proposer/tasks.ts';
 import { countsIn, ignoreSetback, type Source } from '../follow/source.ts';
 import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
-import type { MemberId } from '../protocol/ballot.ts';
-import { knowsStrictMarks, speaksVersion6 } from '../protocol/capabilities.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import { retirementEntryOf, sameProposal } from '../protocol/register.ts';
@@ -16,8 +13,6 @@ import { encodeEntry } from '../protocol/retirement-log.ts';
 export interface RuleLogParts {
   readonly tasks: Pick<Tasks, 'write'>;
   readonly acceptor: Pick<Acceptor, 'take'>;
-  /** The learners and observers that this member hears, by their sessions. */
-  readonly presence: { readonly nonVoterSessions: ReadonlyMap<string, MemberId> };
   /** Returns the journal of a store. Reading it applies its rules here. */
   readonly sourceOf: (replica: Replica) => Source;
 }
@@ -35,22 +30,6 @@ export class RuleLog {
   constructor(context: MemberContext, parts: RuleLogParts) {
     this.#context = context;
     this.#parts = parts;
-  }
-
-  /** A member that last ran a release which knows no retirement. */
-  get earlierMember(): MemberId | undefined {
-    return memberWithout(speaksVersion6, this.#context.store);
-  }
-
-  /** A learner or an observer that runs such a release now. It would keep the values, and give them out. */
-  get earlierNonVoter(): MemberId | undefined {
-    return nonVoterWithout(speaksVersion6, this.#parts.presence.nonVoterSessions);
-  }
-
-  /** A process that would stop at a strict mark. Asking for it only spares that process: safety does not rest on it. */
-  get stoppedByStrictMarks(): MemberId | undefined {
-    const { nonVoterSessions } = this.#parts.presence;
-    return memberWithout(knowsStrictMarks, this.#context.store) ?? nonVoterWithout(knowsStrictMarks, nonVoterSessions);
   }
 
   /**

@@ -105,6 +105,7 @@ test.each([
     'The store /var/lib/alice could not be opened: no space is left on its disk (ENOSPC).',
     'The store … could not be opened no space is left on its disk (ENOSPC)',
   ],
+  ['Member n2 runs a release that is too old, so this member ignores it', 'Member n2 runs a release that is too old …'],
   ['connected to NATS again, at 10.1.2.3:4222', 'connected to NATS again …'],
 ])('only the known phrases stay of: %s', (message, kept) => {
   expect(knownPhrasesOf(message)).toBe(kept);

@@ -5,11 +5,11 @@ import type { PeerMessage } from '../../src/ports.ts';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import { contextOf } from '../support/member/context.ts';
-import { processOf } from '../support/member/process.ts';
+import { processOf, sessionOf } from '../support/member/process.ts';
 import { openingOf } from './messenger-world.ts';
 
 const sender = processOf('n1');
-const peers = { trusts: ({ session }: Credentials) => session !== 'of-a-stranger' };
+const peers = { trusts: ({ session }: Credentials) => session !== sessionOf('of-a-stranger') };
 
 const REPORT = { region: null, isInCharge: false, isOpening: false };
 const QUESTIONS = [

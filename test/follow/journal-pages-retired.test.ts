@@ -58,7 +58,7 @@ describe('a page that continues within a commit', () => {
   });
 });
 
-test('a release that knows no retirement gets pages only while the store has no rules', async () => {
+test('a pull of a release that is too old gets no page, with rules or without, and is reported once', async () => {
   const { context, store, events } = contextOf();
   const pages = new JournalPages(context, { journalEnd: END });
   const answersTo = async (pull: Pull) => {
@@ -67,9 +67,9 @@ test('a release that knows no retirement gets pages only while the store has no 
     await settled();
     return answers.length;
   };
-  const earlier: Pull = { ...PULL, overlooksRetirement: true };
-  expect(await answersTo(earlier)).toBe(1);
+  const earlier: Pull = { ...PULL, isTooOld: true };
+  expect(await answersTo(earlier)).toBe(0);
   store.retired.apply([{ kind: 'name', name: 'a' }]);
   expect([await answersTo(earlier), await answersTo(earlier), await answersTo(PULL)]).toEqual([0, 0, 1]);
-  expect(events).toMatchObject([{ type: 'trouble', what: expect.stringContaining('before 0.2.0') }]);
+  expect(events).toMatchObject([{ type: 'trouble', what: expect.stringContaining('too old') }]);
 });

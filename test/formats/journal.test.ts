@@ -55,7 +55,8 @@ test('a pull is a position as JSON, and nothing else', () => {
   const pull = (text: string) => decodePull(new TextEncoder().encode(text));
   const plain = { type: 'pull', after: { commit: 17, skip: 0 }, withProposals: true };
   expect(pull('{"commit":17,"retirements":true}')).toEqual(plain);
-  expect(pull('{"commit":17}')).toEqual({ ...plain, overlooksRetirement: true });
+  expect(pull('{"commit":17}')).toEqual({ ...plain, isTooOld: true });
+  expect(pull('{"commit":17,"retirements":true,"followed":"a-store"}')).toEqual({ ...plain, isTooOld: true });
   for (const text of ['', '{}', '{"commit":-1}', '{"commit":1.5}', '{"commit":"1"}', '17'])
     expect(() => pull(text)).toThrow(BadInputError);
 });

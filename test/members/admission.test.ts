@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Peers } from '../../src/members/peers.ts';
+import { SESSION_PREFIX } from '../../src/protocol/capabilities.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { contextOf } from '../support/member/context.ts';
 import { processOf, world } from './peers-world.ts';
@@ -29,6 +30,49 @@ test('a process that is refused does not count as heard, even if it is the known
   const { helloOf, hear, statusOf } = world({ known: { n2: {} } });
   await hear({ ...helloOf('n2'), members: ['n1', 'n2'] });
   expect(statusOf('n2')?.up).toBe(false);
+});
+
+describe('the release of a process', () => {
+  const HEX = '0a1b2c3d4e5f6a7b';
+  const TOO_OLD = [
+    ['0.1.4', HEX],
+    ['0.2', `6-${HEX}`],
+    ['0.3', `6-s${HEX}`],
+  ];
+
+  test.each(TOO_OLD)('of %s gets no answer, leaves no record, and is reported once', async (_, session) => {
+    const { peers, helloOf, hear, welcomeOf, writes, events, statusOf } = world();
+    const hello = { ...helloOf('n2'), credentials: { ...processOf('n2'), session } };
+    peers.start();
+    expect([await hear(hello), await hear(hello), writes]).toEqual([[], [], []]);
+    await welcomeOf(hello);
+    expect([peers.strangers(), peers.trusts(hello.credentials), statusOf('n2')?.up]).toEqual([
+      ['n2', 'n3'],
+      false,
+      false,
+    ]);
+    expect(events).toMatchObject([
+      { type: 'trouble', what: expect.stringMatching(/^Member n2 runs a release that is too old/) },
+    ]);
+  });
+
+  test.each(TOO_OLD)(
+    'of %s is not trusted although the store had admitted it, until it is upgraded',
+    async (_, session) => {
+      const { peers, helloOf, meet, statusOf } = world({ known: { n2: { session } } });
+      expect([peers.trusts({ ...processOf('n2'), session }), statusOf('n2')?.up]).toEqual([false, false]);
+      const upgraded = helloOf('n2', { incarnation: 4 });
+      expect(await meet(upgraded)).toMatchObject([{ type: 'welcome' }]);
+      expect(peers.trusts(upgraded.credentials)).toBe(true);
+    },
+  );
+
+  test('of 0.10.0 is admitted, and finds all its capabilities in a session of this one', async () => {
+    const { peers, helloOf, meet } = world();
+    const credentials = { ...processOf('n2'), session: `6-sr${HEX}` };
+    expect(await meet({ ...helloOf('n2'), credentials })).toMatchObject([{ type: 'welcome' }]);
+    expect([peers.trusts(credentials), SESSION_PREFIX]).toEqual([true, '6-srv11-']);
+  });
 });
 
 test('a process that is no member is not trusted', () => {

@@ -142,7 +142,7 @@ describe('hellos', () => {
     await hear(helloOf('n2', {}, true));
     expect(writes).toEqual([]);
     await hear(helloOf('n2', { incarnation: 4, session: 'later' }));
-    expect(writes.map(({ what }) => what)).toEqual(['n2 later 10']);
+    expect(writes.map(({ what }) => what)).toEqual(['n2 6-srv11-later 10']);
   });
 
   test('that say a store may vote are kept: one that says it may not is an older state of it', async () => {

@@ -52,7 +52,7 @@ test('an answer cannot pass for a request to retire', async () => {
   const reply = '$RETIRE.register.@.users';
   earlier.publish('register.read.users.1', '', { reply });
   earlier.publish('register.write.users.1', 'x', { reply });
-  earlier.publish('_register.n1.pull', '{"commit":0}', { reply });
+  earlier.publish('_register.n1.pull', '{"commit":0,"retirements":true}', { reply });
   earlier.publish('_register.n1.members.change', '', { reply });
   await settleRead(earlier, 'users.1');
   // The answer of another service has no reply subject, and a delivery of JetStream has one for its acknowledgement.

@@ -439,7 +439,7 @@ describe('the transport', () => {
     for (const subject of ['register.>', '_INBOX.>'])
       tool.subscribe(subject, { callback: (_, { subject }) => heard.push(subject) });
     for (const reply of ['register.write.stolen', '_INBOX.tool'])
-      tool.publish('_register.n2.pull', '{"commit":0}', { reply });
+      tool.publish('_register.n2.pull', '{"commit":0,"retirements":true}', { reply });
     await expect.poll(() => n2.responds.length).toBeGreaterThan(0);
     for (const respond of n2.responds)
       respond({ type: 'pulled', sender: sender('n2'), next: { commit: 0, skip: 0 }, registers: [] });

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { knowsRegions, knowsStrictMarks, SESSION_PREFIX } from '../../src/protocol/capabilities.ts';
 import { OpeningLearner } from '../../src/protocol/learner.ts';
 import type { Opened, Opening } from '../../src/protocol/messages.ts';
 import { awaitedFor, sharesVote, takesRegion } from '../../src/protocol/passing.ts';
@@ -109,14 +108,4 @@ test('an opening with forwarders awaits all members', () => {
 test('only the opener shares its vote, unless a forwarder needs a third one', () => {
   const shares = (member: string, members: number) => sharesVote(member, { ballot: HOME }, members);
   expect([shares('n1', 3), shares('n2', 3), shares('n2', 4)]).toEqual([true, false, true]);
-});
-
-test('a session shows whether its process knows regions, and earlier releases still find their marks in it', () => {
-  const session = `${SESSION_PREFIX}0a`;
-  expect([session, knowsRegions(session), knowsRegions('6-s0a'), knowsStrictMarks(session)]).toEqual([
-    '6-sr0a',
-    true,
-    false,
-    true,
-  ]);
 });

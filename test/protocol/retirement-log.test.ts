@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { knowsStrictMarks } from '../../src/protocol/capabilities.ts';
 import { type RegisterState, UNTOUCHED } from '../../src/protocol/register.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { applySaved, decidesEntry, decodeEntry, encodeEntry, entriesAfter } from '../../src/protocol/retirement-log.ts';
@@ -55,8 +54,4 @@ test('strict marks are stored as a kind that earlier releases lack, and those of
     wide,
   ]);
   expect(decodeEntry(encodeEntry(rules))).toEqual(rules);
-});
-
-test('the session of a process shows whether it knows strict marks', () => {
-  expect(['6-s0a1b', '6-f0a1b', '0a1b'].map(knowsStrictMarks)).toEqual([true, false, false]);
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { speaksVersion6 } from '../../src/protocol/capabilities.ts';
 import { journalsToOpen, rejectionByFloor } from '../../src/protocol/floor.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { isFromHome, isWhole, mayOpen, OpenedNames } from '../../src/protocol/round-zero.ts';
@@ -50,10 +49,6 @@ test('members are far from a round trip of 2 ms on', () => {
 
 test('a member opens at its floor after the journals of a majority', () => {
   expect([3, 4, 5].map(journalsToOpen)).toEqual([2, 3, 3]);
-});
-
-test('a member knows floors if its session starts with the mark of version 6', () => {
-  expect(['6-abc', 'abc6-'].map(speaksVersion6)).toEqual([true, false]);
 });
 
 test('a floor forbids neither a query nor a decision', () => {

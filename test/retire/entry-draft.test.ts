@@ -20,8 +20,8 @@ function tableOf(...rules: Retirement[]): Retirements {
 }
 
 /** Returns the verdict on a request, and the rules that it adds to the entry. */
-function drafted(retired: Retired, request: Retirement, earlier?: string) {
-  const draft = new EntryDraft(retired, NOW_MS, earlier);
+function drafted(retired: Retired, request: Retirement) {
+  const draft = new EntryDraft(retired, NOW_MS);
   return [draft.add(request), draft.rules];
 }
 
@@ -68,16 +68,15 @@ describe('a time mark', () => {
   const plain = (before: number): Retirement => ({ kind: 'time', name: 'a', before });
   const wide = (before: number): Retirement => ({ kind: 'time', name: 'a', before, isStrict: false });
 
-  test('that is new is strict, unless a process would stop at that or the request says otherwise', () => {
+  test('that is new is strict, unless the request says otherwise', () => {
     expect(drafted(tableOf(), plain(5))).toEqual([true, [time(5)]]);
     expect(drafted(tableOf(), wide(5))).toEqual([true, [plain(5)]]);
-    expect(drafted(tableOf(), keep(1_000), 'n2')).toEqual([true, [keep(1_000), plain(99_000)]]);
-    expect(drafted(tableOf(), time(5), 'n2')).toMatchObject([{ code: 409, error: expect.stringMatching(/^n2/) }, []]);
+    expect(drafted(tableOf(), keep(1_000))).toEqual([true, [keep(1_000), time(99_000)]]);
   });
 
   test('keeps its form, whatever a later request asks for', () => {
     expect(drafted(tableOf(plain(5)), time(6))).toEqual([true, [plain(6)]]);
-    expect(drafted(tableOf(time(5)), wide(6), 'n2')).toEqual([true, [time(6)]]);
+    expect(drafted(tableOf(time(5)), wide(6))).toEqual([true, [time(6)]]);
   });
 
   test('that is more than a step behind its shortened keep is reported as lagging', () => {

@@ -81,20 +81,6 @@ test('a rule records the agreed time and its sender, and a dry run adds none', a
   ]);
 });
 
-test('an observer before 0.2.0 stops every request but the end of a keep, and one before 0.3.0 stops strict marks', async () => {
-  const { stores, clock, presence, retire } = world();
-  for (const store of stores) store.timeMs = 9_000;
-  presence.nonVoterSessions.set('0a1b', 'o1');
-  expect(retire('a')).toMatchObject([{ code: 409, error: expect.stringContaining('o1 runs a release before 0.2.0') }]);
-  const stop = retire({ kind: 'keep', name: 'pay', keepMs: null });
-  await clock.pass(100);
-  expect(stop).toEqual([{ outcome: 'retired', isNew: false }]);
-  presence.nonVoterSessions = new Map([['6-0a1b', 'o1']]);
-  retire({ kind: 'time', name: 'pay', before: 5 });
-  await clock.pass(100);
-  expect(stores[0].retired.isStrict('pay')).toBe(false);
-});
-
 test('the end of the member answers the requests that wait and later ones, and leaves no timer', async () => {
   const { context, clock, retire } = world();
   const proposed = retire('a');

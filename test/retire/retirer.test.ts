@@ -57,13 +57,6 @@ describe('a rule', () => {
     expect(retiredAt('n1')?.entries).toBe(0);
   });
 
-  test('is refused while a member last ran an earlier release', async () => {
-    const peers = cluster.stores.get('n1')?.peers;
-    const record = peers?.get('n3');
-    if (record !== undefined) peers?.set('n3', { ...record, session: 'of-0.1.4' });
-    expect(cluster.retire('n1', 'orders').result).toMatchObject({ code: 409, error: expect.stringContaining('n3') });
-  });
-
   test('shares an entry with those that wait, and none is lost when members compete', async () => {
     const answers = Array.from({ length: 300 }, (_, at) => cluster.retire(`n${1 + (at % 3)}`, `people.${at}`));
     await cluster.clock.pass(1_900);

@@ -12,8 +12,7 @@ const gone: Source = () => Promise.reject(new GoneError());
 export function world() {
   const stores = [new TestStore('n1'), new TestStore('n2'), new TestStore('n3')] as const;
   const [store, ...peers] = stores;
-  for (const { identity, credentials } of peers)
-    store.peers.set(identity.member, { ...credentials(), session: '6-session', enrolled: true });
+  for (const { identity, credentials } of peers) store.peers.set(identity.member, { ...credentials(), enrolled: true });
   const { clock, failures, ...made } = contextOf();
   const context = { ...made.context, store };
   /** Returns the proposal that is decided in place of one of n1; undefined if no majority answers. */
@@ -26,10 +25,8 @@ export function world() {
       );
     },
   };
-  const presence = { nonVoterSessions: new Map<string, string>() };
   const log = new RuleLog(context, {
     tasks,
-    presence,
     acceptor: store,
     sourceOf: ({ storeId }) =>
       withRulesFirst(context, stores.find(({ replica }) => replica.storeId === storeId)?.source ?? gone, store.take),
@@ -38,5 +35,5 @@ export function world() {
   const delay = (one: TestStore, delayMs: number) => {
     one.onPull = () => new Promise<void>((resolve) => clock.setTimeout(resolve, delayMs));
   };
-  return { context, stores, clock, failures, paxos, presence, log, delay };
+  return { context, stores, clock, failures, paxos, log, delay };
 }

@@ -125,12 +125,3 @@ describe('catching up', () => {
     await expect(catchUp()).rejects.toThrow('The disk failed.');
   });
 });
-
-test('a member counts as of an earlier release by its last session, and not if it was never met', () => {
-  const { stores, log } = world();
-  const record = { ...stores[2].credentials(), enrolled: true };
-  stores[0].peers.set('n2', { ...record, session: '' });
-  expect(log.earlierMember).toBeUndefined();
-  stores[0].peers.set('n3', { ...record, session: 'of-0.1.4' });
-  expect(log.earlierMember).toBe('n3');
-});

@@ -42,7 +42,7 @@ test('a learner under the name of a member that still serves leaves the answers 
   const { pullOf, changeOf, streamCheckOf } = subjectsOf();
   for (const subject of [pullOf('n3'), changeOf('n3'), streamCheckOf('n3')]) {
     const options = { strategy: RequestStrategy.Timer, maxWait: 1_000 };
-    const answers = await cluster.connection.requestMany(subject, '{"commit":0}', options);
+    const answers = await cluster.connection.requestMany(subject, '{"commit":0,"retirements":true}', options);
     expect(await all(answers), subject).toHaveLength(1);
   }
   const pages = await pullUntil(cluster.connection, 'n3', names.length);

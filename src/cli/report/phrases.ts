@@ -39,6 +39,8 @@ const OF_MEMBERS = [
   'runs under the same id',
   'runs an earlier release',
   'a release before 0\\.2\\.0',
+  '^Member @ runs a release that is too old',
+  '^A member or a command of a release that is too old asked for the journal',
   '^This may be temporary, so the member retries for # seconds',
   'The member stops, because (?:a rule of the protocol was found broken|it cannot trust its own state any more)',
   'decided twice, with two different proposals',

@@ -23,7 +23,7 @@ export type FloorRaiserEvent =
   | { type: 'DUE' }
   /** A majority has promised the ballot, and this member has read their journals. */
   | { type: 'READ' }
-  /** A member has a higher floor, or runs a release that knows no floors. */
+  /** A member has a higher floor. */
   | { type: 'OUTBID' };
 
 /**

@@ -1,13 +1,10 @@
-import { runbookOf } from '../../contract/runbook.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
-import { memberWithout } from '../../core/earlier-peers.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
 import type { FloorJournals } from '../../follow/floor-journals.ts';
 import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts';
-import { speaksVersion6 } from '../../protocol/capabilities.ts';
 import { type FloorReport, isFloor } from '../../protocol/floor.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
@@ -42,7 +39,6 @@ export class FloorRaiser implements FloorRaiserWork {
   readonly #parts: FloorRaiserParts;
   #attempt: Attempt | undefined;
   #inChargeSinceMs = 0;
-  #hasReportedEarlier = false;
   /** The requests whose answers count. A slow disk answers several heartbeats later. */
   readonly #requests = new OpenRequests(REQUESTS_MAX);
   #cancelNextRequest: Cancel | undefined;
@@ -96,7 +92,7 @@ export class FloorRaiser implements FloorRaiserWork {
     const { peers, acceptor } = this.#parts;
     this.#cancelNextRequest?.();
     this.#cancelNextRequest = lifetime.after(settings.heartbeatMs, () => this.#ask());
-    if (store.isSealed || this.#hasEarlierRelease()) return;
+    if (store.isSealed) return;
     const request = lifetime.child();
     this.#requests.add(() => request.end());
     const ballot = this.#attempt?.ballot ?? NO_BALLOT;
@@ -143,19 +139,5 @@ export class FloorRaiser implements FloorRaiserWork {
       if (!isNeeded()) this.child.send({ type: 'READ' });
     };
     lifetime.run(this.#parts.journals.readUpTo(sender, commit, attempt.ballot, isNeeded).then(onRead));
-  }
-
-  /** Returns whether a member last ran a release that knows no floors. That ends this member's floor, too. */
-  #hasEarlierRelease(): boolean {
-    const { store, emit } = this.#context;
-    const earlier = memberWithout(speaksVersion6, store);
-    if (earlier === undefined) return false;
-    this.child.send({ type: 'OUTBID' });
-    if (this.#isDue && !this.#hasReportedEarlier) {
-      this.#hasReportedEarlier = true;
-      const what = `Writes take two round trips, because ${earlier} runs a release before 0.2.0. Upgrade it, or run "stele members home" with a member that is up.`;
-      emit({ type: 'trouble', what, runbook: runbookOf('peer-down') });
-    }
-    return true;
   }
 }

@@ -4,7 +4,6 @@ import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
 import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../formats/journal.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { speaksVersion6 } from '../../protocol/capabilities.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import type { Lifetime } from '../../timing/lifetime.ts';
 import { OpenRequests } from '../../timing/open-requests.ts';
@@ -96,8 +95,6 @@ export class Homecoming {
     this.#waiting.after(delayMs, () => this.#probe());
     const stop = askPeers(transport, peers, { type: 'probe', sender: credentials() }, (answer) => {
       if (!answer.hasWriter || inCharge.takesWrites) return;
-      // No stand-in writes in one round trip beside an earlier release.
-      if (!speaksVersion6(answer.sender.session)) return this.#takeWrites();
       this.#reportedMs = clock.now();
       this.#reporters.set(answer.sender.member, answer.sender);
       inCharge.setReturning(true);

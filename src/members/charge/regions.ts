@@ -2,12 +2,10 @@ import { isTooOldForRegions, oldServerWarning } from '../../contract/routing.ts'
 import { runbookOf } from '../../contract/runbook.ts';
 import { askPeer } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
-import { memberWithout } from '../../core/earlier-peers.ts';
 import type { Openers } from '../../core/proposer/forwarder.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
 import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import { knowsRegions } from '../../protocol/capabilities.ts';
 import { isSpread, type RegionReport } from '../../protocol/passing.ts';
 import type { InCharge } from './in-charge.ts';
 
@@ -55,12 +53,11 @@ export class Regions implements Openers {
       question.end();
       this.start();
     });
-    const mayAsk = this.isKnown && memberWithout(knowsRegions, store) === undefined;
     for (const [member, { heardMs }] of this.#answers) {
-      if (!mayAsk || clock.now() - heardMs >= settings.peerSilentMs) this.#answers.delete(member);
+      if (!this.isKnown || clock.now() - heardMs >= settings.peerSilentMs) this.#answers.delete(member);
     }
     this.review();
-    if (!mayAsk) return;
+    if (!this.isKnown) return;
     for (const member of store.identity.members.filter((one) => one !== self)) {
       const onAnswer = ({ report }: { readonly report: RegionReport }) => this.#note(member, report);
       question.onEnd(askPeer(transport, this.#parts.peers, member, this.#message(), onAnswer, () => undefined));

@@ -104,12 +104,12 @@ function entriesOf(subject: Received | readonly Change[]): { name?: string; text
     case 'hello':
     case 'welcome': {
       const { incarnation, session, commits } = subject.hello.credentials;
-      return [{ text: `${subject.type} ${incarnation}/${session.slice(0, 6)} commits ${commits}` }];
+      return [{ text: `${subject.type} ${incarnation}/${session.slice(-6)} commits ${commits}` }];
     }
     case 'presence':
       return [
         {
-          text: `presence ${subject.stage} of ${subject.sender.session.slice(0, 6)} commits ${subject.sender.commits}`,
+          text: `presence ${subject.stage} of ${subject.sender.session.slice(-6)} commits ${subject.sender.commits}`,
         },
       ];
     case 'refusal':

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ServingPeers } from '../../../src/follow/lists/serving-peers.ts';
 import type { Presence } from '../../../src/ports.ts';
 import { contextOf } from '../../support/member/context.ts';
-import { processOf } from '../../support/member/process.ts';
+import { processOf, sessionOf } from '../../support/member/process.ts';
 
 /** The announcement of a process of n2 that started with 5 commits, and has 9. */
 function presence(session: string, stage: Presence['stage'] = 'serving', storeId = 'disk-of-n2'): Presence {
@@ -28,7 +28,7 @@ test('a process counts only once it serves, and only on the known store', async 
   serving.hear({ ...presence('unknown'), sender: processOf('n9') });
   expect(serving.sessionOf('n2')).toBeUndefined();
   serving.hear(presence('admitted'));
-  expect(serving.sessionOf('n2')).toBe('admitted');
+  expect(serving.sessionOf('n2')).toBe(sessionOf('admitted'));
 });
 
 test('each new process limits the position once, also across restarts of the observer', async () => {

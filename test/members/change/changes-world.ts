@@ -56,7 +56,7 @@ export class Changes {
   loses: (from: string, to: string, message: Received) => boolean = () => false;
   /** Returns how much longer a message takes. */
   delayMs: (from: string, message: Received) => number = () => 0;
-  /** Whether pulls are answered as by a release that knows neither sizes of pages nor followed commits. */
+  /** Whether pulls are answered with pages of the full size, whatever size they ask for. */
   answersAsEarlier = false;
   readonly #hosts = new Map<string, Host>();
   readonly #members: readonly string[];

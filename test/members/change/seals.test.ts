@@ -3,7 +3,7 @@ import { Seals } from '../../../src/members/change/seals.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
-import { processOf } from '../../support/member/process.ts';
+import { processOf, sessionOf } from '../../support/member/process.ts';
 
 const FOLLOWS = [{ storeId: 'disk-of-n3', commit: 4, undecided: ['a'] }];
 
@@ -18,7 +18,7 @@ function world(members = ['n1', 'n2', 'n3']) {
     own.finishSealing = resolve;
   });
   const seals = new Seals(context, {
-    peers: { trusts: ({ session }) => session !== 'of-a-stranger' },
+    peers: { trusts: ({ session }) => session !== sessionOf('of-a-stranger') },
     acceptor: { seal: () => sealing },
     catchUp: { follows: FOLLOWS },
   });

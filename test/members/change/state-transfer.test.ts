@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { JOURNAL_END } from '../../../src/formats/journal.ts';
 import { UNTOUCHED } from '../../../src/protocol/register.ts';
 import { accepted, state } from '../../support/paxos.ts';
 import { Changes } from './changes-world.ts';
@@ -67,15 +66,4 @@ test('a store replaces more votes than fit into one step', async () => {
   world.run('n3');
   await world.until(() => store.identity.epoch === 1);
   expect(await store.listUndecided()).toEqual([]);
-});
-
-test('a member of 0.2.1 that asks where to look for its votes is told to read its whole journal', async () => {
-  const world = await Changes.start(3);
-  await world.fill('n1', 20);
-  expect(world.host('n1').store.followed.get('n2')?.commit).toBeGreaterThan(0);
-  const followed = world.host('n2').store.identity.storeId;
-  const page = await world
-    .process('n1')
-    .current.journal({ type: 'pull', after: JOURNAL_END, withProposals: false, followed });
-  expect(page.end?.followed).toBe(0);
 });

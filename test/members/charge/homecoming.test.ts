@@ -3,11 +3,10 @@ import type { Source } from '../../../src/follow/source.ts';
 import { JOURNAL_START } from '../../../src/formats/journal.ts';
 import { Homecoming } from '../../../src/members/charge/homecoming.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
-import { SESSION_PREFIX } from '../../../src/protocol/capabilities.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
 
-const STAND_IN = processOf('n2', { session: `${SESSION_PREFIX}1` });
+const STAND_IN = processOf('n2');
 const PAGE_BYTES = 16_000;
 const proposal = { opId: 'op', value: new Uint8Array(PAGE_BYTES) };
 const PAGE = [{ name: 'a', decided: true, accepted: { ballot: { round: 0, member: 'n1', incarnation: 1 }, proposal } }];

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Regions } from '../../../src/members/charge/regions.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
-import { SESSION_PREFIX } from '../../../src/protocol/capabilities.ts';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
@@ -10,10 +9,7 @@ const { heartbeatMs, peerSilentMs } = DEFAULT_SETTINGS;
 
 /** The regions of n3, which has begun to serve. The other members are the test. */
 function world(region: string | undefined) {
-  const { context, clock, store, asked } = contextOf({ self: 'n3' });
-  const meet = (member: string, session: string) =>
-    store.peers.set(member, { ...processOf(member), session, enrolled: true });
-  for (const member of ['n1', 'n2']) meet(member, `${SESSION_PREFIX}1`);
+  const { context, clock, asked } = contextOf({ self: 'n3' });
   const takes: boolean[] = [];
   const inCharge = { takesWrites: false, isAvailable: true };
   const regions = new Regions(
@@ -25,7 +21,7 @@ function world(region: string | undefined) {
     const report = { region: theirs, isInCharge: isOpening, isOpening };
     asked.findLast(({ to }) => to === member)?.answer({ type: 'region', sender: processOf(member), report });
   };
-  return { regions, context, clock, asked, takes, inCharge, meet, answer };
+  return { regions, context, clock, asked, takes, inCharge, answer };
 }
 
 test('a member takes its region once a majority answers, and passes to the one that opens', () => {
@@ -56,13 +52,6 @@ describe('it leaves its region to the others', () => {
       ({ inCharge, regions }) => {
         inCharge.isAvailable = false;
         regions.review();
-      },
-    ],
-    [
-      'when a member returns with an earlier release',
-      async ({ meet, clock }) => {
-        meet('n2', '6-s1');
-        await clock.pass(heartbeatMs);
       },
     ],
   ])('%s', async (_, happen) => {

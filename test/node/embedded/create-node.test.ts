@@ -7,6 +7,7 @@ import type { MemberEvent } from '../../../src/events.ts';
 import { PeerCodec } from '../../../src/nats/peer-codec.ts';
 import { createNode, initStore, type SteleNode } from '../../../src/node/index.ts';
 import type { PeerMessage } from '../../../src/ports.ts';
+import { sessionOf } from '../../support/member/process.ts';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
 import { unhurried } from '../../support/patient.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
@@ -76,7 +77,7 @@ test('garbage on the members’ own subjects is dropped and told of; the next go
 
 test('a hello and votes of a process that is not in the membership count for nothing', async () => {
   const identity = { cluster: 'stele', member: 'n9', storeId: 'a-store', epoch: 0, incarnation: 1 };
-  const sender = { ...identity, session: 'a-session', commits: 0 };
+  const sender = { ...identity, session: sessionOf('a-session'), commits: 0 };
   const at = ballotOf(9, 'n9');
   const codec = new PeerCodec();
   const send = (message: PeerMessage) => {
