@@ -67,11 +67,6 @@ export interface Presence {
   readonly sender: Credentials;
   readonly hello: Hello;
   readonly stage: Stage;
-  /**
-   * Set for a process of a release that shares no version of the messages with this one. Its NATS service gave its
-   * identity and the peers that it remembers, but not their stores.
-   */
-  readonly isEarlier?: true;
 }
 
 /** The stage of a process: not yet taking requests, taking them, or never again. */

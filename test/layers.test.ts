@@ -33,7 +33,7 @@ const LAYERS: Record<string, string> = {
   // The adapters, and the only files that choose them.
   'nats/': `${PORTS} codec/ formats/ nats-libraries/ node: lru-cache nats zod`,
   'store/': `${PORTS} codec/ node: lru-cache sqlite3`,
-  'node/index.ts node/assemble.ts node/earlier-releases.ts node/wiring/': `${MEMBER} nats/ store/ node: nats`,
+  'node/index.ts node/assemble.ts node/wiring/': `${MEMBER} nats/ store/ node: nats`,
   'node/earlier-connection.ts': 'nats',
   'node/': MEMBER,
 

@@ -84,38 +84,30 @@ export const opened = struct<Opened>({
 });
 
 /** The epoch in which a store votes. That of a learner is -1. */
-const anyEpoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
-/** The epoch in formats that have no field for it. */
-const firstEpoch: BinaryCodec<number> = { put: () => undefined, read: () => 0 };
+const epoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
 
 const isEnrolled = flag('whether a store is enrolled');
 
-function introduction(epoch: BinaryCodec<number>) {
-  const credentials = struct<Credentials>({
-    cluster: token("the sender's cluster"),
-    member,
-    storeId: token("the sender's store id"),
-    epoch,
-    incarnation: whole(1, "the sender's incarnation"),
-    session: token("the sender's session"),
-    commits: whole(0, 'the count of commits'),
-  });
-  const hello = struct<Hello>({
-    credentials,
-    members: list(member, 'members of a hello', MEMBERS_MAX),
-    enrolled: isEnrolled,
-    remembers: list(
-      struct<KnownStore>({ member, storeId: token('the id of a store'), enrolled: isEnrolled }),
-      'stores of a hello',
-      MEMBERS_MAX,
-    ),
-  });
-  return { credentials, hello };
-}
+export const credentials = struct<Credentials>({
+  cluster: token("the sender's cluster"),
+  member,
+  storeId: token("the sender's store id"),
+  epoch,
+  incarnation: whole(1, "the sender's incarnation"),
+  session: token("the sender's session"),
+  commits: whole(0, 'the count of commits'),
+});
 
-export const { credentials, hello } = introduction(anyEpoch);
-/** How members of version 4 introduce themselves. */
-export const INTRODUCTION_4 = introduction(firstEpoch);
+export const hello = struct<Hello>({
+  credentials,
+  members: list(member, 'members of a hello', MEMBERS_MAX),
+  enrolled: isEnrolled,
+  remembers: list(
+    struct<KnownStore>({ member, storeId: token('the id of a store'), enrolled: isEnrolled }),
+    'stores of a hello',
+    MEMBERS_MAX,
+  ),
+});
 
 export const refusal = oneOf<Refusal>(
   'the reason of a refusal',

@@ -81,13 +81,6 @@ export interface Subjects {
   passedReadOf(from: MemberId | '*'): string;
   /** The subject of the answers to one question that a service is asked. Members may answer below `_INBOX` only. */
   inboxOf(member: MemberId, question: string): string;
-  /** The subjects on which members of releases before 2026-12-17 say hello to a member, or to all. */
-  earlierHellosTo(member: MemberId): readonly string[];
-  /**
-   * The subject on which members of the first release say hello to each other. A member that has no others says it to
-   * nobody.
-   */
-  readonly firstHellos: string;
   /** The subject on which tools pull a member's journal: see `journal.ts`. */
   pullOf(member: MemberId): string;
   /** Returns whether only one member listens on a subject. */
@@ -156,8 +149,6 @@ export function subjectsOf(prefix: string = DEFAULT_PREFIX): Subjects {
     answerTo: (member, question) => `${internal}${member}.answer.${question}`,
     passedReadOf: (from) => `${internal}@.prefix.read.${from}`,
     inboxOf: (member, question) => `_INBOX.${member}.${question}`,
-    earlierHellosTo: (member) => [`${internal}${member}.hello`, `${internal}@.presence`],
-    firstHellos: `${internal}*.hello`,
     pullOf: (member) => `${internal}${member}.pull`,
     isTo: (member, subject) => subject.startsWith(`${internal}${member}.`),
     isOwn,

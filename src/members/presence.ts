@@ -186,14 +186,14 @@ export class PrefixWatch {
 
   /**
    * The peers decide which one of two processes on copies of one store they accept. A member without peers
-   * has to decide that itself, and so has one whose peers do not hear the other process.
+   * has to decide that itself.
    */
-  #clashWith({ sender, hello, stage, isEarlier }: Presence, isAnswer: boolean): Clash | undefined {
+  #clashWith({ sender, hello, stage }: Presence, isAnswer: boolean): Clash | undefined {
     const { identity } = this.#context.store;
     const foreign = this.#peers.foreign(hello);
     // A learner may know of one member only.
     const isCopy = sender.storeId === identity.storeId;
-    if (foreign !== undefined || (identity.members.length > 1 && isEarlier !== true) || !isCopy) return foreign;
+    if (foreign !== undefined || identity.members.length > 1 || !isCopy) return foreign;
     // Messages that an earlier process of this member sent before it ended may arrive late. An answer to this
     // process cannot be one of them.
     const isOther = isAnswer || sender.incarnation >= identity.incarnation;
@@ -242,17 +242,10 @@ export class PrefixWatch {
     emit({ type: 'trouble', what, runbook: runbookOf('new-store') });
   }
 
-  #noteCompanion({ sender: { session, member, storeId }, stage, isEarlier }: Presence): void {
-    if (isEarlier !== true) {
-      // A stranger's older message may arrive late, from before it knew the peer that shows it to be of another
-      // cluster.
-      const isPeer = member !== this.#context.self && !this.#foreign.has(session);
-      if (stage === 'serving' && isPeer) this.#companions.add(session);
-      return;
-    }
-    if (!this.#told.add(`earlier ${storeId}`)) return;
-    const what = `Member ${member} of this cluster runs an earlier release, and neither hears the other. So this member serves once a majority runs this release: stop the others, and start them with it. Nothing that was decided is lost.`;
-    this.#context.emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
+  #noteCompanion({ sender: { session, member }, stage }: Presence): void {
+    // A stranger's older message may arrive late, from before it knew the peer that shows it to be of another cluster.
+    const isPeer = member !== this.#context.self && !this.#foreign.has(session);
+    if (stage === 'serving' && isPeer) this.#companions.add(session);
   }
 
   #beat(): void {

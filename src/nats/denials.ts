@@ -17,7 +17,7 @@ export interface Permissions {
  */
 const ANSWERS = ['_INBOX.>', '_R_.>'];
 
-/** The question with which a member finds those of earlier releases. */
+/** The question of `stele status`, which an operator may run as the user of a member. */
 const STATISTICS = `$SRV.STATS.${SERVICE_NAME}`;
 
 /** Lists the permissions that a member needs, and no others. */
@@ -87,17 +87,16 @@ export function denialOf(
 }
 
 function ofSubscription(subject: string, member: MemberId, prefix: string): Denial | undefined {
-  const { isInternal, isTo, statusOf, inboxOf, firstHellos, retireOf } = subjectsOf(prefix);
+  const { isInternal, isTo, statusOf, inboxOf, retireOf } = subjectsOf(prefix);
   // A cluster that never retires needs no permission for it, and `stele retire` names the missing one.
-  if (subject === firstHellos || subject === retireOf('>')) return undefined;
+  if (subject === retireOf('>')) return undefined;
   const isService = subject.startsWith(`${prefix}.`) || subject === statusOf(member);
   if (subject.startsWith('$SRV.')) {
     return denial('$SRV.>', '"stele status" and "nats micro ls" do not show this member. Clients are not affected.');
   }
   if (isService) return denial(subject, 'Clients cannot reach this member.');
   if (subject.startsWith(inboxOf(member, ''))) {
-    const effect =
-      'It gets no answers to its own requests: a member needs them to fill the stream of decisions and to find clusters of earlier releases, and an observer to pass reads on.';
+    const effect = 'It gets no answers to its own requests, which an observer needs to pass reads on.';
     return denial(inboxOf(member, '>'), effect);
   }
   if (!isInternal(subject)) return undefined;
@@ -106,9 +105,12 @@ function ofSubscription(subject: string, member: MemberId, prefix: string): Deni
 }
 
 function ofPublication(subject: string, member: MemberId, prefix: string): Denial | undefined {
-  const { isInternal, firstHellos } = subjectsOf(prefix);
-  if (subject === firstHellos || isStreamQuestion(subject) || isDispensable(subject)) return undefined;
+  const { isInternal } = subjectsOf(prefix);
+  if (isStreamQuestion(subject) || subject.startsWith('$SRV.')) return undefined;
   if (isForErasing(subject)) return denial(subject, 'The stream of decisions keeps the values of retired registers.');
+  if (isForMirrors(subject)) {
+    return denial(subject, 'If the stream of decisions has mirrors, values of retired registers may stay unnoticed.');
+  }
   if (subject.startsWith(`${prefix}.decided.`)) {
     const effect = 'The decisions of this member are not published, so subscribers miss them. The registers keep them.';
     return denial(`${prefix}.decided.>`, effect);
@@ -116,10 +118,6 @@ function ofPublication(subject: string, member: MemberId, prefix: string): Denia
   if (isInternal(subject)) {
     const effect = 'It cannot send messages to other members, so it cannot take part in the cluster.';
     return { isBetweenMembers: true, subjects: `_${prefix}.*.*.*.${member}`, effect };
-  }
-  if (subject.startsWith('$SRV.')) {
-    const effect = 'It may not notice a cluster of an earlier release on its prefix. Clients are not affected.';
-    return subject === STATISTICS ? denial(subject, effect) : undefined;
   }
   if (subject.startsWith('_R_.')) {
     const effect =
@@ -135,7 +133,7 @@ function ofPublication(subject: string, member: MemberId, prefix: string): Denia
 
 /** A denial of these is not reported: they matter only with a stream, and `stele stream repair` then names it. */
 function isStreamQuestion(subject: string): boolean {
-  return /^\$JS\.([^.]+\.)?API\./.test(subject) && !isForErasing(subject) && !isDispensable(subject);
+  return /^\$JS\.([^.]+\.)?API\./.test(subject) && !isForErasing(subject) && !isForMirrors(subject);
 }
 
 /** Without these, a member still keeps the stream complete. */
@@ -143,8 +141,8 @@ function isForErasing(subject: string): boolean {
   return /^\$JS\.([^.]+\.)?API\.(STREAM\.PURGE|STREAM\.MSG\.DELETE|DIRECT\.GET)\.[^.]+$/.test(subject);
 }
 
-/** The roles of releases before 0.3.0 lack these. A member goes on without them, and says so where it matters. */
-function isDispensable(subject: string): boolean {
+/** These find the mirrors of the stream, and tell its answers from theirs. A member goes on without them. */
+function isForMirrors(subject: string): boolean {
   return /^\$JS\.([^.]+\.)?API\.STREAM\.(LIST|MSG\.GET\.[^.]+)$/.test(subject);
 }
 
@@ -206,8 +204,7 @@ export class Denials {
     const { member, prefix, isObserver, onDenied } = this.#options;
     if (isStreamQuestion(denied.subject)) this.#streamDeniedMs = performance.now();
     const found = denialOf(denied, member, prefix);
-    // An observer decides nothing, so it need not look for other clusters.
-    if (found === undefined || (isObserver && denied.subject === STATISTICS)) return;
+    if (found === undefined) return;
     const { subjects, effect, isBetweenMembers } = found;
     this.#isBetweenMembers ||= isBetweenMembers;
     const key = `${denied.operation} ${subjects}`;

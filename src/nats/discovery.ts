@@ -5,7 +5,7 @@ import type { Presence } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import { after } from '../timing/timers.ts';
-import { isEarlier, PeerCodec } from './peer-codec.ts';
+import { PeerCodec } from './peer-codec.ts';
 
 /** The time after which a silent member counts as down. Members announce themselves every second. */
 const LISTEN_MS = 3_500;
@@ -45,11 +45,10 @@ function hasEveryone(heard: readonly Announced[]): boolean {
 }
 
 /** Decodes a presence. Returns undefined for any other message, and for other versions. */
-export function presenceIn(codec: PeerCodec, data: Uint8Array): Presence | undefined {
+function presenceIn(codec: PeerCodec, data: Uint8Array): Presence | undefined {
   try {
     const message = codec.decode(data);
-    if (message.type !== 'presence') return undefined;
-    return isEarlier(data) ? { ...message, isEarlier: true } : message;
+    return message.type === 'presence' ? message : undefined;
   } catch {
     return undefined;
   }

@@ -4,7 +4,6 @@ import {
   credentials,
   floor,
   hello,
-  INTRODUCTION_4,
   member,
   name,
   OPENING_5,
@@ -34,7 +33,7 @@ import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
 import type { HomeLag } from '../contract/status.ts';
 import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../formats/journal.ts';
-import type { Follows, PeerMessage, Presence, Received, Stage } from '../ports.ts';
+import type { Follows, PeerMessage, Received, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
 import { type FloorReport, isFloor } from '../protocol/floor.ts';
@@ -49,8 +48,6 @@ import { passedWrite } from './passed-write.ts';
 export const WIRE_VERSION = 5;
 /** The version that adds floors. The messages of regions are further kinds in it, which earlier releases skip. */
 const FLOOR_VERSION = 6;
-/** The earlier version whose members are recognized. */
-const PRESENCE_VERSION = 4;
 /** The high half of the first byte marks a message between members. Its low half is the version. */
 const VERSION_FAMILY = 0xd0;
 
@@ -64,10 +61,7 @@ const follows = struct<Follows>({
   undecided: list(name, 'registers that are undecided'),
 });
 
-/** A presence as it is sent, without the facts that others add. */
-type SentPresence = Omit<Presence, 'isEarlier'>;
-
-type Sent = Exclude<PeerMessage, Pulled | Presence> | SentPresence;
+type Sent = Exclude<PeerMessage, Pulled>;
 
 const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 
@@ -134,11 +128,6 @@ const ENCODINGS: ReadonlyMap<number, Encoding> = new Map([
 ]);
 export const VERSIONS: readonly number[] = [...ENCODINGS.keys()];
 
-/** The message that members of every version read: a presence, which identifies another cluster on their prefix. */
-const message4 = tagged<SentPresence>('a message', {
-  presence: [10, { sender: INTRODUCTION_4.credentials, hello: INTRODUCTION_4.hello, stage }],
-});
-
 /** The first byte of a pull, which is JSON. */
 const BRACE = 0x7b;
 
@@ -184,7 +173,7 @@ export class PeerCodec {
     const first = payload[0] ?? 0;
     if ((first & 0xf0) !== VERSION_FAMILY) return decodeOfJournal(payload);
     const version = first - VERSION_FAMILY;
-    const schema = version === PRESENCE_VERSION ? message4 : encodingOf(version).message;
+    const schema = encodingOf(version).message;
     const { buffer, byteOffset, byteLength } = payload;
     try {
       const reader = new Reader(Buffer.isBuffer(payload) ? payload : Buffer.from(buffer, byteOffset, byteLength), 1);
@@ -192,8 +181,6 @@ export class PeerCodec {
       if (version <= WIRE_VERSION) reader.end();
       return one;
     } catch (error) {
-      // No other message of that version is known.
-      if (version === PRESENCE_VERSION) throw new OtherVersionError(version);
       throw version > WIRE_VERSION && error instanceof UnknownKind
         ? new PassedOverError(error.message)
         : badInput(error);
@@ -240,11 +227,6 @@ function needsVersion6(one: PeerMessage): boolean {
 export function answerVersionTo(payload: Uint8Array): number {
   const version = (payload[0] ?? 0) - VERSION_FAMILY;
   return ENCODINGS.has(version) ? version : WIRE_VERSION;
-}
-
-/** Returns whether a message is from a release of which only presences can be read. */
-export function isEarlier(payload: Uint8Array): boolean {
-  return payload[0] === VERSION_FAMILY + PRESENCE_VERSION;
 }
 
 /** The error for a message in another version. */

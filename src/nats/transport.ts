@@ -13,10 +13,8 @@ import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } fro
 import type { MemberId } from '../protocol/ballot.ts';
 import { after, attempt, type OnFailure } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected, regionOf } from './connection.ts';
-import { EarlierWatch } from './earlier-releases/earlier-watch.ts';
 import {
   answerVersionTo,
-  isEarlier,
   kindOf,
   OtherVersionError,
   PassedOverError,
@@ -103,7 +101,6 @@ export class NatsTransport implements Transport {
   readonly #retries = new Set<() => void>();
   /** The members that use another version, until they send a hello in this one. */
   readonly #otherVersions = new Map<MemberId, number>();
-  readonly #earlier: EarlierWatch;
   #requests = 0;
   #closed = false;
 
@@ -126,14 +123,6 @@ export class NatsTransport implements Transport {
     this.#onGarbage = onGarbage;
     this.#onBroken = onBroken;
     this.#connected = followConnected(connection);
-    this.#earlier = new EarlierWatch(
-      { connection, subjects: this.#subjects, member, session },
-      {
-        isUp: () => !this.#closed && this.#connected.isUp && !connection.isDraining(),
-        receiveOn: (subject, receive) => this.#subscriptions.has(subject) || this.#subscribe(subject, receive),
-        drop: (subject, reason) => onGarbage({ subject, reason }),
-      },
-    );
     try {
       // Answers have one token more than the message of NATS that nobody listens.
       this.#subscribe(this.#subjects.replyTo(member, session, '>'), (raw) => this.#onAnswer(raw));
@@ -184,7 +173,6 @@ export class NatsTransport implements Transport {
     for (const other of this.#others) this.#subscribe(toCluster('*', other), receive);
     this.#subscribe(presenceOf('*'), receive);
     if (this.#options.answersTools ?? true) this.#subscribe(pullOf(this.#member), (raw) => this.#onPull(raw, handler));
-    this.#earlier.start();
   }
 
   tell(message: PeerMessage, to?: MemberId): void {
@@ -208,7 +196,6 @@ export class NatsTransport implements Transport {
   }
 
   announce(message: Presence, onAnswer: (answer: PeerMessage) => void): () => void {
-    this.#earlier.look((presence) => attempt(() => onAnswer(presence), this.#onBroken));
     return this.#ask(this.#subjects.presenceOf(this.#member), message, { onAnswer, onNobody: undefined });
   }
 
@@ -308,7 +295,6 @@ export class NatsTransport implements Transport {
    * has dropped the subscription.
    */
   #onDenied(subject: string, receive: (raw: Msg) => void, error: Error): void {
-    if (this.#earlier.isOptional(subject)) return;
     if (natsFaultOf(error) !== 'permissions') {
       this.#onGarbage({ subject, reason: `NATS rejected a subscription: ${error.message}` });
     }
@@ -347,7 +333,7 @@ export class NatsTransport implements Transport {
         this.#otherVersions.delete(from);
         this.#versions.hear(from, this.#subjects.kindIn(subject));
       }
-      return message.type === 'presence' && isEarlier(data) ? { ...message, isEarlier: true } : message;
+      return message;
     } catch (error) {
       const isKnown = error instanceof OtherVersionError && this.#isKnownToSpeak(error.version, from);
       const isQuiet = isKnown || error instanceof PassedOverError;

@@ -12,14 +12,12 @@ import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
 import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { KnownCluster } from '../protocol/membership.ts';
 import type { RuleReport } from '../retire/rule-reporter.ts';
 import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
 import { PlacementCheck } from '../store/placement.ts';
 import { assemble, realMachine } from './assemble.ts';
 import type { Nats2Connection } from './earlier-connection.ts';
-import { requireNoUnknownMember, requireSafeMigration } from './earlier-releases.ts';
 import type { SteleNode } from './stele-node.ts';
 import { type Endings, endAll } from './wiring/wiring.ts';
 
@@ -77,8 +75,6 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
  * @throws NatsUnfitError if the NATS server lacks headers, or its `max_payload` is too small.
  * @throws DriverMissingError, NoStoreError, StoreLockedError, StoreVersionError, StoreCorruptError, StoreFailedError
  * if the store cannot be opened.
- * @throws StoreVersionError, PrefixTakenError for a store of an earlier release, while that release or another cluster
- * serves on the prefix. The store stays as it was.
  * @example
  * const nats = await connect({ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true, timeout: 5_000 });
  * const node = await createNode({ nats, dataDir: '/var/lib/stele' });
@@ -107,16 +103,14 @@ export async function createNode({
   assertUsable(nats);
   const lack = problemWithServer(nats.info) ?? problemWithPayloadLimit(payloadBytesMaxOf(nats));
   if (lack !== undefined) throw new NatsUnfitError(`${lack} The member was not started, and nothing was changed.`);
-  const beforeMigration = (own: KnownCluster) => requireSafeMigration(nats, own, prefix);
   // The process may change its working directory. Errors of the opening name the directory as it was given.
   const dataDir = resolve(givenDir);
   const placement = new PlacementCheck(dataDir, { prefix, group: parseGroup(givenGroup) });
   const beforeReuse = (storeId: string) => placement.compare(storeId);
-  const store = await openStore({ dataDir: givenDir, onProgress, beforeMigration, beforeReuse });
+  const store = await openStore({ dataDir: givenDir, onProgress, beforeReuse });
   const endings: Endings = [];
   try {
     if (observer) requireNonVoter(store);
-    else if (!store.enrolled) await requireNoUnknownMember(nats, store, prefix);
     const { group, record } = await placement.settle(store);
     return await assemble(
       { connection: nats, prefix, group, dataDir, settings: all, store, isObserver: observer, jetstreamDomain, onRule },

@@ -4,7 +4,6 @@ import { BadInputError, NoStoreError } from '../contract/errors.ts';
 import type { OpenProgress } from '../contract/status.ts';
 import { nextIncarnation } from '../protocol/ballot.ts';
 import { peersIn } from '../protocol/epochs.ts';
-import type { KnownCluster } from '../protocol/membership.ts';
 import { type Checked, checkStore } from './check.ts';
 import type { StoreParts } from './commits.ts';
 import { removeLeftDrafts } from './drafts.ts';
@@ -37,7 +36,6 @@ import { isErrno } from './sqlite/codes.ts';
 import { Database, ERASING_PRAGMAS, prepare, prepareToRead, prepareToWrite } from './sqlite/database.ts';
 import { requireDrivers } from './sqlite/driver.ts';
 import { type IdentityRow, writeIdentity } from './sqlite/identity.ts';
-import { SCHEMA_VERSION } from './sqlite/schema.ts';
 import { Scrubber } from './sqlite/scrubber.ts';
 import { SqliteStore } from './sqlite-store.ts';
 
@@ -51,11 +49,6 @@ export interface OpenStoreOptions {
   readonly cacheBytesMax?: number;
   /** Receives the progress. It takes long only for a large store that is migrated or lost its index. */
   readonly onProgress?: (progress: OpenProgress) => void;
-  /**
-   * Called before a store of an earlier release is migrated, which cannot be undone. If it throws, the store stays as
-   * it was.
-   */
-  readonly beforeMigration?: (own: KnownCluster) => Promise<void>;
   /** Called for a store that has saved anything, before it is written to. If it throws, the store stays as it was. */
   readonly beforeReuse?: (storeId: string) => Promise<void>;
 }
@@ -90,7 +83,7 @@ export function openForUpkeep(dataDir: string): Promise<SqliteStore> {
 }
 
 async function open(options: OpenStoreOptions, incarnationAfter: typeof nextIncarnation): Promise<SqliteStore> {
-  const { dataDir, cacheBytesMax = CACHE_BYTES_MAX, onProgress = () => undefined, beforeMigration } = options;
+  const { dataDir, cacheBytesMax = CACHE_BYTES_MAX, onProgress = () => undefined } = options;
   if (!Number.isSafeInteger(cacheBytesMax) || cacheBytesMax < 1) {
     throw new BadInputError(`cacheBytesMax is ${cacheBytesMax}. It must be a whole number of bytes, 1 or more.`);
   }
@@ -107,7 +100,6 @@ async function open(options: OpenStoreOptions, incarnationAfter: typeof nextInca
     const checked = await checkStore(file, lock, onProgress);
     if (checked.lastCommit > 0) await options.beforeReuse?.(checked.stored.storeId);
     await requireRoom(file, checked);
-    if (checked.schema !== SCHEMA_VERSION) await beforeMigration?.(clusterIn(checked));
     const parts = await begin(file, lock, checked, cacheBytesMax, onProgress, incarnationAfter);
     const store = new SqliteStore(parts, resolve(dataDir));
     await closingOnFailure(store, () => store.applyRules());
@@ -117,13 +109,6 @@ async function open(options: OpenStoreOptions, incarnationAfter: typeof nextInca
     await lock?.release().catch(() => undefined);
     throw failure;
   }
-}
-
-/** Returns the facts by which the member of a store recognizes its own cluster. */
-function clusterIn({ stored, peers }: Checked): KnownCluster {
-  const { cluster, members, epoch, member, storeId, enrolled } = stored;
-  const known = Array.from(peers, ([peer, { record }]) => ({ ...record, member: peer }));
-  return { cluster, members, epoch, own: { member, storeId, enrolled }, peers: known };
 }
 
 /**

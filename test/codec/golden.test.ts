@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PeerCodec, WIRE_VERSION } from '../../src/nats/peer-codec.ts';
 import type { PeerMessage } from '../../src/ports.ts';
@@ -126,15 +125,6 @@ test('a probe has the lag of the home in version 6, and lacks it in version 5', 
   await expect(shown('probe', encode(probe, 6))).toMatchFileSnapshot('../compatibility/recorded/wire-6/home-lag.txt');
   expect(decode(encode(probe, 6))).toEqual(probe);
   expect(encode(probe, 5)).toEqual(encode(plain, 5));
-});
-
-/** `presence`, and its bytes in hex in the next line. */
-const PRESENCE = /^presence\n {2}([\da-f]+)$/m;
-
-test('members of every version read the presence of the first one, to recognize another cluster on their prefix', () => {
-  const recorded = readFileSync(new URL('../compatibility/recorded/wire-4/messages.txt', import.meta.url), 'utf8');
-  const bytes = Buffer.from(PRESENCE.exec(recorded)?.[1] ?? '', 'hex');
-  expect(new PeerCodec().decode(bytes)).toEqual(MESSAGES.at(-1));
 });
 
 test('a block is, to the byte, what stores of this version hold', async () => {

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { headers, type Msg, type NatsConnection } from 'nats';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { Writers } from '../../scripts/rolling-restart/writers.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { currentTerm } from '../../src/recipes/index.ts';
 import { DEFAULT_SETTINGS } from '../../src/settings.ts';
@@ -272,7 +271,6 @@ describe.skipIf(!CAN_FIND_DIALER)('three regions on the files of deploy/nats/reg
     const logs = await nats.logs();
     expect(logs).toContain('Outbound gateway connection');
     const denials = logs.split('\n').filter((line) => /violation/i.test(line));
-    // In any layout, members try to overhear the first releases, and do without if they may not: see `nats/denials.ts`.
-    expect(denials.filter((line) => !line.includes(`Subject "${subjectsOf().firstHellos}"`))).toEqual([]);
+    expect(denials).toEqual([]);
   });
 });

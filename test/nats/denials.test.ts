@@ -47,13 +47,10 @@ test('a member with the permissions that it needs serves, publishes and says not
   expect(troublesIn(events)).toEqual([]);
 });
 
-test.each([
-  ['publish to $SRV.STATS.register', needed('$SRV.STATS.register')],
-  ['subscribe to _INBOX.n1.>', needed().replace('"_INBOX.n1.>",', '')],
-])('one that may not %s says so, once, and serves', async (act, permissions) => {
-  const { client, events } = await begin(permissions);
+test('one that may neither ask for statistics nor subscribe to its inbox misses nothing', async () => {
+  const { client, events } = await begin(needed('$SRV.STATS.register').replace('"_INBOX.n1.>",', ''));
   expect(await settleWrite(client, 'a', 'v', 'op')).toMatchObject({ outcome: 'won' });
-  await expect.poll(() => troublesIn(events)).toEqual([expect.stringContaining(`Permit its user to ${act}.`)]);
+  expect(troublesIn(events)).toEqual([]);
 });
 
 test('one that may not publish decisions says so, once, and serves', async () => {
@@ -112,10 +109,13 @@ test.each([
   ['publish', '_INBOX.abc.1', 'client gets no answer'],
   ['publish', 'replies.of.mine', 'client gets no answer'],
   ['publish', '_R_.abc.1', 'Clients of an account that imports the service'],
+  ['publish', '$JS.API.STREAM.LIST', 'has mirrors'],
+  ['publish', '$JS.API.STREAM.MSG.GET.register_decided', 'has mirrors'],
   ['subscribe', '_register.n1.member.*.*', 'receives no messages from other members'],
   ['subscribe', '_register.n1.session.>', 'receives no messages from other members'],
   ['subscribe', '_register.n1.status.get', 'Clients cannot reach'],
   ['subscribe', 'register.write.>', 'Clients cannot reach'],
+  ['subscribe', '_INBOX.n1.abc.*', 'no answers to its own requests'],
   ['subscribe', '$SRV.PING', 'do not show this member'],
 ] as const)('to %s %s means for a member: %s', (operation, subject, effect) => {
   expect(denialOf({ operation, subject }, 'n1')?.effect).toContain(effect);

@@ -135,7 +135,9 @@ test.each([
   const named = (name: string) => ({ where: 'copies', advice: expect.stringContaining(`The stream ${name} copies`) });
   const stream = { state: 'removed', remains: [named('all'), named('audit')] };
   await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased: false, stream });
-  expect(member.troubles()).toEqual([]);
+  expect(member.troubles()).toEqual(
+    denied.map((verb) => expect.stringContaining(`Permit its user to publish to $JS.API.${verb}.`)),
+  );
 
   for (const name of ['all', 'audit']) await askJetStream(client, `STREAM.DELETE.${name}`);
   await expect.poll(() => retired('users.17'), PATIENT).toMatchObject(overwritten);

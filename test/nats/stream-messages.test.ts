@@ -10,7 +10,7 @@ import { undo } from '../support/undo.ts';
 
 const subjects = subjectsOf();
 
-/** Starts the lookups of a member that does not ask the stream's leader, as with the roles before 0.3.0. */
+/** Starts the lookups of a member that does not ask the stream's leader yet. */
 async function startLookups({ subscriptionsMax = 0, domain }: { subscriptionsMax?: number; domain?: string } = {}) {
   const { config, remove } = await jetStreamConfig();
   undo.add(remove);
