@@ -1,10 +1,10 @@
-import { type Ballot, FIRST_ROUND, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
+import { type Ballot, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
 import { type Credentials, type Hello, type KnownStore, MEMBERS_MAX, type Refusal } from '../protocol/membership.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Proposal } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
-import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, where, whole } from './schema.ts';
+import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, whole } from './schema.ts';
 
 const TOKEN = /^[\x20-\x7e]{1,128}$/;
 
@@ -55,7 +55,7 @@ export const reply = tagged<Reply>('a reply', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
   held: [5, { name, accepted: maybeAccepted }],
-  // Only in a cluster that has retired names. Releases before 0.2.0 drop a message with it.
+  // Only in a cluster that has retired names.
   retired: [6, { name }],
 });
 
@@ -65,18 +65,12 @@ const refusalOfOpening = tagged<Opened['refusals'][number]>('a refusal of an ope
   retired: [6, { name }],
 });
 
-function openingAt(ballot: BinaryCodec<Ballot>): BinaryCodec<Opening> {
-  return struct<Opening>({
-    ballot,
-    number: whole(1, 'the number of an opening'),
-    writes: list(struct<Write>({ name, proposal }), 'writes'),
-    chosen: list(whole(1, 'the number of an opening'), 'openings'),
-  });
-}
-
-export const opening = openingAt(ballot);
-/** Version 5 has no floors. */
-export const OPENING_5 = openingAt(where(ballot, ({ round }) => round < FIRST_ROUND, 'an opening is not of round 0'));
+export const opening = struct<Opening>({
+  ballot,
+  number: whole(1, 'the number of an opening'),
+  writes: list(struct<Write>({ name, proposal }), 'writes'),
+  chosen: list(whole(1, 'the number of an opening'), 'openings'),
+});
 
 export const opened = struct<Opened>({
   number: whole(1, 'the number of an opening'),

@@ -10,7 +10,7 @@ export interface BinaryCodec<T> {
 }
 
 type Fields<T> = { readonly [K in keyof T]-?: BinaryCodec<T[K]> };
-export type Variants<T extends { readonly type: string }> = {
+type Variants<T extends { readonly type: string }> = {
   readonly [K in T['type']]: readonly [code: number, fields: Fields<Omit<Extract<T, { readonly type: K }>, 'type'>>];
 };
 type AnyCodec = BinaryCodec<unknown>;
@@ -97,18 +97,6 @@ export function added<T>(inner: BinaryCodec<T>): BinaryCodec<T | undefined> {
       if (value !== undefined) inner.put(out, value);
     },
     read: (from) => (from.hasMore ? inner.read(from) : undefined),
-  };
-}
-
-/** Narrows another codec to the values that keep a rule. `otherwise` says what is wrong with others. */
-export function where<T>(inner: BinaryCodec<T>, keeps: (value: T) => boolean, otherwise: string): BinaryCodec<T> {
-  return {
-    put: (out, value) => inner.put(out, value),
-    read: (from) => {
-      const value = inner.read(from);
-      if (!keeps(value)) throw new Malformed(otherwise);
-      return value;
-    },
   };
 }
 

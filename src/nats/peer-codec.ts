@@ -6,7 +6,6 @@ import {
   hello,
   member,
   name,
-  OPENING_5,
   opened,
   opening,
   refusal,
@@ -15,19 +14,7 @@ import {
   token,
 } from '../codec/protocol.ts';
 import { Reader } from '../codec/reader.ts';
-import {
-  added,
-  type BinaryCodec,
-  flag,
-  list,
-  maybe,
-  oneOf,
-  rest,
-  struct,
-  tagged,
-  type Variants,
-  whole,
-} from '../codec/schema.ts';
+import { added, type BinaryCodec, flag, list, maybe, oneOf, rest, struct, tagged, whole } from '../codec/schema.ts';
 import { Writer } from '../codec/writer.ts';
 import { BadInputError } from '../contract/errors.ts';
 import { frameVersionOf } from '../contract/frame.ts';
@@ -36,18 +23,18 @@ import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from 
 import type { Follows, PeerMessage, Received, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
-import { type FloorReport, isFloor } from '../protocol/floor.ts';
+import type { FloorReport } from '../protocol/floor.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
 import type { RegionReport } from '../protocol/passing.ts';
 import { passedWrite } from './passed-write.ts';
 
+/** The version that all members read. They use it until all of them support a later one. */
+export const WIRE_VERSION = 6;
 /**
- * The version of the encoding that members begin with. Hellos and presences stay in it, because they go to members of
- * unknown versions.
+ * A version that is read, but never written. Its messages are a subset of those of version 6. Members of 0.10.0 say hello
+ * in it, and use it for more until they have heard all peers. Its presences reveal another cluster, so keep reading those.
  */
-export const WIRE_VERSION = 5;
-/** The version that adds floors. The messages of regions are further kinds in it, which earlier releases skip. */
-const FLOOR_VERSION = 6;
+const READ_ONLY_VERSION = 5;
 /** The high half of the first byte marks a message between members. Its low half is the version. */
 const VERSION_FAMILY = 0xd0;
 
@@ -66,7 +53,6 @@ type Sent = Exclude<PeerMessage, Pulled>;
 const awaited = list(member, 'members that are awaited', MEMBERS_MAX);
 
 const forwarders = added(list(member, 'passers of an opening', MEMBERS_MAX));
-const absent: BinaryCodec<undefined> = { put: () => undefined, read: () => undefined };
 const regionReport = struct<RegionReport>({
   region: maybe(token('the name of a region'), 'whether a region has a name'),
   isInCharge: flag('whether a member is in charge'),
@@ -75,15 +61,12 @@ const regionReport = struct<RegionReport>({
 
 const homeLag = struct<HomeLag>({ tookMs: whole(0, 'a time'), othersMs: whole(0, 'a time') });
 
-const ADDED_IN_6 = ['raise', 'floor', 'region', 'pass', 'vote'] as const;
-const TYPES_OF_6: ReadonlySet<string> = new Set(ADDED_IN_6);
-
-const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = {
+const message = tagged<Sent>('a message', {
   requests: [1, { sender, requests: rest(request) }],
   replies: [2, { sender, replies: rest(reply) }],
-  open: [3, { sender, opening: OPENING_5, awaited, forwarders: absent }],
+  open: [3, { sender, opening, awaited, forwarders }],
   opened: [4, { sender, opened }],
-  probe: [5, { sender, homeLag: absent }],
+  probe: [5, { sender, homeLag: added(homeLag) }],
   charge: [6, { sender, hasWriter: flag('whether the writes are looked after') }],
   hello: [7, { sender, hello }],
   welcome: [8, { sender, hello }],
@@ -95,20 +78,12 @@ const KINDS_5: Variants<Exclude<Sent, { type: (typeof ADDED_IN_6)[number] }>> = 
     { sender, epoch: struct<Epoch>({ number: whole(0, 'an epoch'), replicas: list(replica, 'members', MEMBERS_MAX) }) },
   ],
   presence: [10, { sender, hello, stage }],
-};
-
-const message = tagged<Sent>('a message', {
-  ...KINDS_5,
-  open: [3, { sender, opening, awaited, forwarders }],
-  probe: [5, { sender, homeLag: added(homeLag) }],
   raise: [14, { sender, ballot: floor }],
   floor: [15, { sender, report: struct<FloorReport>({ floor, commit: whole(0, 'a commit') }) }],
   region: [16, { sender, report: regionReport }],
   pass: [17, { sender, writes: rest(passedWrite) }],
   vote: [18, { sender, ballot, opened }],
 });
-/** `encode` never gives it a message that needs version 6. */
-const message5 = tagged('a message', KINDS_5) as typeof message;
 
 /** The schemas of one version of the messages. */
 interface Encoding {
@@ -118,15 +93,12 @@ interface Encoding {
 }
 
 /**
- * The versions that this release supports. A change that members of the last release could not read is a new version:
+ * The versions that this release writes. A change that members of the last release could not read is a new version:
  * members use it once all of them support it. From version 6 on, members skip unknown fields at the end of a message,
  * and unknown kinds of messages.
  */
-const ENCODINGS: ReadonlyMap<number, Encoding> = new Map([
-  [WIRE_VERSION, { message: message5, request, reply }],
-  [FLOOR_VERSION, { message, request, reply }],
-]);
-export const VERSIONS: readonly number[] = [...ENCODINGS.keys()];
+const ENCODINGS: ReadonlyMap<number, Encoding> = new Map([[WIRE_VERSION, { message, request, reply }]]);
+const VERSIONS: readonly number[] = [...ENCODINGS.keys()];
 
 /** The first byte of a pull, which is JSON. */
 const BRACE = 0x7b;
@@ -139,15 +111,14 @@ export class PeerCodec {
    * Encodes a message as one or more payloads. Requests, replies and passed writes are independent of each other, so they
    * are split where a payload would exceed `bytesMax`. A single entry, or a message of another type, makes
    * one payload that may exceed it.
-   * @param wanted one of `VERSIONS`. A message about a floor or regions takes at least version 6.
+   * @param version one of `VERSIONS`.
    * @throws BadInputError for a batch with more entries than other members would read.
    */
-  encode(one: Received, bytesMax: number, wanted = WIRE_VERSION): Uint8Array[] {
+  encode(one: Received, bytesMax: number, version = WIRE_VERSION): Uint8Array[] {
     if (one.type === 'pull') return [encodePull(one)];
     if (one.type === 'pulled') return [encodePulled(one)];
     // A failed earlier call may have left bytes behind.
     this.#writer.clear();
-    const version = needsVersion6(one) ? Math.max(wanted, FLOOR_VERSION) : wanted;
     const { message, request, reply } = encodingOf(version);
     try {
       const putHead = (head: Exclude<PeerMessage, Pulled>) => () => message.put(this.#writer, head);
@@ -173,17 +144,16 @@ export class PeerCodec {
     const first = payload[0] ?? 0;
     if ((first & 0xf0) !== VERSION_FAMILY) return decodeOfJournal(payload);
     const version = first - VERSION_FAMILY;
-    const schema = encodingOf(version).message;
+    const isReadOnly = version === READ_ONLY_VERSION;
+    const schema = encodingOf(isReadOnly ? WIRE_VERSION : version).message;
     const { buffer, byteOffset, byteLength } = payload;
     try {
       const reader = new Reader(Buffer.isBuffer(payload) ? payload : Buffer.from(buffer, byteOffset, byteLength), 1);
       const one = schema.read(reader);
-      if (version <= WIRE_VERSION) reader.end();
+      if (isReadOnly) reader.end();
       return one;
     } catch (error) {
-      throw version > WIRE_VERSION && error instanceof UnknownKind
-        ? new PassedOverError(error.message)
-        : badInput(error);
+      throw !isReadOnly && error instanceof UnknownKind ? new PassedOverError(error.message) : badInput(error);
     }
   }
 
@@ -217,16 +187,6 @@ export class PeerCodec {
     payload[0] = VERSION_FAMILY + version;
     return payload;
   }
-}
-
-function needsVersion6(one: PeerMessage): boolean {
-  return one.type === 'open' ? isFloor(one.opening.ballot) || one.forwarders !== undefined : TYPES_OF_6.has(one.type);
-}
-
-/** Returns the version to answer a message in. */
-export function answerVersionTo(payload: Uint8Array): number {
-  const version = (payload[0] ?? 0) - VERSION_FAMILY;
-  return ENCODINGS.has(version) ? version : WIRE_VERSION;
 }
 
 /** The error for a message in another version. */
@@ -271,11 +231,10 @@ const HELLO = 'hello';
 
 /**
  * Finds the latest version of the messages that all members of an epoch support. A hello lists the versions of its
- * sender, in the part of its subject that names the kind of message. Members of 0.1.3 ignore that part, and read
- * the hello itself as before.
+ * sender, in the part of its subject that names the kind of message, such as `hello-6`.
  */
 export class WireVersions {
-  /** The versions of each other member, as of its last hello. Without a hello, only the first version is certain. */
+  /** The versions of each other member, as of its last hello. Without a hello, only `WIRE_VERSION` is certain. */
   readonly #known: Map<MemberId, readonly number[]>;
   #common = WIRE_VERSION;
 
@@ -303,5 +262,5 @@ export class WireVersions {
 
 /** Returns the part of a subject that names the kind of message. */
 export function kindOf(type: string): string {
-  return type === HELLO ? [HELLO, ...VERSIONS.filter((version) => version !== WIRE_VERSION)].join('-') : type;
+  return type === HELLO ? [HELLO, ...VERSIONS].join('-') : type;
 }

@@ -13,15 +13,7 @@ import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } fro
 import type { MemberId } from '../protocol/ballot.ts';
 import { after, attempt, type OnFailure } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected, regionOf } from './connection.ts';
-import {
-  answerVersionTo,
-  kindOf,
-  OtherVersionError,
-  PassedOverError,
-  PeerCodec,
-  WIRE_VERSION,
-  WireVersions,
-} from './peer-codec.ts';
+import { kindOf, OtherVersionError, PassedOverError, PeerCodec, WIRE_VERSION, WireVersions } from './peer-codec.ts';
 import type { QueueCheck } from './queue-check.ts';
 
 /** A message on the members' subjects that was dropped. */
@@ -67,13 +59,13 @@ interface PendingAsk {
 /** Options for sending a message. */
 interface Manner {
   readonly reply?: string | undefined;
-  /** The version to encode it in. By default the one that all members support. */
-  readonly version?: number | undefined;
   readonly headers?: MsgHdrs | undefined;
 }
 
 /** The pause before a denied subscription is tried again. */
 const SUBSCRIBE_AGAIN_MS = 2_000;
+/** The messages that also go to processes whose versions are unknown: learners, strangers and members that just started. */
+const FOR_ANY_VERSION: ReadonlySet<string> = new Set(['presence', 'hello', 'welcome', 'refusal', 'moved']);
 const SESSION = /^[A-Za-z0-9_-]{1,64}$/;
 
 /**
@@ -162,10 +154,9 @@ export class NatsTransport implements Transport {
       const from = senderIn(raw.subject);
       // Answer the sender only. Otherwise it could make this member publish anywhere.
       const isWanted = isTo(from, reply);
-      const version = answerVersionTo(raw.data);
       const respond: Respond = (answer) => {
         this.#traceSent(answer, from);
-        if (isWanted) this.#publish(answerBy(reply, this.#member), answer, { version });
+        if (isWanted) this.#publish(answerBy(reply, this.#member), answer);
       };
       attempt(() => handler(message, respond), this.#onBroken);
     };
@@ -242,13 +233,10 @@ export class NatsTransport implements Transport {
     return () => this.#pendingAsks.delete(reply);
   }
 
-  #publish(subject: string, message: Received, { reply, version, headers }: Manner = {}): void {
+  #publish(subject: string, message: Received, manner: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
     if (message.type === 'hello') this.#options.queueCheck?.sendCanary(this.#others);
     const bytesMax = this.payloadBytesMax;
-    // These go to members of unknown versions.
-    const isFirst = message.type === 'hello' || message.type === 'presence';
-    const manner = { reply, headers, version: version ?? (isFirst ? WIRE_VERSION : this.#versions.common) };
     const failure = this.#send(subject, message, manner, bytesMax);
     if (failure === undefined) return;
     // Repeating a part does no harm.
@@ -261,7 +249,8 @@ export class NatsTransport implements Transport {
    * Sends a message in parts of `bytesMax`.
    * @returns the reason why a part was not sent.
    */
-  #send(subject: string, message: Received, { reply, version, headers }: Manner, bytesMax: number): Error | undefined {
+  #send(subject: string, message: Received, { reply, headers }: Manner, bytesMax: number): Error | undefined {
+    const version = FOR_ANY_VERSION.has(message.type) ? WIRE_VERSION : this.#versions.common;
     let failure: Error | undefined;
     try {
       for (const payload of this.#codec.encode(message, bytesMax, version)) {

@@ -66,8 +66,12 @@ describe('garbage between members', () => {
     fc.assert(
       fc.property(anyPeerMessage, fc.uint8Array({ minLength: 1, maxLength: 9 }), (message, more) => {
         const longer = Buffer.concat([payloadOf(message), more]);
-        if (longer[0] === 0xd6) expect(decode(longer)).toEqual(message);
-        else expect(() => decode(longer)).toThrow(BadInputError);
+        // A page of a journal has a format of its own.
+        if (message.type !== 'pulled') {
+          expect(decode(longer)).toEqual(message);
+          longer[0] = 0xd5;
+        }
+        expect(() => decode(longer)).toThrow(BadInputError);
       }),
       RUNS,
     );
@@ -147,7 +151,7 @@ describe('garbage between members', () => {
     ];
     for (const [crafted, message] of good) {
       expect(decode(craft(crafted))).toEqual(message);
-      expect(Buffer.from(payloadOf(message))).toEqual(craft(crafted));
+      expect(Buffer.from(payloadOf(message))).toEqual(craft({ ...crafted, version: 0xd6 }));
     }
   });
 
@@ -180,7 +184,7 @@ describe('garbage between members', () => {
     ['a name with characters past ASCII', craft({ ...query, texts: ['\xe4'] })],
     ['a missing name', craft({ ...query, texts: [] })],
     ['a name too many', craft({ ...query, texts: ['a', 'b'] })],
-    ['a number too many', craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 0, 0, 0] })],
+    ['a number too many', craft({ type: 6, numbers: [0, 0] })],
     ['a number too few', craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 0] })],
     ['a ballot of incarnation 0', craft({ ...accept, numbers: [2, 0, 0, 0, 1] })],
     ['a ballot of a member with a bad id', craft({ ...accept, texts: ['a', 'n.1', 'o'] })],
@@ -191,7 +195,6 @@ describe('garbage between members', () => {
     ['an operation id with characters past ASCII', craft({ ...accept, texts: ['a', 'n1', 'o\x80'] })],
     ['a value that is cut off', craft({ ...accept, values: '' })],
     ['a value with bytes after it', craft({ ...accept, values: 'vw' })],
-    ['an opening of round 1', craft({ ...open, numbers: [0, 1, 1, 1, 1, 1, 0, 0] })],
     ['an opening of number 0', craft({ ...open, numbers: [0, 0, 1, 0, 1, 1, 0, 0] })],
     ['an opening that was chosen, of number 0', craft({ ...open, numbers: [0, 0, 1, 1, 1, 1, 1, 0, 0] })],
     ['an opening refused with an acceptance', craft({ type: 4, numbers: [1, 1, 2, 0, 1, 1], texts: ['a', 'n1'] })],
@@ -227,7 +230,7 @@ describe('garbage between members', () => {
   });
 
   test('of another version is told from what is no message at all', () => {
-    expect(() => decode(craft({ ...query, version: 0xd3 }))).toThrow(/uses version 3 .* version 5 or 6,.*all members/);
+    expect(() => decode(craft({ ...query, version: 0xd3 }))).toThrow(/uses version 3 .* version 6,.*all members/);
     expect(() => decode(craft({ ...query, version: 0xc1 }))).toThrow(/malformed: its first byte is wrong/);
   });
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { PeerCodec, WIRE_VERSION } from '../../src/nats/peer-codec.ts';
 import type { PeerMessage } from '../../src/ports.ts';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import { type Block, blockOf } from '../../src/store/journal/block.ts';
@@ -64,10 +63,14 @@ function shown(title: string, bytes: Uint8Array): string {
   return `${title}\n  ${buffer.toString('hex')}\n  ${buffer.toString('latin1').replaceAll(/[^\x20-\x7e]/g, '.')}\n`;
 }
 
-test('messages between members are, to the byte, what members of this version send', async () => {
-  const golden = MESSAGES.map((message) => shown(message.type, payloadOf(message))).join('\n');
-  await expect(golden).toMatchFileSnapshot(`../compatibility/recorded/wire-${WIRE_VERSION}/messages.txt`);
-  for (const message of MESSAGES) expect(decode(payloadOf(message))).toEqual(message);
+test('messages in version 5, as members of 0.10.0 send them, are read, and differ in their first byte only', async () => {
+  const inVersion5 = (message: PeerMessage) => Uint8Array.of(0xd5, ...payloadOf(message).subarray(1));
+  const golden = MESSAGES.map((message) => shown(message.type, inVersion5(message))).join('\n');
+  await expect(golden).toMatchFileSnapshot('../compatibility/recorded/wire-5/messages.txt');
+  for (const message of MESSAGES) {
+    expect(payloadOf(message)[0]).toBe(0xd6);
+    expect([decode(inVersion5(message)), decode(payloadOf(message))]).toEqual([message, message]);
+  }
 });
 
 const ABOUT_FLOORS: readonly PeerMessage[] = [
@@ -83,7 +86,7 @@ const ABOUT_FLOORS: readonly PeerMessage[] = [
   },
 ];
 
-test('messages about floors are in version 6, also where the members otherwise use version 5', async () => {
+test('messages about floors are, to the byte, those of version 6', async () => {
   const golden = ABOUT_FLOORS.map((message) => shown(message.type, payloadOf(message))).join('\n');
   await expect(golden).toMatchFileSnapshot('../compatibility/recorded/wire-6/messages.txt');
   for (const message of ABOUT_FLOORS) {
@@ -106,7 +109,7 @@ const ABOUT_REGIONS: readonly PeerMessage[] = [
   { type: 'vote', sender, ballot: later, opened: { number: 1, refusals: [{ type: 'retired', name: 'a' }] } },
 ];
 
-test('messages about regions are in version 6 too', async () => {
+test('messages about regions are, to the byte, those of version 6', async () => {
   const golden = ABOUT_REGIONS.map((message) => shown(message.type, payloadOf(message))).join('\n');
   await expect(golden).toMatchFileSnapshot('../compatibility/recorded/wire-6/regions.txt');
   for (const message of ABOUT_REGIONS) {
@@ -115,16 +118,10 @@ test('messages about regions are in version 6 too', async () => {
   }
 });
 
-test('a probe has the lag of the home in version 6, and lacks it in version 5', async () => {
-  const [plain, probe] = [
-    { type: 'probe', sender },
-    { type: 'probe', sender, homeLag: { tookMs: 300, othersMs: 2 } },
-  ] as const;
-  const encode = (message: PeerMessage, version: number) =>
-    Buffer.concat(new PeerCodec().encode(message, 1_024, version));
-  await expect(shown('probe', encode(probe, 6))).toMatchFileSnapshot('../compatibility/recorded/wire-6/home-lag.txt');
-  expect(decode(encode(probe, 6))).toEqual(probe);
-  expect(encode(probe, 5)).toEqual(encode(plain, 5));
+test('a probe may end with the lag of the home', async () => {
+  const probe = { type: 'probe', sender, homeLag: { tookMs: 300, othersMs: 2 } } as const;
+  await expect(shown('probe', payloadOf(probe))).toMatchFileSnapshot('../compatibility/recorded/wire-6/home-lag.txt');
+  expect(decode(payloadOf(probe))).toEqual(probe);
 });
 
 test('a block is, to the byte, what stores of this version hold', async () => {

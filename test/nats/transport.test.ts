@@ -381,7 +381,7 @@ describe('the transport', () => {
       hello: { credentials: sender('n2'), members: MEMBERS, enrolled: true, remembers: [] },
     };
     const ours = payloadOf(hello);
-    const later = Uint8Array.of((ours[0] ?? 0) + 2, ...ours.subarray(1));
+    const later = Uint8Array.of((ours[0] ?? 0) + 1, ...ours.subarray(1));
     const garbageAfter = async (payloads: readonly Uint8Array[]) => {
       n1.garbage.length = 0;
       for (const payload of payloads) n2.publish('_register.@.cluster.hello.n2', payload);
@@ -391,7 +391,7 @@ describe('the transport', () => {
         .slice(0, -1)
         .map(({ reason }) => /uses version \d of .* this member uses version \d/.exec(reason ?? '')?.[0]);
     };
-    const sentence = expect.stringMatching(/^uses version 7 .* version 5$/);
+    const sentence = expect.stringMatching(/^uses version 7 .* version 6$/);
     expect(await garbageAfter([later, later])).toEqual([sentence, undefined]);
     expect(await garbageAfter([later, ours, later, later])).toEqual([undefined, sentence, undefined]);
   });

@@ -13,8 +13,8 @@ const FILE = 'nats/peer-codec.ts';
 const NEXT = [
   {
     file: FILE,
-    from: '[FLOOR_VERSION, { message, request, reply }],',
-    to: '[FLOOR_VERSION, { message, request, reply }], [7, { message: message7, request, reply }],',
+    from: '[WIRE_VERSION, { message, request, reply }]',
+    to: '[WIRE_VERSION, { message, request, reply }], [7, { message: message7, request, reply }]',
   },
   {
     file: FILE,
@@ -46,7 +46,7 @@ test('members speak the next version of their messages once all of them know it,
       perSecond: 50,
       isWithReturn: false,
       report: () => undefined,
-      atMixture: async (cluster) => expect([[0xd5], [0xd6]]).toContainEqual([...(await openingsOf(cluster, 'mixed'))]),
+      atMixture: async (cluster) => expect(await openingsOf(cluster, 'mixed')).toEqual(new Set([0xd6])),
       // Each learns it from the next hello of the last one.
       atEnd: async (cluster) => {
         let tries = 0;
