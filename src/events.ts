@@ -7,7 +7,7 @@ import type { Decision } from './protocol/register.ts';
 /** The life cycle of a member. */
 export type MemberState = 'joining' | 'serving' | 'draining' | 'stopped' | 'failed';
 
-/** Events leave out replies and rounds about retired names, because programs of earlier releases do not expect them. */
+/** Events leave out replies and rounds about retired names: their public types have no such case. */
 export type NotRetired<One> = Exclude<One, { readonly type: 'retired' } | { readonly phase: 'retired' }>;
 
 /**

@@ -156,7 +156,7 @@ export interface Followed {
   /** The peer's store. Another one has another journal. */
   readonly storeId: string;
   readonly commit: number;
-  /** A later position, past some undecided registers. Releases before 0.2.0 ignore it, and continue at `commit`. */
+  /** A later position, past some undecided registers. Without it, following continues at `commit`. */
   readonly further?: Omit<Follows, 'storeId'>;
 }
 

@@ -7,8 +7,8 @@ import { RecentPeak } from '../timing/recent-peak.ts';
  *
  * A page should arrive within half a phase timeout, because votes and hellos queue behind it on the same connection.
  * Pages grow to the size that the measured rate allows, and shrink by half at most when one is late. Some pages cannot
- * be made small: a single register may be large, and earlier releases ignore the size. So the timeout follows the
- * slowest recent page. If the estimates are wrong, copying is slower, or a dead peer is noticed later.
+ * be made small: a single register may be large. So the timeout follows the slowest recent page.
+ * If the estimates are wrong, copying is slower, or a dead peer is noticed later.
  */
 
 /** The most bytes in one page, except for a single register that is larger. */

@@ -4,7 +4,7 @@ import type { PulledRegister } from './journal.ts';
 
 /*
  * A tool can pull the digest of a page instead of its registers, by sending the header below with any value. The answer
- * has the digest in the same header, and no registers. Releases before 0.2.2 ignore the header, and send the whole page.
+ * has the digest in the same header, and no registers.
  */
 
 export const DIGEST_HEADER = 'Register-Digest';

@@ -45,9 +45,9 @@ export interface Report {
   readonly epoch: number;
   readonly state: MemberState;
   readonly takesWrites: boolean;
-  /** Releases before 0.2.0 do not report it. */
+  /** See `MemberStatus`. */
   readonly oneRoundTrip?: boolean | undefined;
-  /** Whether `behindCommits` covers every peer that is up. Releases before 0.2.0 do not report it. */
+  /** Whether `behindCommits` covers every peer that is up. False if absent. */
   readonly isLagKnown?: boolean | undefined;
   /** The time of the report. Everything that was sampled before is in this report, or in an earlier one. */
   readonly atMs: number;

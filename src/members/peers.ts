@@ -268,7 +268,7 @@ export class Peers extends KnownPeers {
 
   #onRefusal(peer: Peer, refuser: Credentials, refusal: Refusal): void {
     const { store, emit, rules } = this.#context;
-    // Before 0.5.0, a store without a vote refused other such stores.
+    // A learner of 0.4 refuses other learners, and its session does not show its release.
     if (refuser.epoch === NO_EPOCH) return;
     this.noteSender(refuser);
     if (rules.believesRefusal(store.enrolled, peer.record, refuser, refusal)) {

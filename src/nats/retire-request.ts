@@ -36,7 +36,7 @@ function namedSenderOf(message: Msg): string {
     const key = headers?.keys().find((one) => one.toLowerCase() === SENDER_HEADER.toLowerCase());
     return key === undefined ? '' : (headers?.get(key) ?? '');
   } catch {
-    // The library throws for malformed headers, and earlier releases took such requests.
+    // The library throws for malformed headers, which only cost the request the name of its sender.
     return '';
   }
 }

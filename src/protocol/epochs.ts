@@ -57,7 +57,7 @@ export interface Choice extends Epoch {
   readonly seals: readonly string[];
   /** The registers that hold the carryover: see `carriedOver`. */
   readonly carryover: readonly string[];
-  /** The ends of the journals of those stores at their seals. Releases up to 0.2.1 add those of learners. */
+  /** The ends of the journals of those stores at their seals. A stored choice may list those of learners too. */
   readonly journals: readonly JournalBefore[];
 }
 

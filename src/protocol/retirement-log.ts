@@ -5,8 +5,8 @@ import type { Retirement, Retirements, RuleOfKind } from './retirement.ts';
 /* The log of retirement as registers. The value of an entry is a JSON array of rules. */
 
 /**
- * Strict time marks that differ only in their names, as the log has them. Releases before 0.3.0 stop at this kind,
- * instead of covering more than it does.
+ * Strict time marks that differ only in their names, as the log has them. They are a kind of their own, so that a
+ * reader that knows no strict marks stops at them, instead of covering more than they do.
  */
 type StrictMarks = Omit<RuleOfKind<'time'>, 'kind' | 'name' | 'isStrict'> & {
   readonly kind: 'strict';

@@ -19,9 +19,9 @@ export interface Origin {
   readonly by?: string | undefined;
 }
 
-/** The history of a rule. It never affects what the rule covers, so earlier releases may ignore it. */
+/** The history of a rule. It never affects what the rule covers, so a reader may ignore it. */
 interface History {
-  /** Absent for a move of a mark, and for a rule that a release before 0.3.0 made. */
+  /** Absent for a move of a mark, and for a stored rule whose entry records no origin. */
   readonly made?: Origin | undefined;
   /** Only a table sets it: the rule has been as it is since this entry of the log, at the latest. */
   readonly entry?: number | undefined;
@@ -37,8 +37,8 @@ export type Retirement = History &
     /** A mark for tokens that consist of the stem and a number. */
     | { readonly kind: 'number'; readonly name: string; readonly stem: string; readonly before: number }
     /**
-     * A mark for tokens with a time, in milliseconds since 1970. A strict one covers less: see `timeIn`. Releases before
-     * 0.3.0 would overlook `isStrict`, so store or send such a rule only where they refuse it, as `encodeEntry` does.
+     * A mark for tokens with a time, in milliseconds since 1970. A strict one covers less: see `timeIn`. A reader that
+     * overlooked `isStrict` would erase too much, so store or send it only in a form of its own, as `encodeEntry` does.
      */
     | { readonly kind: 'time'; readonly name: string; readonly before: number; readonly isStrict?: boolean | undefined }
     /** Covers nothing itself: the members keep the name's time mark this far behind the present. Null stops that. */

@@ -66,7 +66,7 @@ export class RuleReporter {
   #onEntry(rules: readonly Retirement[]): void {
     for (const rule of rules) {
       const { kind, name, made } = rule;
-      // Releases before 0.3.0 record no origin, so a request of theirs for a kept mark passes for a move.
+      // A move has no origin. Nor have the requests in some stored entries, so those for a kept mark pass for moves.
       if (kind === 'time' && made === undefined && this.#kept.has(name)) continue;
       if (kind === 'keep') this.#kept[rule.keepMs === null ? 'delete' : 'add'](name);
       const numbered = { ...rule, entry: this.#entries };

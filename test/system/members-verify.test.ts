@@ -201,7 +201,7 @@ test('without a member the result is incomplete, unless the others differ; repla
   expect(verified.compared).toMatchObject(ALL.map((member) => ({ member, registers: 1, lacking: { count: 0 } })));
 });
 
-test('a stale vote of an earlier release is listed, and gone after the steps of EXCEPTIONS.md', async () => {
+test('a stale vote in a store is listed, and gone after the steps of RUNBOOK.md', async () => {
   const cluster = await clusterWith([{ name: 'a', at: ['n3'], value: 'x', ballot: LATER, decided: false }]);
   expect((await verify(cluster)).undecided.registers).toMatchObject([{ name: 'a', versions: [{ members: ['n3'] }] }]);
 
