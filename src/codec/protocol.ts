@@ -1,10 +1,10 @@
-import { type Ballot, FIRST_ROUND, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
+import { type Ballot, type MemberId, NO_BALLOT } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
 import { type Credentials, type Hello, type KnownStore, MEMBERS_MAX, type Refusal } from '../protocol/membership.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import type { Accepted, Proposal } from '../protocol/register.ts';
 import { Malformed } from './malformed.ts';
-import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, where, whole } from './schema.ts';
+import { type BinaryCodec, flag, list, maybe, oneOf, struct, tagged, whole } from './schema.ts';
 
 const TOKEN = /^[\x20-\x7e]{1,128}$/;
 
@@ -55,7 +55,7 @@ export const reply = tagged<Reply>('a reply', {
   rejected: [3, { name, ballot, promised: ballot }],
   decided: [4, { name, decision: accepted }],
   held: [5, { name, accepted: maybeAccepted }],
-  // Only in a cluster that has retired names. Releases before 0.2.0 drop a message with it.
+  // Only in a cluster that has retired names.
   retired: [6, { name }],
 });
 
@@ -65,18 +65,12 @@ const refusalOfOpening = tagged<Opened['refusals'][number]>('a refusal of an ope
   retired: [6, { name }],
 });
 
-function openingAt(ballot: BinaryCodec<Ballot>): BinaryCodec<Opening> {
-  return struct<Opening>({
-    ballot,
-    number: whole(1, 'the number of an opening'),
-    writes: list(struct<Write>({ name, proposal }), 'writes'),
-    chosen: list(whole(1, 'the number of an opening'), 'openings'),
-  });
-}
-
-export const opening = openingAt(ballot);
-/** Version 5 has no floors. */
-export const OPENING_5 = openingAt(where(ballot, ({ round }) => round < FIRST_ROUND, 'an opening is not of round 0'));
+export const opening = struct<Opening>({
+  ballot,
+  number: whole(1, 'the number of an opening'),
+  writes: list(struct<Write>({ name, proposal }), 'writes'),
+  chosen: list(whole(1, 'the number of an opening'), 'openings'),
+});
 
 export const opened = struct<Opened>({
   number: whole(1, 'the number of an opening'),
@@ -84,38 +78,30 @@ export const opened = struct<Opened>({
 });
 
 /** The epoch in which a store votes. That of a learner is -1. */
-const anyEpoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
-/** The epoch in formats that have no field for it. */
-const firstEpoch: BinaryCodec<number> = { put: () => undefined, read: () => 0 };
+const epoch: BinaryCodec<number> = { put: (out, value) => out.number(value + 1), read: (from) => from.number() - 1 };
 
 const isEnrolled = flag('whether a store is enrolled');
 
-function introduction(epoch: BinaryCodec<number>) {
-  const credentials = struct<Credentials>({
-    cluster: token("the sender's cluster"),
-    member,
-    storeId: token("the sender's store id"),
-    epoch,
-    incarnation: whole(1, "the sender's incarnation"),
-    session: token("the sender's session"),
-    commits: whole(0, 'the count of commits'),
-  });
-  const hello = struct<Hello>({
-    credentials,
-    members: list(member, 'members of a hello', MEMBERS_MAX),
-    enrolled: isEnrolled,
-    remembers: list(
-      struct<KnownStore>({ member, storeId: token('the id of a store'), enrolled: isEnrolled }),
-      'stores of a hello',
-      MEMBERS_MAX,
-    ),
-  });
-  return { credentials, hello };
-}
+export const credentials = struct<Credentials>({
+  cluster: token("the sender's cluster"),
+  member,
+  storeId: token("the sender's store id"),
+  epoch,
+  incarnation: whole(1, "the sender's incarnation"),
+  session: token("the sender's session"),
+  commits: whole(0, 'the count of commits'),
+});
 
-export const { credentials, hello } = introduction(anyEpoch);
-/** How members of version 4 introduce themselves. */
-export const INTRODUCTION_4 = introduction(firstEpoch);
+export const hello = struct<Hello>({
+  credentials,
+  members: list(member, 'members of a hello', MEMBERS_MAX),
+  enrolled: isEnrolled,
+  remembers: list(
+    struct<KnownStore>({ member, storeId: token('the id of a store'), enrolled: isEnrolled }),
+    'stores of a hello',
+    MEMBERS_MAX,
+  ),
+});
 
 export const refusal = oneOf<Refusal>(
   'the reason of a refusal',

@@ -4,7 +4,6 @@ import { runbookOf } from '../contract/runbook.ts';
 import type { LearnerStatus } from '../contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
-import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { Lifetime } from '../timing/lifetime.ts';
 import type { Peers } from './peers.ts';
@@ -41,12 +40,6 @@ export class HeardNonVoters {
   heard(): readonly LearnerStatus[] {
     this.#forgetSilent();
     return Array.from(this.#heard.values(), ({ member, storeId }) => ({ member, storeId }));
-  }
-
-  /** Returns their member ids, by session. */
-  sessions(): ReadonlyMap<string, MemberId> {
-    this.#forgetSilent();
-    return new Map(Array.from(this.#heard, ([session, { member }]) => [session, member]));
   }
 
   #forgetSilent(): void {
@@ -117,11 +110,6 @@ export class PrefixWatch {
   /** See `MemberStatus`. */
   get nonVoters(): readonly LearnerStatus[] {
     return this.#nonVoters.heard();
-  }
-
-  /** The learners and observers that it hears, by their sessions, which show their releases. */
-  get nonVoterSessions(): ReadonlyMap<string, MemberId> {
-    return this.#nonVoters.sessions();
   }
 
   start(): void {
@@ -198,14 +186,14 @@ export class PrefixWatch {
 
   /**
    * The peers decide which one of two processes on copies of one store they accept. A member without peers
-   * has to decide that itself, and so has one whose peers do not hear the other process.
+   * has to decide that itself.
    */
-  #clashWith({ sender, hello, stage, isEarlier }: Presence, isAnswer: boolean): Clash | undefined {
+  #clashWith({ sender, hello, stage }: Presence, isAnswer: boolean): Clash | undefined {
     const { identity } = this.#context.store;
     const foreign = this.#peers.foreign(hello);
     // A learner may know of one member only.
     const isCopy = sender.storeId === identity.storeId;
-    if (foreign !== undefined || (identity.members.length > 1 && isEarlier !== true) || !isCopy) return foreign;
+    if (foreign !== undefined || identity.members.length > 1 || !isCopy) return foreign;
     // Messages that an earlier process of this member sent before it ended may arrive late. An answer to this
     // process cannot be one of them.
     const isOther = isAnswer || sender.incarnation >= identity.incarnation;
@@ -254,17 +242,10 @@ export class PrefixWatch {
     emit({ type: 'trouble', what, runbook: runbookOf('new-store') });
   }
 
-  #noteCompanion({ sender: { session, member, storeId }, stage, isEarlier }: Presence): void {
-    if (isEarlier !== true) {
-      // A stranger's older message may arrive late, from before it knew the peer that shows it to be of another
-      // cluster.
-      const isPeer = member !== this.#context.self && !this.#foreign.has(session);
-      if (stage === 'serving' && isPeer) this.#companions.add(session);
-      return;
-    }
-    if (!this.#told.add(`earlier ${storeId}`)) return;
-    const what = `Member ${member} of this cluster runs an earlier release, and neither hears the other. So this member serves once a majority runs this release: stop the others, and start them with it. Nothing that was decided is lost.`;
-    this.#context.emit({ type: 'trouble', what, runbook: runbookOf('other-version') });
+  #noteCompanion({ sender: { session, member }, stage }: Presence): void {
+    // A stranger's older message may arrive late, from before it knew the peer that shows it to be of another cluster.
+    const isPeer = member !== this.#context.self && !this.#foreign.has(session);
+    if (stage === 'serving' && isPeer) this.#companions.add(session);
   }
 
   #beat(): void {

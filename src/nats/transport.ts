@@ -13,17 +13,7 @@ import type { PeerMessage, Presence, Received, Respond, Tracing, Transport } fro
 import type { MemberId } from '../protocol/ballot.ts';
 import { after, attempt, type OnFailure } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, type Connected, followConnected, regionOf } from './connection.ts';
-import { EarlierWatch } from './earlier-releases/earlier-watch.ts';
-import {
-  answerVersionTo,
-  isEarlier,
-  kindOf,
-  OtherVersionError,
-  PassedOverError,
-  PeerCodec,
-  WIRE_VERSION,
-  WireVersions,
-} from './peer-codec.ts';
+import { kindOf, OtherVersionError, PassedOverError, PeerCodec, WIRE_VERSION, WireVersions } from './peer-codec.ts';
 import type { QueueCheck } from './queue-check.ts';
 
 /** A message on the members' subjects that was dropped. */
@@ -69,13 +59,13 @@ interface PendingAsk {
 /** Options for sending a message. */
 interface Manner {
   readonly reply?: string | undefined;
-  /** The version to encode it in. By default the one that all members support. */
-  readonly version?: number | undefined;
   readonly headers?: MsgHdrs | undefined;
 }
 
 /** The pause before a denied subscription is tried again. */
 const SUBSCRIBE_AGAIN_MS = 2_000;
+/** The messages that also go to processes whose versions are unknown: learners, strangers and members that just started. */
+const FOR_ANY_VERSION: ReadonlySet<string> = new Set(['presence', 'hello', 'welcome', 'refusal', 'moved']);
 const SESSION = /^[A-Za-z0-9_-]{1,64}$/;
 
 /**
@@ -103,7 +93,6 @@ export class NatsTransport implements Transport {
   readonly #retries = new Set<() => void>();
   /** The members that use another version, until they send a hello in this one. */
   readonly #otherVersions = new Map<MemberId, number>();
-  readonly #earlier: EarlierWatch;
   #requests = 0;
   #closed = false;
 
@@ -126,14 +115,6 @@ export class NatsTransport implements Transport {
     this.#onGarbage = onGarbage;
     this.#onBroken = onBroken;
     this.#connected = followConnected(connection);
-    this.#earlier = new EarlierWatch(
-      { connection, subjects: this.#subjects, member, session },
-      {
-        isUp: () => !this.#closed && this.#connected.isUp && !connection.isDraining(),
-        receiveOn: (subject, receive) => this.#subscriptions.has(subject) || this.#subscribe(subject, receive),
-        drop: (subject, reason) => onGarbage({ subject, reason }),
-      },
-    );
     try {
       // Answers have one token more than the message of NATS that nobody listens.
       this.#subscribe(this.#subjects.replyTo(member, session, '>'), (raw) => this.#onAnswer(raw));
@@ -173,10 +154,9 @@ export class NatsTransport implements Transport {
       const from = senderIn(raw.subject);
       // Answer the sender only. Otherwise it could make this member publish anywhere.
       const isWanted = isTo(from, reply);
-      const version = answerVersionTo(raw.data);
       const respond: Respond = (answer) => {
         this.#traceSent(answer, from);
-        if (isWanted) this.#publish(answerBy(reply, this.#member), answer, { version });
+        if (isWanted) this.#publish(answerBy(reply, this.#member), answer);
       };
       attempt(() => handler(message, respond), this.#onBroken);
     };
@@ -184,7 +164,6 @@ export class NatsTransport implements Transport {
     for (const other of this.#others) this.#subscribe(toCluster('*', other), receive);
     this.#subscribe(presenceOf('*'), receive);
     if (this.#options.answersTools ?? true) this.#subscribe(pullOf(this.#member), (raw) => this.#onPull(raw, handler));
-    this.#earlier.start();
   }
 
   tell(message: PeerMessage, to?: MemberId): void {
@@ -208,7 +187,6 @@ export class NatsTransport implements Transport {
   }
 
   announce(message: Presence, onAnswer: (answer: PeerMessage) => void): () => void {
-    this.#earlier.look((presence) => attempt(() => onAnswer(presence), this.#onBroken));
     return this.#ask(this.#subjects.presenceOf(this.#member), message, { onAnswer, onNobody: undefined });
   }
 
@@ -255,13 +233,10 @@ export class NatsTransport implements Transport {
     return () => this.#pendingAsks.delete(reply);
   }
 
-  #publish(subject: string, message: Received, { reply, version, headers }: Manner = {}): void {
+  #publish(subject: string, message: Received, manner: Manner = {}): void {
     if (this.#closed || !this.#connected.isUp) return;
     if (message.type === 'hello') this.#options.queueCheck?.sendCanary(this.#others);
     const bytesMax = this.payloadBytesMax;
-    // These go to members of unknown versions.
-    const isFirst = message.type === 'hello' || message.type === 'presence';
-    const manner = { reply, headers, version: version ?? (isFirst ? WIRE_VERSION : this.#versions.common) };
     const failure = this.#send(subject, message, manner, bytesMax);
     if (failure === undefined) return;
     // Repeating a part does no harm.
@@ -274,7 +249,8 @@ export class NatsTransport implements Transport {
    * Sends a message in parts of `bytesMax`.
    * @returns the reason why a part was not sent.
    */
-  #send(subject: string, message: Received, { reply, version, headers }: Manner, bytesMax: number): Error | undefined {
+  #send(subject: string, message: Received, { reply, headers }: Manner, bytesMax: number): Error | undefined {
+    const version = FOR_ANY_VERSION.has(message.type) ? WIRE_VERSION : this.#versions.common;
     let failure: Error | undefined;
     try {
       for (const payload of this.#codec.encode(message, bytesMax, version)) {
@@ -308,7 +284,6 @@ export class NatsTransport implements Transport {
    * has dropped the subscription.
    */
   #onDenied(subject: string, receive: (raw: Msg) => void, error: Error): void {
-    if (this.#earlier.isOptional(subject)) return;
     if (natsFaultOf(error) !== 'permissions') {
       this.#onGarbage({ subject, reason: `NATS rejected a subscription: ${error.message}` });
     }
@@ -347,7 +322,7 @@ export class NatsTransport implements Transport {
         this.#otherVersions.delete(from);
         this.#versions.hear(from, this.#subjects.kindIn(subject));
       }
-      return message.type === 'presence' && isEarlier(data) ? { ...message, isEarlier: true } : message;
+      return message;
     } catch (error) {
       const isKnown = error instanceof OtherVersionError && this.#isKnownToSpeak(error.version, from);
       const isQuiet = isKnown || error instanceof PassedOverError;

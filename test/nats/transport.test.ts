@@ -381,7 +381,7 @@ describe('the transport', () => {
       hello: { credentials: sender('n2'), members: MEMBERS, enrolled: true, remembers: [] },
     };
     const ours = payloadOf(hello);
-    const later = Uint8Array.of((ours[0] ?? 0) + 2, ...ours.subarray(1));
+    const later = Uint8Array.of((ours[0] ?? 0) + 1, ...ours.subarray(1));
     const garbageAfter = async (payloads: readonly Uint8Array[]) => {
       n1.garbage.length = 0;
       for (const payload of payloads) n2.publish('_register.@.cluster.hello.n2', payload);
@@ -391,7 +391,7 @@ describe('the transport', () => {
         .slice(0, -1)
         .map(({ reason }) => /uses version \d of .* this member uses version \d/.exec(reason ?? '')?.[0]);
     };
-    const sentence = expect.stringMatching(/^uses version 7 .* version 5$/);
+    const sentence = expect.stringMatching(/^uses version 7 .* version 6$/);
     expect(await garbageAfter([later, later])).toEqual([sentence, undefined]);
     expect(await garbageAfter([later, ours, later, later])).toEqual([undefined, sentence, undefined]);
   });
@@ -439,7 +439,7 @@ describe('the transport', () => {
     for (const subject of ['register.>', '_INBOX.>'])
       tool.subscribe(subject, { callback: (_, { subject }) => heard.push(subject) });
     for (const reply of ['register.write.stolen', '_INBOX.tool'])
-      tool.publish('_register.n2.pull', '{"commit":0}', { reply });
+      tool.publish('_register.n2.pull', '{"commit":0,"retirements":true}', { reply });
     await expect.poll(() => n2.responds.length).toBeGreaterThan(0);
     for (const respond of n2.responds)
       respond({ type: 'pulled', sender: sender('n2'), next: { commit: 0, skip: 0 }, registers: [] });
