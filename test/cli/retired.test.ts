@@ -29,10 +29,10 @@ async function storeOf(log: typeof LOG): Promise<TestStore> {
   return store;
 }
 
-/** Lists the rules of a store as the command does. A member before 0.3.0 ignores the request for its table. */
-async function listAt(store: TestStore, nowMs: number, name?: string, isEarlier = false) {
+/** Lists the rules of a store as the command does. A member sends no table if a page is too small for it. */
+async function listAt(store: TestStore, nowMs: number, name?: string, hasNoTable = false) {
   const source: Source = async (pull) => {
-    const sent = decodePull(encodePull(isEarlier ? { ...pull, table: undefined } : pull));
+    const sent = decodePull(encodePull(hasNoTable ? { ...pull, table: undefined } : pull));
     return decodePulled(encodePulled(await store.source(sent)));
   };
   const table = new Retirements();
@@ -84,8 +84,8 @@ test.each([
   ['pay', ['pay'], false, 4],
 ])('the name %s narrows it to the rules of %j', async (name, names, isRetired, entries) => {
   const rules = names.map((name) => ({ name }));
-  for (const isEarlier of [false, true]) {
-    expect(await listAt(await storeOf(LOG), ON_TIME_MS, name, isEarlier)).toMatchObject({ rules, isRetired, entries });
+  for (const hasNoTable of [false, true]) {
+    expect(await listAt(await storeOf(LOG), ON_TIME_MS, name, hasNoTable)).toMatchObject({ rules, isRetired, entries });
   }
 });
 

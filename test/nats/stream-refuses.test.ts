@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { askCluster } from '../../src/admin/cluster/present.ts';
 import { compareJournals } from '../../src/admin/stream/compare.ts';
 import { subjectsOf } from '../../src/contract/subjects.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';
@@ -31,7 +32,8 @@ test('a stream that takes nothing is told of with the reason, counted, and waite
 
   const said: string[] = [];
   const tell = (what: string) => said.push(what);
-  const repaired = compareJournals({ connection: client, subjects: subjectsOf(), repairs: true, tell });
+  const answers = await askCluster(client, subjectsOf());
+  const repaired = compareJournals(answers, { connection: client, subjects: subjectsOf(), repairs: true, tell });
   await expect.poll(() => said.join('')).toMatch(/waiting for JetStream.*maximum messages exceeded/);
   await streams.update(STREAM, { max_msgs: -1 });
   expect(await repaired).toMatchObject({ journals: [{ member: 'n1' }] });

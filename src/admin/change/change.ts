@@ -5,11 +5,12 @@ import { CHANGE_ANSWER, type ChangeRequest } from '../../formats/epoch.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
-import type { MembershipChange, Replica } from '../../protocol/epochs.ts';
+import { type MembershipChange, NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { sleep } from '../../timing/timers.ts';
 import { STATUS_PATIENCE_MS } from '../cluster/answers.ts';
-import { hasSilentDisk, lookAt, type Present, type Where } from '../cluster/present.ts';
+import { askCluster, hasSilentDisk, lookAt, type Present, presentIn, type Where } from '../cluster/present.ts';
+import { requireSupported } from '../cluster/releases.ts';
 import { ChangeWait } from './change-wait.ts';
 import { type ChangeKind, needsLearner, requireDisks, requireName, requireSense } from './checks.ts';
 
@@ -28,6 +29,7 @@ export interface ChangeOptions extends Where {
 /**
  * Changes the members, and waits until a majority of the new ones votes, including the affected member.
  * @throws BadInputError if the change is invalid, or would leave no majority up.
+ * @throws RefusedError if a store that stays runs an unsupported release.
  * @throws UnavailableError if it does not complete in time. The message says whether it may still complete.
  */
 export async function changeMembers(
@@ -37,12 +39,12 @@ export async function changeMembers(
   options: ChangeOptions,
 ): Promise<Present> {
   const learner = needsLearner(change) ? member : undefined;
-  let present = await lookAt(connection, options, learner);
+  let present = await lookBeforeChange(connection, change, member, options);
   // The start of a learner cannot make the member of a change valid.
   requireName(change, member, present);
   for (let look = 1; look < LEARNER_LOOKS && isMissing(learner, present); look += 1) {
     options.tell(`waits for a learner called ${member}`);
-    present = await lookAt(connection, options, learner);
+    present = await lookBeforeChange(connection, change, member, options);
   }
   requireSense(change, member, present);
   const add = await untilReady(connection, change, member, options);
@@ -53,6 +55,20 @@ export async function changeMembers(
   };
   const asked = 'The members may still change once that disk answers: check with "stele members list".';
   return await untilFulfilled(connection, wanted, options, (now) => requireDisks(change, member, now, asked));
+}
+
+/** Like `lookAt`, but checks the releases. The store that leaves may run any: the change is a way to be rid of it. */
+async function lookBeforeChange(
+  connection: NatsConnection,
+  change: ChangeKind,
+  member: MemberId,
+  where: Where,
+): Promise<Present> {
+  const answers = await askCluster(connection, where, needsLearner(change) ? member : undefined);
+  const leaving = change === 'remove' || change === 'replace' ? member : undefined;
+  const staying = answers.filter((answer) => answer.member !== leaving || answer.epoch === NO_EPOCH);
+  requireSupported(staying, 'Nothing was changed.');
+  return presentIn(answers);
 }
 
 function isMissing(learner: MemberId | undefined, { learners }: Present): boolean {
@@ -72,7 +88,7 @@ async function untilReady(
   const changeWait = new ChangeWait(change, member, options.timeoutMs, performance.now());
   const learner = needsLearner(change) ? member : undefined;
   for (; ; await sleep(LOOK_DELAY_MS)) {
-    const present = await lookAt(connection, options, learner);
+    const present = await lookBeforeChange(connection, change, member, options);
     const awaited = changeWait.awaited(present, performance.now());
     if (awaited !== undefined) {
       options.tell(awaited);

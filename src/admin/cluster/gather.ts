@@ -19,14 +19,16 @@ const NOT_PERMITTED = `NATS does not permit this user to publish on ${SUBJECT}, 
 
 const WHOLE = z.int().nonnegative();
 
-/** The schema of the status in an answer. Another service that is called `register` answers something else. */
+/**
+ * The schema of the status in an answer. Another service that is called `register` answers something else. The defaults
+ * let a member of an unsupported release through, so that it is refused by name and not overlooked.
+ */
 const STATUS: z.ZodType<ServiceStatus> = z.object({
   prefix: z.string(),
   clash: z.string().nullable(),
   cluster: z.string(),
   member: z.string(),
   members: z.array(z.string()).min(1),
-  // Members of earlier releases do not report it.
   epoch: z.int().min(-1).default(0),
   state: z.enum(['joining', 'serving', 'draining', 'stopped', 'failed']),
   takesWrites: z.boolean().default(false),

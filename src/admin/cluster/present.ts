@@ -4,8 +4,8 @@ import type { MemberState } from '../../events.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { absentIn } from './absent.ts';
-import { answersOf, isObserver } from './answers.ts';
-import { askForStatus } from './gather.ts';
+import { answersOf, isObserver, STATUS_TIMEOUT_MS } from './answers.ts';
+import { askForStatus, gatherStatus, type MemberAnswer } from './gather.ts';
 
 export interface Where {
   readonly prefix: string;
@@ -65,10 +65,19 @@ export async function askCluster(
   connection: NatsConnection,
   { prefix, inboxPrefix }: Where,
   learner?: MemberId,
-): Promise<readonly ServiceStatus[]> {
+): Promise<readonly MemberAnswer[]> {
   const learns = ({ member, epoch }: ServiceStatus) => epoch === NO_EPOCH && member === learner;
   const isEnough = (all: readonly ServiceStatus[]) => learner === undefined || all.some(learns);
   return answersOf(await askForStatus(connection, { inboxPrefix, isEnough }), prefix);
+}
+
+/** Returns the answers on a prefix, for a command that also works without: its user may not be permitted to ask. */
+export async function askIfPossible(
+  connection: NatsConnection,
+  { prefix, inboxPrefix }: Where,
+): Promise<readonly MemberAnswer[]> {
+  const all = await gatherStatus(connection, STATUS_TIMEOUT_MS, { inboxPrefix }).catch(() => []);
+  return all.filter((answer) => answer.prefix === prefix);
 }
 
 /** Finds the voters of the latest epoch, and the learners, in the answers of one cluster. */
@@ -85,7 +94,6 @@ export function presentIn(all: readonly ServiceStatus[]): Present {
     members: (latest?.members ?? []).map((member) => voterOf(member, epoch, answers)),
     learners: learners.map((answer) => {
       const { member, storeId, registers, peers } = answer;
-      // A learner of an earlier release reports 0 when it hears nobody.
       const contact = peers.some(({ up }) => up) ? { behindMs: answer.behindMs } : { behindMs: null, isCutOff: true };
       return { member, storeId, observes: isObserver(answer), registers, ...contact };
     }),

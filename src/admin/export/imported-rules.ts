@@ -5,7 +5,9 @@ import { problemWithPattern } from '../../contract/patterns.ts';
 import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { type Cluster, UNKNOWN_OPTION, wouldBeStrict } from './mark-forms.ts';
+import { askIfPossible } from '../cluster/present.ts';
+import { requireSupported } from '../cluster/releases.ts';
+import { type Cluster, wouldBeStrict } from './mark-forms.ts';
 import { isRule, type Line, type LongLine } from './parse-line.ts';
 import { formatRule, markOf } from './rule-lines.ts';
 
@@ -16,6 +18,7 @@ const PROBE = '{"probe":true}';
 
 interface ImportTarget extends Cluster {
   readonly registers: RegisterClient;
+  readonly inboxPrefix?: string | undefined;
   /** Reads the input again. Undefined if it can be read only once. */
   readonly linesOfFile: (() => AsyncIterable<Line | LongLine> | readonly Line[]) | undefined;
   /** Whether the rules may erase registers that the cluster has. */
@@ -54,13 +57,15 @@ export class ImportedRules {
   /**
    * Checks all rules, and then applies them.
    * @param meaning the consequence of a refusal, as a sentence.
-   * @throws RefusedError if NATS does not permit one of them.
+   * @throws RefusedError if NATS does not permit one of them, or a member runs an unsupported release.
    * @throws BadInputError if they would erase registers without consent, or leave retired names open.
    */
   async apply(lines: readonly Retirement[], meaning: string): Promise<void> {
     const asked = this.#reduced(lines);
     if (asked.length === 0) return;
-    const { mayErase } = this.#target;
+    const { connection, subjects, inboxPrefix, mayErase } = this.#target;
+    if (this.#applied.size === 0)
+      requireSupported(await askIfPossible(connection, { prefix: subjects.prefix, inboxPrefix }), meaning);
     await forAll(asked, ({ name }) => this.#probe(name, meaning));
     const rules = await this.#asTheyWouldApply(asked, meaning);
     if (!mayErase) await this.#requireNoRegisters(rules, meaning);
@@ -130,13 +135,8 @@ export class ImportedRules {
 
   /** Asks for a time mark in the form that it had, so that it closes the same names. */
   async #retire(rule: Retirement): Promise<void> {
-    const options = { ...markOf(rule), by: this.#sender };
-    const retire = (form?: object) => this.#target.registers.retire(rule.name, { ...options, ...form });
-    if (rule.kind !== 'time') return void (await retire());
-    await retire({ strict: rule.isStrict === true }).catch((error: unknown) => {
-      if (rule.isStrict || !RefusedError.is(error) || !UNKNOWN_OPTION.test(error.message)) throw error;
-      return retire();
-    });
+    const form = rule.kind === 'time' && { strict: rule.isStrict === true };
+    await this.#target.registers.retire(rule.name, { ...markOf(rule), by: this.#sender, ...form });
   }
 
   /** Keeps the last word on each mark, and stops only a `keep` that this import has started. */
@@ -160,7 +160,7 @@ export class ImportedRules {
         const what = `The input retires names, but NATS does not permit this user to publish on ${subject}. ${meaning} Permit it, or use another user. ${skip}`;
         throw new RefusedError(403, what);
       }
-      const what = `The input retires names, but no member answered on ${subject}. ${meaning} The members need release 0.2.0 or later, and the permission to subscribe to it. ${skip}`;
+      const what = `The input retires names, but no member answered on ${subject}. ${meaning} The members need the permission to subscribe to it. ${skip}`;
       throw new UnavailableError(what, error);
     }
   }

@@ -8,8 +8,6 @@ import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import type { RuleOfKind } from '../../protocol/retirement.ts';
 import { markOf } from './rule-lines.ts';
 
-/** Part of the answer of a member before 0.3.0, which has only the wider form of a time mark, and no dry run. */
-export const UNKNOWN_OPTION = /no option "(strict|dryRun)"/;
 const TRANSIENT_STATUSES: readonly number[] = [429, 503];
 const TRY_TIMEOUT_MS = 5_000;
 const PAUSE_MS = 200;
@@ -35,12 +33,7 @@ export async function wouldBeStrict(cluster: Cluster, rule: RuleOfKind<'time'>, 
     throw new UnavailableError(
       `No majority of the members said whether ${rule.name} has a mark. ${meaning} Try again.`,
     );
-  if (!UNKNOWN_OPTION.test(result.error)) throw new RefusedError(result.code, `${result.error} ${meaning}`);
-  if (!strict) return false;
-  throw new RefusedError(
-    409,
-    `The mark of ${rule.name} is strict, and a member runs a release before 0.3.0, which cannot apply it. ${meaning} Upgrade the members, and run the import again.`,
-  );
+  throw new RefusedError(result.code, `${result.error} ${meaning}`);
 }
 
 /** Returns the first lasting answer. Undefined if there is none in time. */

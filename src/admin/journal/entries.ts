@@ -40,7 +40,7 @@ export async function takeRules(source: Source, rules: Retirements, entries: num
 
 /**
  * Pulls the rules of a member. They cover all that its first `entries` do; later pages may have later rules too.
- * @returns undefined if it runs a release before 0.3.0, or has restarted, or the rules of one name exceed a page.
+ * @returns undefined if it has restarted, or the rules of one name exceed a page.
  */
 async function pullTable(source: Source): Promise<{ rules: readonly Retirement[]; entries: number } | undefined> {
   const rules: Retirement[] = [];

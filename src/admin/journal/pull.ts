@@ -33,7 +33,7 @@ type WantedStore = Pick<Sender, 'member' | 'epoch'> & Partial<Pick<Sender, 'stor
 
 /**
  * Creates a source for the journal of a member. All pages are from one store, which votes in `epoch` or later: a store
- * that was replaced, or a learner of an earlier release, may run under the same id. It throws an UnavailableError if
+ * that was replaced may run under the same id. It throws an UnavailableError if
  * the member does not answer or was set back meanwhile, and a RefusedError if NATS does not permit it.
  */
 export function memberSource(

@@ -2,12 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import type { StreamCheck, StreamCheckRequest } from '../../contract/decisions-stream.ts';
 import { UnavailableError } from '../../contract/errors.ts';
+import type { ServiceStatus } from '../../contract/status.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { ask } from '../../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
-import { answersOf, votersAmong } from '../cluster/answers.ts';
+import { votersAmong } from '../cluster/answers.ts';
 import { CREATE_AGAIN } from './advice.ts';
 
 const PAGE_TIMEOUT_MS = 60_000;
@@ -31,7 +32,6 @@ export interface JournalReport {
 export interface JournalOptions {
   readonly connection: NatsConnection;
   readonly subjects: Subjects;
-  readonly inboxPrefix?: string | undefined;
   /** Whether the members publish missing decisions. */
   readonly repairs: boolean;
   /** Receives a description of what a repair waits for. */
@@ -41,15 +41,14 @@ export interface JournalOptions {
 /**
  * Makes each serving member compare its whole journal with the stream, one after the other. Every decision is in the
  * journals of a majority, so the journals of any majority have all of them.
+ * @param answers the statuses of one cluster.
  * @throws UnavailableError if fewer than a majority serve, or a member gave no answer.
  */
 export async function compareJournals(
+  answers: readonly ServiceStatus[],
   options: JournalOptions,
 ): Promise<{ readonly journals: readonly JournalReport[]; readonly hasRules: boolean }> {
-  const { connection, subjects, inboxPrefix } = options;
-  const { askForStatus } = await import('../cluster/gather.ts');
-  const statuses = await askForStatus(connection, { inboxPrefix });
-  const { serving, size } = votersAmong(answersOf(statuses, subjects.prefix));
+  const { serving, size } = votersAmong(answers);
   const members = serving.map(({ member }) => member);
   if (members.length < majority(size)) {
     throw new UnavailableError(
@@ -119,7 +118,7 @@ async function askForCheck(
     return check;
   } catch (error) {
     const fault = natsFaultOf(error);
-    if (fault === 'no-responders') throw failed('it is gone, or runs an earlier release.', error);
+    if (fault === 'no-responders') throw failed('it is gone.', error);
     if (fault === 'timeout') throw failed('it did not answer in time.', error);
     throw error;
   }

@@ -37,7 +37,7 @@ export function remainsOf(
       add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${TO_BE_SURE}`);
   } else if (mayHaveLoggedRefusal(storage, rules)) add('raft logs', LOGGED_REFUSAL);
   if (copies === undefined) {
-    const permission = 'They need release 0.3.0, and the permission to publish to $JS.API.STREAM.LIST.';
+    const permission = 'They need the permission to publish to $JS.API.STREAM.LIST.';
     add('copies', `No member could look for mirrors and sources of the stream. ${permission}`);
   }
   for (const copy of copies ?? []) {

@@ -2,7 +2,6 @@ import { UnavailableError } from '../../contract/errors.ts';
 import type { Retirements } from '../../contract/retirement.ts';
 import { countsIn, heldAt } from '../../follow/source.ts';
 import { JOURNAL_END, JOURNAL_START } from '../../formats/journal.ts';
-import { digestOf } from '../../formats/page-digest.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type Held, NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { withRules } from '../journal/entries.ts';
@@ -64,11 +63,8 @@ export class ComparedStore {
   digestOf(names: readonly string[]): Promise<string | null | undefined> {
     return this.#ask(async () => {
       const pull = { type: 'pull', after: JOURNAL_END, names, withProposals: true, wantsDigest: true } as const;
-      const { registers, next, end, digest } = await this.#source(pull);
-      // Only a member that overlooks the names uses the position.
-      if (end !== undefined) this.#dropOut('it runs a release before 0.1.3. Upgrade it');
-      // Members before 0.2.2 send the proposals instead of a digest.
-      return next.skip < names.length ? null : (digest ?? (await digestOf(registers)));
+      const { next, digest = null } = await this.#source(pull);
+      return next.skip < names.length ? null : digest;
     });
   }
 
@@ -94,7 +90,7 @@ export class ComparedStore {
       return await question();
     } catch (error) {
       if (!(error instanceof UnavailableError)) throw error;
-      this.problem ??= 'it did not send its journal: it is down, too slow for --timeout, or needs an upgrade';
+      this.problem ??= 'it did not send its journal: it is down, or too slow for --timeout';
       return undefined;
     }
   }

@@ -8,6 +8,7 @@ import { majority } from '../../protocol/quorum.ts';
 import { absentIn, removalOf } from '../cluster/absent.ts';
 import { clashAmong, distinct, isServingMember, votersAmong } from '../cluster/answers.ts';
 import { askCluster, presentIn, type Where } from '../cluster/present.ts';
+import { requireSupported } from '../cluster/releases.ts';
 import { memberSource } from '../journal/pull.ts';
 import { ComparedStore } from './compared-store.ts';
 import { Comparison, type ShownRegister } from './comparison.ts';
@@ -47,9 +48,11 @@ interface VerifyOptions extends Where {
 /**
  * Compares the decisions of the members and observers of a cluster. It only reads their journals.
  * @throws UnavailableError if no member answers, or those of several clusters do.
+ * @throws RefusedError if one runs an unsupported release.
  */
 export async function verifyMembers(connection: NatsConnection, options: VerifyOptions): Promise<Verified> {
   const all = await askCluster(connection, options);
+  requireSupported(all, 'Nothing was compared.');
   const ahead = aheadOfMajority(all);
   const answers = all.filter((answer) => !ahead.includes(answer));
   const clash = clashAmong(votersAmong(answers).serving);

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
 import { answersOf } from '../../admin/cluster/answers.ts';
+import { problemWithReleases } from '../../admin/cluster/releases.ts';
 import type { Registers } from '../../client/index.ts';
 import { BadInputError, UnavailableError } from '../../contract/errors.ts';
 import { problemWithPattern } from '../../contract/patterns.ts';
@@ -131,5 +132,7 @@ async function statusesOf(connection: NatsConnection, flags: ExportFlags): Promi
     const what = `Members of several clusters answered on the prefix ${flags.prefix}, so nothing was exported. Stop all but one cluster.`;
     throw new UnavailableError(what);
   }
+  const problem = problemWithReleases(answers);
+  if (problem !== undefined) say(`stele: warning: ${problem}`);
   return answersOf(answers, flags.prefix);
 }

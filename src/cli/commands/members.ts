@@ -38,7 +38,8 @@ Exit codes:
      nothing was changed
   3  too few members are up, or a store got no closer to the others for --timeout, so nothing was
      changed; or the change takes longer than --timeout, and may still complete; or no member
-     answered; or NATS cannot be reached or trusted, rejected this user, or does not permit it`;
+     answered; or a store that stays runs an unsupported release, so nothing was changed; or NATS
+     cannot be reached or trusted, rejected this user, or does not permit it`;
 
 const LIST = `
 The first member is the home, which takes the writes. A learner or an observer that is down is shown
@@ -70,8 +71,9 @@ Examples:
 Exit codes:
   0  all members were compared, no register has two decisions, and a majority holds each
   2  bad usage or input
-  3  no difference was found, but a member or an observer was not compared; or NATS cannot be
-     reached or trusted, rejected this user, or does not permit it
+  3  no difference was found, but a member or an observer was not compared; or one runs an
+     unsupported release; or NATS cannot be reached or trusted, rejected this user, or does not
+     permit it
   7  members hold different decisions, or have lost one. The registers are printed: see
      docs/RUNBOOK.md`;
 

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import { requireSupported } from '../../admin/cluster/releases.ts';
 import { NOT_ERASABLE } from '../../admin/stream/erasure-verdict.ts';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
@@ -44,8 +45,8 @@ Exit codes:
   2  bad usage or input, a mark in the future or over random ids, too many rules, or neither a
      terminal nor --yes: nothing was retired
   3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
-     member or an observer runs a release before 0.2.0,
-     or NATS cannot be reached or does not permit it`;
+     member or an observer runs an unsupported release, or NATS cannot be reached or does not
+     permit it`;
 
 interface RetireFlags extends ServiceFlags {
   readonly timeout: number;
@@ -88,12 +89,15 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
   const { isNotErasable } = await import('../../admin/stream/erasure.ts');
+  const { askIfPossible } = await import('../../admin/cluster/present.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(
         `The prefix ${prefix} is that of one group, and ${name} may be in another. Nothing was retired. Use the prefix that the clients use.`,
       );
     }
+    if (!flags.dryRun && !stopsMark(rule))
+      requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
     await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
     if (!stopsMark(rule) && (await isNotErasable(connection, subjectsOf(prefix))))

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { NatsConnection } from 'nats';
 import { answersOf } from '../../admin/cluster/answers.ts';
+import { requireSupported } from '../../admin/cluster/releases.ts';
 import { BadInputError } from '../../contract/errors.ts';
 import { problemWithRetiredName, Retirements } from '../../contract/retirement.ts';
 import type { ServiceStatus } from '../../contract/status.ts';
@@ -36,8 +37,8 @@ Examples:
 Exit codes:
   0  the rules were printed, whether or not all is erased
   2  bad usage or input; or the prefix belongs to groups, or to several clusters
-  3  there is no quorum, so rules may be missing; or no member answered; or NATS cannot be reached
-     or does not permit it`;
+  3  there is no quorum, so rules may be missing; or no member answered; or one runs an unsupported
+     release; or NATS cannot be reached or does not permit it`;
 
 interface RetiredFlags extends ServiceFlags {
   readonly timeout?: number;
@@ -82,15 +83,19 @@ async function retired(name: string | undefined, flags: RetiredFlags): Promise<n
   });
 }
 
-/** @throws BadInputError if NATS distributes the prefix over groups, and the errors of `answersOf`. */
+/** @throws BadInputError if NATS distributes the prefix over groups, and as `answersOf` and `requireSupported`. */
 async function statusesOf(connection: NatsConnection, flags: RetiredFlags): Promise<readonly ServiceStatus[]> {
   const { prefix, inboxPrefix, timeout } = flags;
   const { askForStatus } = await import('../../admin/cluster/gather.ts');
   const { groupsBehind } = await import('../status/groups.ts');
   const answers = await askForStatus(connection, { inboxPrefix, prefixes: [prefix] }, timeout);
   const groups = answers.some((answer) => answer.prefix === prefix) ? [] : await groupsBehind(connection, flags);
-  if (groups.length === 0) return answersOf(answers, prefix);
-  throw new BadInputError(
-    `The prefix ${prefix} belongs to groups, and each has its own rules. Ask each with its --prefix (members answer on ${groups.join(', ')}).`,
-  );
+  if (groups.length > 0) {
+    throw new BadInputError(
+      `The prefix ${prefix} belongs to groups, and each has its own rules. Ask each with its --prefix (members answer on ${groups.join(', ')}).`,
+    );
+  }
+  const statuses = answersOf(answers, prefix);
+  requireSupported(statuses, 'It is not known what is erased.');
+  return statuses;
 }

@@ -69,7 +69,7 @@ Columns:
   registers    how many registers the member has a state of
   lag          how many fewer it has than the fullest member that answered
   pending      operations in progress or waiting at the member
-  version      its release of stele; those before 0.2.0 all show 0.1.0
+  version      its release of stele; a warning follows if that is too old
 
 If the members are in several regions (docs/REGIONS.md), a second table shows the region of each,
 its round trips to the others, and whether it takes its region's writes. A warning follows if the

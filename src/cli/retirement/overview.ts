@@ -11,11 +11,6 @@ import { columnsOf, showDuration } from '../status/table.ts';
 import type { ListedRule, RuleList } from './rule-list.ts';
 import { showMade } from './words.ts';
 
-type Answer = ServiceStatus & { readonly version?: string };
-
-/** All releases before 0.2.0 report this version. */
-const VERSION_WITHOUT_RULES = '0.1.0';
-
 /** The progress of one store. If it did not answer, it has at most `erasedEntries`. */
 interface StoreProgress extends Partial<Omit<RetirementStatus, 'rules' | 'markLagMs'>> {
   readonly member: MemberId;
@@ -41,7 +36,7 @@ export interface Overview extends RuleList {
 }
 
 /** Combines the rules with the answers of the stores of one cluster, at least one. */
-export function overviewOf(list: RuleList, answers: readonly Answer[], stream?: StreamProgress): Overview {
+export function overviewOf(list: RuleList, answers: readonly ServiceStatus[], stream?: StreamProgress): Overview {
   const { cluster, prefix, quorum, members } = reportOf(answers);
   // A learner may run under the name of a member that is down.
   const silent = [...new Set(members.map(({ member }) => member))].filter(
@@ -60,7 +55,7 @@ export function overviewOf(list: RuleList, answers: readonly Answer[], stream?: 
   return { cluster, prefix, quorum, isErased, isCoveredErased, stores, ...(stream && { stream }), ...list };
 }
 
-function progressOf(answer: Answer, needed: number): StoreProgress {
+function progressOf(answer: ServiceStatus, needed: number): StoreProgress {
   const { entries = 0, erasedEntries = 0, erasedRegisters = 0, freedBytes = 0 } = answer.retirement ?? {};
   const nonVoter = isObserver(answer) ? 'observer' : 'learner';
   const unfinished = entries < needed ? 'behind' : 'erasing';
@@ -72,14 +67,11 @@ function progressOf(answer: Answer, needed: number): StoreProgress {
     erasedEntries,
     erasedRegisters,
     freedBytes,
-    ...(answer.version === VERSION_WITHOUT_RULES && {
-      problem: `${answer.member} runs a release before 0.2.0, which knows no rules: it keeps retired values, and gives them out. Upgrade it, or stop it and delete its store.`,
-    }),
   };
 }
 
 /** A store that had erased the rules before it stopped cannot get their values again. */
-function progressOfAbsent(store: AbsentStore, needed: number, answers: readonly Answer[]): StoreProgress {
+function progressOfAbsent(store: AbsentStore, needed: number, answers: readonly ServiceStatus[]): StoreProgress {
   const { member, observes, erasedEntries } = store;
   const role = observes ? 'observer' : 'learner';
   if (erasedEntries >= needed) return { member, role, state: 'erased', erasedEntries };

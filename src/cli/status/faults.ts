@@ -5,7 +5,7 @@ import { NO_EPOCH } from '../../protocol/epochs.ts';
 
 /**
  * Returns the members that have a quorum: they and the members that they exchange messages with are a majority. Both
- * sides of each pair are asked, because members before 0.6.0 only know whom they hear.
+ * sides of each pair are asked, because either may be the first to notice a fault.
  * @param voting the members that can vote.
  */
 export function withQuorum(voting: readonly ServiceStatus[], majority: number): ServiceStatus[] {

@@ -31,8 +31,8 @@ export function regionFieldsOf({ region, takesRegionWrites, peers }: MemberStatu
 }
 
 /**
- * Returns whether members are in several regions. A NATS server without a name is a region too. But members of earlier
- * releases report no name either, wherever they are.
+ * Returns whether members are in several regions. A NATS server without a name counts as a region only once a member
+ * takes its region's writes.
  */
 export function areSpread(answers: readonly MemberStatus[]): boolean {
   const named = new Set(answers.flatMap(({ region }) => region ?? []));

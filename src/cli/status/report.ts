@@ -1,4 +1,5 @@
 import { clashAmong, distinct, isObserver, isServingMember } from '../../admin/cluster/answers.ts';
+import { problemWithReleases } from '../../admin/cluster/releases.ts';
 import { DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
 import type { MemberState } from '../../events.ts';
 import { formatBallot, higherBallot, type MemberId, parseBallot } from '../../protocol/ballot.ts';
@@ -20,7 +21,7 @@ type Answer = ServiceStatus & { readonly version?: string };
 export interface MemberRow extends RegionFields {
   readonly member: MemberId;
   readonly state: MemberState | 'down';
-  /** Its release of stele. Those before 0.2.0 all report 0.1.0. */
+  /** Its release of stele. */
   readonly version: string | null;
   readonly incarnation: number | null;
   readonly registers: number | null;
@@ -37,7 +38,7 @@ export interface MemberRow extends RegionFields {
   /** Set if it has found damage in its store. */
   readonly storeDamaged?: true;
   readonly takesWrites: boolean | null;
-  /** Whether its writes take one round trip. Null unless it takes the writes, and for releases before 0.2.0. */
+  /** Whether its writes take one round trip. Null unless it takes the writes. */
   readonly oneRoundTrip: boolean | null;
 }
 
@@ -64,7 +65,7 @@ export interface ClusterReport {
   readonly retirementRules?: number;
   /** The named regions of the members that answered. Absent if all are in one region. */
   readonly regions?: readonly string[];
-  /** Sentences about faults, regions or NATS servers that endanger the cluster. Absent if there are none. */
+  /** Sentences about releases, faults, regions or NATS servers that endanger the cluster. Absent if there are none. */
   readonly warnings?: readonly string[];
 }
 
@@ -91,7 +92,11 @@ export function reportOf(all: readonly Answer[], strays: readonly Answer[] = [])
   const retirementRules = Math.max(...all.map(({ retirement }) => retirement?.rules ?? 0));
   const regions = distinct(answers.flatMap(({ region }) => region ?? []));
   const cutOff = quorate.length === 0 ? [] : voting.filter((answer) => !quorate.includes(answer));
-  const warnings = [...faultWarnings({ answers: all, cutOff, strays }), ...regionWarnings(answers, members.length)];
+  const warnings = [
+    problemWithReleases(all) ?? [],
+    faultWarnings({ answers: all, cutOff, strays }),
+    regionWarnings(answers, members.length),
+  ].flat();
   const { prefix = '', cluster = '' } = answers[0] ?? {};
   return {
     prefix,
@@ -174,7 +179,6 @@ function retirementNotes({ retirement }: ServiceStatus): string[] {
 
 function chargeNote({ member, members: [home], oneRoundTrip }: ServiceStatus): string {
   const charge = member === home ? 'takes the writes' : `takes the writes for ${home}, the home`;
-  // Releases before 0.2.0 do not say.
   return oneRoundTrip === undefined ? charge : `${charge}, in ${oneRoundTrip ? 'one round trip' : 'two round trips'}`;
 }
 

@@ -1,5 +1,5 @@
 import type { StreamInfo } from 'nats';
-import { votersAmong } from '../../admin/cluster/answers.ts';
+import { answersOf, votersAmong } from '../../admin/cluster/answers.ts';
 import { compareJournals } from '../../admin/stream/compare.ts';
 import { counted } from '../../contract/mark-words.ts';
 import { type StreamInfo as Described, keepsAll } from '../../contract/stream-storage.ts';
@@ -33,14 +33,16 @@ const EXPLAINED: Gaps = { unexplained: 0, doubts: [] };
 export async function judgeGaps(context: StreamContext, info: StreamInfo): Promise<Gaps> {
   const unexplained = gapsIn(info);
   if (unexplained === 0 || !keepsAll(info as Described)) return EXPLAINED;
-  const { hasRules, hasQuorum } = await askMembers(context);
+  const { answers, hasRules, hasQuorum } = await askMembers(context);
   if (hasRules && lostBytesIn(info) === 0) return EXPLAINED;
   const doubt = (rest: string) => ({
     unexplained,
     doubts: [`The stream may have lost messages: it has none at ${counted(unexplained, 'sequence')}, and ${rest}`],
   });
   if (hasQuorum) {
-    return await compareJournals({ ...context, repairs: false }).then(
+    const compare = async () =>
+      compareJournals(answersOf(answers, context.subjects.prefix), { ...context, repairs: false });
+    return await compare().then(
       ({ journals }) =>
         journals.every(({ lacking }) => lacking === 0)
           ? EXPLAINED
@@ -81,6 +83,7 @@ async function askMembers({ connection, inboxPrefix, subjects }: StreamContext) 
   const answers = all.filter(({ prefix }) => prefix === subjects.prefix);
   const { serving, size } = votersAmong(answers);
   return {
+    answers,
     hasRules: answers.some(({ retirement }) => retirement !== undefined),
     hasQuorum: serving.length >= majority(size),
   };

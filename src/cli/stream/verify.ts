@@ -1,4 +1,5 @@
 import type { StoredMsg } from 'nats';
+import { requireSupported } from '../../admin/cluster/releases.ts';
 import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
 import { BadInputError, RetiredError } from '../../contract/errors.ts';
 import { OP_ID_HEADER } from '../../contract/headers.ts';
@@ -11,7 +12,7 @@ import { untilAnswered } from './patience.ts';
 /** Compares the journals with the stream, and each message of the stream with its register. */
 export async function verify(context: StreamContext): Promise<CommandResult> {
   await untilAnswered(() => requireStream(context));
-  const { journals, hasRules } = await compareJournals({ ...context, repairs: false });
+  const { journals, hasRules } = await compareJournals(await supportedMembers(context), { ...context, repairs: false });
   const { state } = await untilAnswered(() => requireStream(context));
   const reader = new MessageReader(context);
   const batches = hasRules ? reader.betweenGaps(state.last_seq) : reader.upTo(state.last_seq);
@@ -38,9 +39,16 @@ export async function verify(context: StreamContext): Promise<CommandResult> {
 /** Makes the members publish the decisions that the stream lacks. */
 export async function repair(context: StreamContext): Promise<CommandResult> {
   await untilAnswered(() => requireStream(context));
-  const { journals } = await compareJournals({ ...context, repairs: true, tell: say });
+  const { journals } = await compareJournals(await supportedMembers(context), { ...context, repairs: true, tell: say });
   const published = journals.reduce((sum, { lacking }) => sum + lacking, 0);
   return { data: { published, journals }, lines: [`the stream is complete: ${published} decisions were missing`] };
+}
+
+async function supportedMembers({ connection, subjects: { prefix }, inboxPrefix }: StreamContext) {
+  const { askCluster } = await import('../../admin/cluster/present.ts');
+  const answers = await askCluster(connection, { prefix, inboxPrefix });
+  requireSupported(answers, 'Nothing was compared.');
+  return answers;
 }
 
 function adviceFor(strangers: number, doubles: number): string {
