@@ -35,11 +35,6 @@ export interface ErasableStream {
   nextFrom(sequence: number, pattern: string): Promise<StreamMessage | undefined>;
   /** Removes one message. Returns whether it was there. */
   delete(sequence: number, how: 'overwrite' | 'unlink'): Promise<boolean>;
-  /**
-   * Removes the messages of the names that match a pattern, and returns their number.
-   * @param before removes only those before this sequence. At least 2: nats-server 2.9 takes 1 for no limit.
-   */
-  purge(pattern: string, before?: number): Promise<number>;
 }
 
 /** Records that a member has seen a stream of decisions. */

@@ -83,17 +83,16 @@ export interface Departure {
 
 /** How far a member has removed retired decisions from the stream. Only the one that takes the writes does that. */
 export interface StreamErasure {
-  /** Whether they cannot be removed at all. */
+  /** Whether they cannot be removed at all, because the stream forbids it. */
   readonly deniesPurge: boolean;
   /** The stream has no decision that the first so many entries of the log of retirement cover. */
   readonly erasedEntries: number;
   /** Why the last attempt failed, as a sentence. */
   readonly problem?: string | undefined;
-  /** Absent at releases before 0.3.0. */
-  readonly storage?: StreamStorage;
-  /** Whether this member has asked for an overwrite that JetStream has not confirmed. Absent before release 0.6.0. */
+  readonly storage: StreamStorage;
+  /** Set if this member has asked for an overwrite that JetStream has not confirmed. */
   readonly hasUnconfirmed?: boolean;
-  /** Absent up to release 0.10.0. */
+  /** A member of 0.10.0 does not report them. */
   readonly departures?: readonly Departure[];
   /** Absent if the member cannot find them. */
   readonly copies?: readonly StreamCopy[] | undefined;
@@ -106,7 +105,7 @@ export interface StreamCheck {
   /** The number of decided registers that the stream lacks, and the names of the first ones. */
   readonly lacking: number;
   readonly names: readonly string[];
-  /** The reason why JetStream rejects decisions at present, in its words. Earlier releases do not report it. */
+  /** The reason why JetStream rejects decisions at present, in its words. */
   readonly refusal?: string;
   /** Whether JetStream rejected a missing decision as a duplicate. If that lasts, its files are damaged. */
   readonly isBlocked?: boolean;

@@ -34,8 +34,6 @@ import {
 import { StreamMessages } from './stream-messages.ts';
 import { serveCommand } from './tools.ts';
 
-/** A purge of millions of messages takes a while. */
-const PURGE_TIMEOUT_MS = 60_000;
 const NOT_ENABLED: readonly unknown[] = [JETSTREAM_CODES.notEnabled, JETSTREAM_CODES.notEnabledForAccount];
 /** JetStream's words for a message that is gone, where it has only a general code. */
 const NOTHING_TO_DELETE = /no message found|stream store EOF|message not found/;
@@ -241,16 +239,6 @@ export class NatsDecisionsStream implements DecisionsStream, ErasableStream {
     // JetStream gives the reason only here. It leaves the decisions that it can no longer store unanswered.
     if (error.err_code === JETSTREAM_CODES.deleteFailed) this.#acknowledgements.refuse(error.description, sentence);
     throw new Error(sentence);
-  }
-
-  async purge(pattern: string, before?: number): Promise<number> {
-    const request = { filter: this.#subjects.decidedOf(pattern), seq: before };
-    const verb = `STREAM.PURGE.${this.#api.name}`;
-    const { error, purged = 0 } = await this.#api.call<{ purged?: number }>(verb, request, {
-      timeoutMs: PURGE_TIMEOUT_MS,
-    });
-    if (error !== undefined) throw new Error(`JetStream did not purge the stream of decisions: ${error.description}`);
-    return purged;
   }
 
   /** Returns undefined if it finds no stream. That does not show that there is none: see the sightings. */

@@ -39,7 +39,6 @@ export function permissionsOf(member: MemberId, prefix: string = DEFAULT_PREFIX)
       // Erasing retired decisions from it, and finding its mirrors.
       `$JS.API.DIRECT.GET.${stream}`,
       `$JS.API.STREAM.MSG.DELETE.${stream}`,
-      `$JS.API.STREAM.PURGE.${stream}`,
       '$JS.API.STREAM.LIST',
     ],
     subscribe: [`_${prefix}.${member}.>`, `_${prefix}.@.>`, ...requests, inboxOf(member, '>'), '$SRV.>'],
@@ -140,7 +139,7 @@ function isStreamQuestion(subject: string): boolean {
 
 /** Without these, a member still keeps the stream complete. */
 function isForErasing(subject: string): boolean {
-  return /^\$JS\.([^.]+\.)?API\.(STREAM\.PURGE|STREAM\.MSG\.DELETE|DIRECT\.GET)\.[^.]+$/.test(subject);
+  return /^\$JS\.([^.]+\.)?API\.(STREAM\.MSG\.DELETE|DIRECT\.GET)\.[^.]+$/.test(subject);
 }
 
 /** The roles of releases before 0.3.0 lack these. A member goes on without them, and says so where it matters. */

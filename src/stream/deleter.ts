@@ -1,6 +1,6 @@
 import type { Clock } from '../ports.ts';
 import type { StreamMessage } from '../stream-ports.ts';
-import type { Remover, Turn } from './removal.ts';
+import type { Turn } from './removal.ts';
 import { RequestWindow } from './request-window.ts';
 import { blockOf, forgetSequences, type Run, sequencesOf } from './stream-index.ts';
 import { type Range, rangesAfter } from './walk.ts';
@@ -19,7 +19,7 @@ interface Search extends Range {
  * The values of a name that is retired as a whole are overwritten. Those that a mark has passed are not: they may come by
  * the thousand each second, and for each overwrite JetStream syncs a file, or rewrites a block of 4 MiB.
  */
-export class Deleter implements Remover {
+export class Deleter {
   readonly #clock: Clock;
   readonly #windows = { unlink: new RequestWindow(UNLINKS_MAX), overwrite: new RequestWindow(OVERWRITES_MAX) };
 
@@ -27,7 +27,7 @@ export class Deleter implements Remover {
     this.#clock = clock;
   }
 
-  /** Works for all marks together, in the order of the stream. */
+  /** Removes the messages that marks have passed, for all marks together, in the order of the stream. */
   async removePassed(turn: Turn): Promise<void> {
     const { index } = turn;
     for (const runs of groupsOf(index.reachedRuns())) {

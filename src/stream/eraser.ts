@@ -8,8 +8,7 @@ import type { Lifetime } from '../timing/lifetime.ts';
 import { backoffMs, pauseAfter } from '../timing/pauses.ts';
 import { Deleter } from './deleter.ts';
 import { OverwriteRecord, type OverwritesFile } from './overwrite-record.ts';
-import { PURGER } from './purger.ts';
-import { READ_PAUSE_MS, type Remover, type Turn } from './removal.ts';
+import type { Turn } from './removal.ts';
 import { StreamIndex } from './stream-index.ts';
 import { walk } from './walk.ts';
 
@@ -21,7 +20,9 @@ import { walk } from './walk.ts';
  */
 
 /** Unlinking has to keep up with the writes, and new decisions wait for one batch of it at most. */
-const REMOVING_PERCENT = { unlink: 80, overwrite: 50, purge: 50 } as const;
+const REMOVING_PERCENT = { unlink: 80, overwrite: 50 } as const;
+/** The pause after a batch of messages was read: at most 12,800 a second. */
+const READ_PAUSE_MS = 20;
 const IDLE_PAUSE_MS = 1_000;
 const BUSY_PAUSE_MS = 100;
 /** The longest pause after a failure. Each is twice the previous one. NATS logs each request that it denies. */
@@ -110,44 +111,42 @@ export class StreamEraser {
     const { created, storage } = extent;
     const erasedEntries = (created === this.#created && this.erasedEntries) || 0;
     const copies = await stream.copies();
-    const erasure = { deniesPurge: storage.removal === 'none', erasedEntries, problem: this.#problem, storage, copies };
-    if (!(await this.#overwrites.hasUnconfirmed(created))) return erasure;
-    // Tools before 0.6.0 do not know `hasUnconfirmed`, but say no "yes" without `deletesOnly`.
-    return { ...erasure, hasUnconfirmed: true, storage: { ...storage, deletesOnly: false } };
+    const erasure = { deniesPurge: storage.deniesDelete, erasedEntries, problem: this.#problem, storage, copies };
+    return (await this.#overwrites.hasUnconfirmed(created)) ? { ...erasure, hasUnconfirmed: true } : erasure;
   }
 
   /** Does some of the work. Returns whether more is left. */
   async #step(): Promise<boolean> {
-    const remover = await this.#look();
+    const canErase = await this.#look();
     const index = this.#index;
-    if (remover === undefined || index === undefined) return false;
+    if (!canErase || index === undefined) return false;
     // Marks may move faster than their messages go. Finish these rules first, so that there is progress to report.
     if (index.sortedEntries === index.rules.entries) await this.#takeRules(index);
     if (!index.hasNews) return false;
     const isRead = await this.#readUnread(this.#beginTurn(index));
-    if (isRead) await remover.removePassed(this.#beginTurn(index));
+    if (isRead) await this.#deleter.removePassed(this.#beginTurn(index));
     if (isRead && index.reachedRuns().length === 0) index.sortedEntries = index.rules.entries;
-    await remover.removeMatching(this.#beginTurn(index));
+    await this.#deleter.removeMatching(this.#beginTurn(index));
     if (!isRead || index.patterns.size > 0 || index.reachedRuns().length > 0) return true;
     index.hasNews = index.unread.length > 0 || index.sortedEntries < index.rules.entries;
     return index.rules.entries < this.#options.store.retired.entries;
   }
 
-  /** Brings the index up to the end of the stream. Returns how to erase; undefined if this member need not, or cannot. */
-  async #look(): Promise<Remover | undefined> {
+  /** Brings the index up to the end of the stream. Returns false if this member need not erase, or cannot. */
+  async #look(): Promise<boolean> {
     const { store, isInCharge, onUnexplainedGaps } = this.#options;
     const known = this.#index?.last ?? 0;
     const extent = store.retired.size > 0 && isInCharge() ? await this.#inspect() : undefined;
     if (extent === undefined || extent.created !== this.#created || extent.lastSequence < known) this.forget();
     this.#created = extent?.created;
-    if (extent === undefined) return undefined;
+    if (extent === undefined) return false;
     const { holes = 0, lastSequence, storage } = extent;
     if (holes > this.#holes) onUnexplainedGaps();
     this.#holes = holes;
-    if (storage.removal === 'none' || this.#lifetime.hasEnded) return undefined;
+    if (storage.deniesDelete || this.#lifetime.hasEnded) return false;
     this.#index ??= new StreamIndex(store.retired);
     this.#index.reach(lastSequence);
-    return storage.removal === 'delete' ? this.#deleter : PURGER;
+    return true;
   }
 
   async #inspect(): ReturnType<ErasableStream['inspect']> {
@@ -205,7 +204,6 @@ export class StreamEraser {
         return busyMs;
       },
       overwriteAll: (sequences, overwrite) => this.#overwrites.overwriteAll(created, sequences, overwrite),
-      pause: (forMs) => this.#lifetime.sleep(forMs),
     };
   }
 }

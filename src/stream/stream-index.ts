@@ -22,7 +22,6 @@ const OTHER = ':other';
 export interface Run {
   readonly scope: string;
   first: number;
-  last: number;
   /** One bit for each sequence of its block. */
   sequences: bigint;
   /** Grows with each message that a mark has passed, which shows whether one has arrived during a request. */
@@ -96,18 +95,12 @@ export class StreamIndex {
       .sort((a, b) => a.first - b.first);
   }
 
-  /** Returns the runs of a scope, in order. */
-  runsOf(scope: string): readonly Run[] {
-    return [...(this.#runs.get(scope)?.values() ?? [])].sort((a, b) => a.first - b.first);
-  }
-
   /** Applies the rules of further entries. A new mark needs the whole stream to be read again. */
   apply(rules: readonly Retirement[], entries: number): void {
     const wholes = rules.filter(({ kind }) => kind === 'name');
     const marks = rules.filter((rule) => rule.kind === 'time' || rule.kind === 'number');
     const isStale =
       wholes.length > SEARCHED_MAX ||
-      wholes.some(({ name }) => this.#mayHoldUpMark(name)) ||
       marks.some((mark) => markOf(this.rules, mark.name, mark.kind === 'time' ? TIME : mark.stem) === 0);
     this.rules.apply(rules, entries);
     for (const { name } of marks) this.#scopes.add(name);
@@ -136,15 +129,15 @@ export class StreamIndex {
     const isRetired = this.rules.covers(name);
     const tokens = this.#tokensOf(name);
     for (const { scope, form, value, isPassed } of tokens) {
-      // A message that another rule has retired need not hold up this scope.
+      // A message that another rule has retired is found by its pattern.
       if (isPassed || !isRetired) this.#record(scope, sequence, form, value).arrivals += Number(isPassed);
     }
-    if (isRetired && !tokens.at(-1)?.isPassed) this.addPatternOf(name);
+    if (isRetired && !tokens.at(-1)?.isPassed) this.#addPatternOf(name);
     this.hasNews ||= isRetired;
   }
 
   /** Adds the widest pattern of retired names that matches a retired name. */
-  addPatternOf(name: string): void {
+  #addPatternOf(name: string): void {
     let end = name.indexOf('.');
     while (end !== -1 && !this.rules.covers(name.slice(0, end))) end = name.indexOf('.', end + 1);
     this.#addPattern(end === -1 ? name : `${name.slice(0, end)}.>`);
@@ -209,12 +202,6 @@ export class StreamIndex {
     return tokens;
   }
 
-  /** Returns whether a name may be the reason why its parent cannot be purged by sequence. */
-  #mayHoldUpMark(name: string): boolean {
-    const scope = name.slice(0, Math.max(0, name.lastIndexOf('.')));
-    return this.#runs.has(scope) && this.#read(scope, name.slice(scope.length + 1))[0] === OTHER;
-  }
-
   #read(scope: string, token: string): readonly [form: string, value: number] {
     const time = markOf(this.rules, scope, TIME) > 0 ? this.rules.timeOf(scope, token) : undefined;
     if (time !== undefined) return [TIME, time];
@@ -229,7 +216,6 @@ export class StreamIndex {
     const run: Run = runs.get(key) ?? {
       scope,
       first: sequence,
-      last: sequence,
       sequences: 0n,
       arrivals: 0,
       tokens: new Map(),
@@ -237,7 +223,6 @@ export class StreamIndex {
     const { min, max } = run.tokens.get(form) ?? { min: value, max: value };
     run.tokens.set(form, { min: Math.min(min, value), max: Math.max(max, value) });
     run.first = Math.min(run.first, sequence);
-    run.last = Math.max(run.last, sequence);
     run.sequences |= bitOf(sequence);
     this.#runs.set(scope, runs.set(key, run));
     return run;
@@ -264,13 +249,8 @@ export function forgetSequences(run: Run, gone: ReadonlySet<number>): void {
   for (const sequence of sequencesOf(run)) if (gone.has(sequence)) run.sequences &= ~bitOf(sequence);
 }
 
-/** Returns whether the marks of a scope have passed every message of a run. */
-export function isPassed({ scope, tokens }: Run, marks: Retired): boolean {
-  return [...tokens].every(([form, { max }]) => max < markOf(marks, scope, form));
-}
-
 /** Returns whether the marks of a scope have passed any message of a run. */
-export function isReached({ scope, tokens }: Run, marks: Retired): boolean {
+function isReached({ scope, tokens }: Run, marks: Retired): boolean {
   return [...tokens].some(([form, { min }]) => min < markOf(marks, scope, form));
 }
 

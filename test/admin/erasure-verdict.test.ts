@@ -10,7 +10,7 @@ import { subjectsOf } from '../../src/contract/subjects.ts';
 
 const CREATED_MS = Date.UTC(2026, 0, 1);
 const ofServer = { refusesFirst: true, created: new Date(CREATED_MS).toISOString() };
-const storage = { removal: 'delete', hasGaps: true, deletesOnly: true, replicas: 1, ...ofServer } as const;
+const storage = { deniesDelete: false, hasGaps: true, deletesOnly: true, replicas: 1, ...ofServer } as const;
 const found = (erasedEntries: number, more: Partial<StreamErasure> = {}) => ({
   erasure: { deniesPurge: false, erasedEntries, storage, copies: [], ...more },
 });
@@ -25,7 +25,9 @@ const left = (confirmedEntries: number, leftMs = CREATED_MS) => ({
 const inDoubt = (problem: string) => ({ ...unknown(problem), erasedEntries: 2 });
 const TIMED_OUT = { error: 'no answer', isMereSilence: true };
 const ERASED = { state: 'erased', erasedEntries: 2 };
-const OF_RELEASE_0_2 = { erasure: { deniesPurge: true, erasedEntries: 0 } };
+const UNDELETABLE = { ...storage, deniesDelete: true, deletesOnly: false };
+const DENIED = found(0, { deniesPurge: true, storage: UNDELETABLE });
+const KEPT = { state: 'not erasable', erasedEntries: 0, problem: NOT_ERASABLE };
 
 test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>([
   ['no member remembers one', [{}, { denial: 'denied' }], false, undefined],
@@ -78,19 +80,8 @@ test.each<[string, (ErasureAnswer | undefined)[], boolean, object | undefined]>(
   ['it has left before this stream was created', [found(2, left(0, CREATED_MS - 1))], false, ERASED],
   ['an earlier home may have one, and is silent', [found(2), undefined], false, { ...unknown('n2'), erasedEntries: 2 }],
   ['it cannot tell', [found(2), { error: 'away' }], false, { ...unknown('away'), erasedEntries: 2 }],
-  [
-    'a member of 0.2 is as far as the others',
-    [OF_RELEASE_0_2, found(0)],
-    false,
-    { state: 'erasing', erasedEntries: 0 },
-  ],
-  ['a member of 0.2 cannot erase it', [OF_RELEASE_0_2, found(2)], false, ERASED],
-  [
-    'no member can erase it',
-    [OF_RELEASE_0_2],
-    false,
-    { state: 'not erasable', erasedEntries: 0, problem: NOT_ERASABLE },
-  ],
+  ['no member can erase it', [DENIED], false, KEPT],
+  ['only a member of 0.10.0 would purge it', [found(0, { storage: UNDELETABLE }), DENIED], false, KEPT],
   [
     'a rule is not done',
     [found(1), found(0, { problem: 'full' })],

@@ -52,7 +52,7 @@ const PUBLISH: readonly (readonly [subject: string, users: readonly string[]])[]
   ['$JS.API.STREAM.MSG.DELETE.register_decided', MEMBERS],
   ['$JS.API.STREAM.MSG.GET.register_decided', [...MEMBERS, 'consumer', 'operator']],
   ['$JS.API.STREAM.LIST', MEMBERS],
-  ['$JS.API.STREAM.PURGE.register_decided', MEMBERS],
+  ['$JS.API.STREAM.PURGE.register_decided', []],
   ['elsewhere', []],
 ];
 

@@ -98,16 +98,6 @@ describe.each([1, 3])('JetStream with %i replicas', (replicas) => {
     expect(harmed).toEqual([]);
   });
 
-  test('a purge harms readers exactly on the servers where stele does not purge', async () => {
-    let removal = '';
-    // On 2.15.1 a purge can make a consumer ignore a NAK, which delays the decision but does not lose it.
-    const harmed = await harmedBy({ deny_delete: true, deny_purge: false }, 'ack_wait', async ({ ask, subjects }) => {
-      ({ removal } = storageOf((await ask('STREAM.INFO')) as unknown as StreamInfo));
-      await ask('STREAM.PURGE', { filter: subjects.decidedOf('users.17.>') });
-    });
-    expect(removal, `harmed: ${harmed}`).toBe(harmed.length === 0 ? 'purge' : 'none');
-  });
-
   test('a delete overwrites the message in the blocks of every replica, but not in a Raft log', async () => {
     const { ask, publish } = await newStream();
     const placesOf = (text: string) =>

@@ -8,7 +8,7 @@ import { undo } from '../support/undo.ts';
 
 const STREAM = 'register_decided';
 const PATIENT = { timeout: 90_000 };
-const OF_RELEASE_0_2 = { deny_delete: true, deny_purge: false };
+const UNDELETABLE = { deny_delete: true, deny_purge: false };
 const WAY_OUT = /`stele stream verify`.* Only then delete it, and run `stele stream create`/;
 
 /** @param denied the requests to JetStream that NATS does not permit the member. */
@@ -41,10 +41,9 @@ async function startWorld(...denied: string[]) {
     for (const name of all) await registers.write(name, 1);
     await expect.poll(names, PATIENT).toEqual(expect.arrayContaining(all));
   };
-  const isPurgeSafe = !/^2\.(9|1[0-4])\./.test(client.info?.version ?? '');
-  // The same servers report an overwrite that fails.
-  const overwritten = { isErased: isPurgeSafe, stream: { state: isPurgeSafe ? 'erased' : 'unknown' } };
-  return { client, registers, start, names, stele, retired, write, isPurgeSafe, overwritten };
+  const reportsFailures = !/^2\.(9|1[0-4])\./.test(client.info?.version ?? '');
+  const overwritten = { isErased: reportsFailures, stream: { state: reportsFailures ? 'erased' : 'unknown' } };
+  return { client, registers, start, names, stele, retired, write, overwritten };
 }
 
 const numbered = (scope: string, count: number) => Array.from({ length: count }, (_, at) => `${scope}.${at}`);
@@ -79,10 +78,10 @@ test('retired decisions leave the stream, also late ones, and the others stay', 
 });
 
 test.each([
-  ['this release', {}],
-  ['release 0.2', OF_RELEASE_0_2],
-])('readers with a backlog get every live decision from a stream of %s', async (_, settings) => {
-  const { client, registers, start, names, retired, write, isPurgeSafe, overwritten } = await startWorld();
+  ['permits deleting', {}],
+  ['permits only purging', UNDELETABLE],
+])('readers with a backlog get every live decision from a stream that %s', async (_, settings) => {
+  const { client, registers, start, names, retired, write, overwritten } = await startWorld();
   await createDecisionsStream(client, settings);
   await start();
   const live = numbered('users', 50).filter((name) => name !== 'users.17');
@@ -91,8 +90,8 @@ test.each([
   // The first decision stays unacknowledged.
   for (const options of readers) for await (const _ of registers.decisions(options)) break;
   await registers.retire('users.17');
-  const isOld = settings === OF_RELEASE_0_2;
-  const ofOld = isPurgeSafe ? { state: 'removed' } : { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) };
+  const isOld = settings === UNDELETABLE;
+  const ofOld = { state: 'not erasable', problem: expect.stringMatching(WAY_OUT) };
   const { isErased, stream } = isOld ? { isErased: false, stream: ofOld } : overwritten;
   await expect.poll(() => retired('users.17'), PATIENT).toMatchObject({ isErased, stream });
   expect(await names()).toHaveLength(stream.state === 'not erasable' ? 51 : 49);
@@ -141,7 +140,7 @@ test.each([
   await expect.poll(() => retired('users.17'), PATIENT).toMatchObject(overwritten);
 });
 
-test('a stream that can be neither deleted from nor purged is accepted, and retiring names the way out', async () => {
+test('a stream that forbids deleting is accepted, and retiring names the way out', async () => {
   const { client, start, stele } = await startWorld();
   await createDecisionsStream(client, { deny_delete: true });
   const member = await start();

@@ -20,7 +20,7 @@ class World extends FakeErasableStream {
   /** The decisions that were deleted without overwriting them. */
   readonly unlinked: string[] = [];
   readonly marks = new Retirements();
-  readonly counts = { reads: 0, purges: 0, gaps: 0 };
+  readonly counts = { reads: 0, gaps: 0 };
   readonly deletingMs = { overwrite: 0, unlink: 0 };
   roundTripMs = 0;
   heldUpMs = 0;
@@ -42,9 +42,8 @@ class World extends FakeErasableStream {
     },
   });
 
-  constructor(removal: World['removal']) {
+  constructor() {
     super();
-    this.removal = removal;
     void this.eraser.run();
   }
 
@@ -76,18 +75,12 @@ class World extends FakeErasableStream {
   }
 
   override async delete(sequence: number, how: 'overwrite' | 'unlink') {
-    if (this.removal !== 'delete') this.wronged.push('a delete is denied');
+    if (this.deniesDelete) this.wronged.push('a delete is denied');
     const message = this.messages.find((one) => one.sequence === sequence);
     if (how === 'unlink' && message !== undefined) this.unlinked.push(message.name);
     const wasThere = await super.delete(sequence, how);
     await this.#travel(this.deletingMs[how]);
     return wasThere;
-  }
-
-  override purge(pattern: string, before?: number) {
-    if (this.removal !== 'purge') this.wronged.push('a purge is denied');
-    this.counts.purges += 1;
-    return super.purge(pattern, before);
   }
 
   protected override remove(isGone: (message: { name: string; sequence: number }) => boolean): number {
@@ -148,12 +141,12 @@ const STEPS: Readonly<Record<string, (world: World, n: number, k: number) => unk
     Object.assign(world, { created: world.created + 1, lastSequence: 0, messages: [] }),
 };
 
-test.each(['delete', 'purge'] as const)('every retired decision goes, and no other (%s)', async (removal) => {
+test('every retired decision goes, and no other', async () => {
   const number = fc.integer({ min: 1, max: 9 });
   const kinds = [...Object.keys(STEPS), 'publish', 'publish', 'publish', 'publish', 'wait', 'wait'];
   const steps = fc.array(fc.tuple(fc.constantFrom(...kinds), number, number), { minLength: 20, maxLength: 60 });
   const property = fc.asyncProperty(steps, async (all) => {
-    const world = new World(removal);
+    const world = new World();
     for (const [name, n, k] of all) await STEPS[name]?.(world, n, k);
     await world.clock.pass(20_000);
     expect(world.wronged).toEqual([]);
@@ -165,8 +158,8 @@ test.each(['delete', 'purge'] as const)('every retired decision goes, and no oth
   await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
-test.each(['delete', 'purge'] as const)('a strict mark leaves a padded number alone (%s)', async (removal) => {
-  const world = new World(removal);
+test('a strict mark leaves a padded number alone', async () => {
+  const world = new World();
   const padded = `pay.${'17'.padStart(26, '0')}`;
   for (const name of [padded, `pay.${day(1)}`]) world.publish(name);
   await world.retire({ kind: 'time', name: 'pay', before: Date.parse(day(5)), isStrict: true });
@@ -175,8 +168,18 @@ test.each(['delete', 'purge'] as const)('a strict mark leaves a padded number al
   expect(world.eraser.erasedEntries).toBe(1);
 });
 
+test('a stream that forbids deleting keeps its messages, and no rule counts as done', async () => {
+  const world = new World();
+  world.deniesDelete = true;
+  world.publish('users.17');
+  await world.retire({ kind: 'name', name: 'users.17' });
+  await world.clock.pass(5_000);
+  expect([world.retiredNames, world.wronged]).toEqual([['users.17'], []]);
+  expect(await world.eraser.erasure()).toMatchObject({ deniesPurge: true, erasedEntries: 0 });
+});
+
 test('a large subtree that takes long to overwrite holds up neither a mark nor a small subtree', async () => {
-  const world = new World('delete');
+  const world = new World();
   world.deletingMs.overwrite = 50;
   for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
   for (const name of ['small.a', 'log.1', 'log.2']) world.publish(name);
@@ -194,7 +197,7 @@ test('a large subtree that takes long to overwrite holds up neither a mark nor a
 });
 
 test('slow removals hold up the stream for half of the time at most', async () => {
-  const world = new World('delete');
+  const world = new World();
   world.deletingMs.overwrite = 50;
   for (let n = 1; n <= 400; n += 1) world.publish(`large.${n}`);
   await world.retire({ kind: 'name', name: 'large' });
@@ -203,11 +206,8 @@ test('slow removals hold up the stream for half of the time at most', async () =
   expect(world.heldUpMs).toBeLessThanOrEqual(5_000);
 });
 
-test.each([
-  ['purge', { reads: 1_024, purges: 2, gaps: 0 }],
-  ['delete', { reads: 4_094, purges: 0, gaps: 0 }],
-] as const)('a mark that moves reads at most what it passes, and one run (%s)', async (removal, counts) => {
-  const world = new World(removal);
+test('a mark that moves reads at most what it passes, and one run', async () => {
+  const world = new World();
   await world.retire({ kind: 'number', name: 'log', stem: '', before: 1 });
   await world.clock.pass(2_000);
   world.publish('config');
@@ -215,7 +215,7 @@ test.each([
   await world.retire({ kind: 'number', name: 'log', stem: '', before: 3_500 });
   await world.clock.pass(5_000);
   expect(world.messages).toHaveLength(1_502);
-  expect(world.counts).toEqual(counts);
+  expect(world.counts).toEqual({ reads: 4_094, gaps: 0 });
 
   world.messages.pop();
   await world.clock.pass(2_000);
@@ -224,7 +224,7 @@ test.each([
 
 /** Publishes 2,000 decisions below some names with a mark, each followed by `others` sequences without a message. */
 async function interleaved(names: number, others = 0): Promise<{ world: World; passAll: () => Promise<void> }> {
-  const world = new World('delete');
+  const world = new World();
   const move = async (before: number) => {
     for (let at = 0; at < names; at += 1) await world.retire({ kind: 'number', name: `log${at}`, stem: '', before });
   };
@@ -255,7 +255,7 @@ test('after a start, a stream that is mostly gaps is read and erased within 120 
 });
 
 test('a mark does not read the decisions of other names, and is done while new ones keep coming', async () => {
-  const world = new World('delete');
+  const world = new World();
   await world.retire({ kind: 'number', name: 'log', stem: '', before: 1 });
   await world.clock.pass(2_000);
   world.roundTripMs = 60;
@@ -270,7 +270,7 @@ test('a mark does not read the decisions of other names, and is done while new o
 });
 
 test.each([1, 100])('the decisions below %i whole names go within 120 round trips', async (names) => {
-  const world = new World('delete');
+  const world = new World();
   await world.retire({ kind: 'name', name: 'first' });
   await world.clock.pass(2_000);
   for (let n = 1; n <= 400; n += 1) for (const name of [`jobs.${n % names}.${n}`, `stays.${n}`]) world.publish(name);
@@ -298,7 +298,7 @@ test('a slow disk gets small batches, so that no request waits long', async () =
 });
 
 test('a rule is no longer done once a late decision of its name arrives', async () => {
-  const world = new World('delete');
+  const world = new World();
   await world.retire({ kind: 'name', name: 'users.17' });
   await world.clock.pass(2_000);
   const before = world.eraser.erasedEntries;
@@ -307,7 +307,7 @@ test('a rule is no longer done once a late decision of its name arrives', async 
 });
 
 test('a failed overwrite is not done, although JetStream no longer returns the message', async () => {
-  const world = new World('delete');
+  const world = new World();
   const sound = world.delete.bind(world);
   world.delete = (sequence, how) => sound(sequence, how).then(() => Promise.reject(new Error('no space')));
   world.publish('users.17.email');

@@ -7,14 +7,21 @@ export class FakeErasableStream implements ErasableStream {
   valueBytes = 1;
   created = 0;
   lastSequence = 0;
-  removal: 'delete' | 'purge' = 'delete';
+  deniesDelete = false;
   /** The number of last sequences that the leader lacks. */
   lag = 0;
 
   async inspect() {
     const [lastSequence, holes] = [this.lastSequence - this.lag, this.lastSequence - this.messages.length];
-    const storage = { removal: this.removal, hasGaps: holes > 0, deletesOnly: this.removal === 'delete', replicas: 1 };
-    return { created: `${this.created}`, lastSequence, holes, storage };
+    const { deniesDelete } = this;
+    const created = `${this.created}`;
+    const ofServer = { replicas: 1, refusesFirst: true, created };
+    return {
+      created,
+      lastSequence,
+      holes,
+      storage: { deniesDelete, hasGaps: holes > 0, deletesOnly: !deniesDelete, ...ofServer },
+    };
   }
 
   async copies() {
@@ -28,11 +35,6 @@ export class FakeErasableStream implements ErasableStream {
 
   async delete(deleted: number, _how: 'overwrite' | 'unlink') {
     return this.remove(({ sequence }) => sequence === deleted) > 0;
-  }
-
-  async purge(pattern: string, before = Number.POSITIVE_INFINITY) {
-    const matches = matcherOf(pattern);
-    return this.remove(({ name, sequence }) => matches(name) && sequence < before);
   }
 
   append(name: string): void {

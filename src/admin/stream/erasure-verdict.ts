@@ -7,8 +7,8 @@ import { type Remain, remainOfUnconfirmed, remainsOf } from './remains.ts';
 
 /* Whether retired values are erased. docs/internals/PROTOCOL.md says which evidence a "yes" needs. */
 
-/** The consequence of a stream that an earlier release has created. */
-export const NOT_ERASABLE = `The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo, and it denies a purge or its server could make readers miss decisions in one. ${CREATE_AGAIN} See docs/STREAM.md.`;
+/** The consequence of a stream that forbids deleting a message. */
+export const NOT_ERASABLE = `The stream of decisions keeps retired values, because it was created with deny_delete, which JetStream cannot undo. ${CREATE_AGAIN} See docs/STREAM.md.`;
 
 const UNREPORTED = `Readers no longer get the values, but nats-server before 2.15.1 does not report an overwrite that fails, and such a server has had this stream. To be sure, replace the stream; upgrade NATS first, or this repeats with the next rule. ${CREATE_AGAIN}`;
 
@@ -62,9 +62,8 @@ export function streamProgressIn(
   }
   const furthest = found.reduce((a, b) => (b.erasedEntries > a.erasedEntries ? b : a));
   const { erasedEntries } = furthest;
-  // Members of releases before 0.3.0 cannot erase a newer stream, and do not know where values are left.
-  const informed = found.find(({ storage }) => storage !== undefined) ?? furthest;
-  if (informed.deniesPurge) return { state: 'not erasable', erasedEntries, problem: NOT_ERASABLE };
+  if (found.some(({ deniesPurge }) => deniesPurge))
+    return { state: 'not erasable', erasedEntries, problem: NOT_ERASABLE };
   if (erasedEntries < needed.entries)
     return { state: 'erasing', erasedEntries, problem: found.find(({ problem }) => problem !== undefined)?.problem };
   const remains = remainsOf(furthest, needed.rules, subjects);
@@ -96,9 +95,9 @@ function doubtAboutReports(
   all: readonly StreamErasure[],
   { entries }: Needed,
 ): string | undefined {
-  if (storage === undefined || !storage.hasGaps) return undefined;
+  if (!storage.hasGaps) return undefined;
   if (!storage.refusesFirst) return UNREPORTED;
-  const createdMs = Date.parse(storage.created ?? '');
+  const createdMs = Date.parse(storage.created);
   const departed = all
     .flatMap(({ departures = [] }) => departures)
     .find(({ confirmedEntries, leftMs }) => confirmedEntries < entries && !(leftMs < createdMs));

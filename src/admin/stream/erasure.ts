@@ -66,7 +66,7 @@ async function askMembers(
 /** Returns whether this user can see a stream of decisions that cannot be erased. */
 export async function isNotErasable(connection: NatsConnection, subjects: Subjects): Promise<boolean> {
   const info = await infoOf(connection, subjects);
-  return info !== undefined && storageOf(info).removal === 'none';
+  return info !== undefined && storageOf(info).deniesDelete;
 }
 
 /** Returns the stream of decisions, if this user can see one. */

@@ -29,11 +29,11 @@ export function remainsOf(
   const remains: Remain[] = [];
   const add = (where: Remain['where'], advice: string) => remains.push({ where, advice });
   // A stream without gaps has all that it ever stored, and none of that is retired.
-  if (storage?.hasGaps !== false) {
+  if (storage.hasGaps) {
     const why = whyNotOverwritten(storage, rules);
     if (why !== undefined)
       add('blocks', `${why}, so they stay in JetStream's files until it rewrites their blocks. ${TO_BE_SURE}`);
-    if ((storage?.replicas ?? 1) > 1)
+    if (storage.replicas > 1)
       add('raft logs', `Each replica has the values in its Raft log until JetStream compacts that. ${TO_BE_SURE}`);
   } else if (mayHaveLoggedRefusal(storage, rules)) add('raft logs', LOGGED_REFUSAL);
   if (copies === undefined) {
@@ -58,12 +58,12 @@ function mayHaveLoggedRefusal(
   if (replicas === 1 || refusesFirst) return false;
   // A time mark does not record when the members last moved it.
   const isOlder = ({ kind, made }: Retirement) =>
-    kind !== 'time' && made !== undefined && created !== undefined && made.atMs < Date.parse(created);
+    kind !== 'time' && made !== undefined && made.atMs < Date.parse(created);
   return !rules.every(isOlder);
 }
 
-function whyNotOverwritten(storage: StreamErasure['storage'], rules: readonly Retirement[]): string | undefined {
-  if (!storage?.deletesOnly) return 'The settings of this stream let values go without overwriting them';
+function whyNotOverwritten(storage: StreamStorage, rules: readonly Retirement[]): string | undefined {
+  if (!storage.deletesOnly) return 'The settings of this stream let values go without overwriting them';
   return rules.some(({ kind, hadMarks }) => kind !== 'name' || hadMarks)
     ? 'Values that a mark has passed are not overwritten'
     : undefined;

@@ -43,7 +43,7 @@ export async function create(context: StreamContext): Promise<CommandResult> {
   const config = existing.config as unknown as Readonly<Record<string, unknown>>;
   const differences = Object.entries(wanted)
     .filter(([key, value]) => !isDeepStrictEqual(config[key] ?? emptyLike(value), value))
-    // Releases before 0.3.0 set these otherwise. That matters only once names are retired, and `stele retired` says so.
+    // An existing stream may have these set otherwise. That matters only once names are retired, and `stele retired` says so.
     .filter(([key]) => key !== 'deny_purge' && key !== 'deny_delete')
     .filter(([key]) => key !== 'num_replicas' || replicas !== undefined)
     .filter(([key]) => key !== 'max_bytes' || maxBytes !== undefined || mayDiscard)

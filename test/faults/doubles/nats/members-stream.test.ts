@@ -80,11 +80,7 @@ test.each(seedsOf(3))("the keeper's stream answers the calls of seed %i as JetSt
 });
 
 test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetStream does", async (seed) => {
-  const [dice, fake, real] = [
-    new Dice(seed),
-    new FakeErasableStream(),
-    await realStream(() => undefined, { deny_purge: false }),
-  ];
+  const [dice, fake, real] = [new Dice(seed), new FakeErasableStream(), await realStream(() => undefined)];
   const pair = new Pair<ErasableStream>(real, fake, new Comparison('fake streams of members'));
   const inspect = () =>
     pair.read('the extent', async (stream) => ({
@@ -100,13 +96,10 @@ test.each(seedsOf(5))("the eraser's stream answers the calls of seed %i as JetSt
       fake.append(name);
     }
     await inspect();
-    const pattern = dice.pick(['a.*', 'a.b.>', '*.*', 'c.>', dice.pick(fake.messages).name]);
-    const before = dice.chance(0.3) ? undefined : 2 + dice.below(fake.lastSequence);
-    await pair.call('purging', `${pattern} before ${before}`, (stream) => stream.purge(pattern, before));
     const [sequence, how] = [1 + dice.below(fake.lastSequence + 1), dice.pick(['overwrite', 'unlink'] as const)];
     await pair.call('deleting', `${sequence}`, (stream) => stream.delete(sequence, how));
     await inspect();
-    const wanted = dice.pick(['>', 'a.>', 'b.>']);
+    const wanted = dice.pick(['>', 'a.>', 'b.>', 'a.*', 'a.b.>', '*.*', 'c.>']);
     const from = 1 + dice.below(fake.lastSequence + 1);
     await pair.call('the next message', `${wanted} from ${from}`, (stream) => stream.nextFrom(from, wanted));
   }
