@@ -1,10 +1,7 @@
 import { BadInputError } from './contract/errors.ts';
 
-/** A setting of an earlier release. It has no effect any more, which a warning of the process says. */
-type RemovedSetting = 'handoverTimeoutMs' | 'handoversInFlightMax' | 'decideDelayMs';
-
 /** The settings of a member, all whole numbers: see `docs/SETTINGS.md`. */
-export interface Settings extends Readonly<Partial<Record<RemovedSetting, number>>> {
+export interface Settings {
   /** The largest value of a register. NATS `max_payload` limits it too. */
   readonly valueBytesMax: number;
   /** Requests that may be under way or waiting at this member. Further ones are refused with 429. */
@@ -73,7 +70,7 @@ export interface Settings extends Readonly<Partial<Record<RemovedSetting, number
   readonly decisionsBytesMax: number;
 }
 
-export type SettingName = Exclude<keyof Settings, RemovedSetting>;
+export type SettingName = keyof Settings;
 
 export interface Rule {
   readonly unit: 'milliseconds' | 'bytes' | 'number';
@@ -166,18 +163,12 @@ const ORDERS: readonly Order[] = [
   },
 ];
 
-const REMOVED: ReadonlySet<string> = new Set<RemovedSetting>([
-  'handoverTimeoutMs',
-  'handoversInFlightMax',
-  'decideDelayMs',
-]);
-
 /** Settings that may be left out or undefined, and then keep their defaults. */
 export type GivenSettings = { readonly [Name in keyof Settings]?: number | undefined };
 
 /**
- * Fills in the defaults, also for settings that are undefined, and rounds fractions.
- * @throws BadInputError for an unknown setting, a value out of bounds, or two values that contradict each other.
+ * Fills in the defaults, also for settings that are undefined.
+ * @throws BadInputError for an unknown setting, a fraction, a value out of bounds, or two values that contradict each other.
  */
 export function parseSettings(given: GivenSettings = {}): Settings {
   if (typeof given !== 'object' || given === null) {
@@ -185,10 +176,7 @@ export function parseSettings(given: GivenSettings = {}): Settings {
   }
   const named: Partial<Record<SettingName, number>> = {};
   for (const [name, value] of Object.entries(given)) {
-    if (value === undefined) continue;
-    if (REMOVED.has(name)) {
-      process.emitWarning(`The setting ${name} no longer has an effect. Remove it.`, 'DeprecationWarning');
-    } else named[name as SettingName] = withinBounds(name, value);
+    if (value !== undefined) named[name as SettingName] = withinBounds(name, value);
   }
   const settings = { ...DEFAULT_SETTINGS, ...named };
   for (const order of ORDERS) Object.assign(settings, following(named, order));
@@ -233,8 +221,7 @@ function withinBounds(name: string, value: unknown): number {
     throw new BadInputError(`There is no setting ${name}. docs/SETTINGS.md lists all.`);
   const { unit, max, mayBeOff } = SETTING_SPECS[name as SettingName];
   if (value === 0 && mayBeOff) return 0;
-  const rounded = typeof value === 'number' && value > 0 ? Math.max(1, Math.round(value)) : 0;
-  if (rounded >= 1 && rounded <= max) return rounded;
+  if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= max) return value;
   const of = unit === 'number' ? '' : ` of ${unit}`;
   const off = mayBeOff ? '0, or ' : '';
   throw new BadInputError(

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { BadInputError } from '../src/contract/errors.ts';
 import { DEFAULT_SETTINGS, parseSettings, type SettingName } from '../src/settings.ts';
@@ -9,6 +8,8 @@ const BAD: readonly unknown[] = [
   Number.NaN,
   0,
   -1,
+  0.2,
+  1.5,
   2 ** 53,
   Number.MAX_VALUE,
   '1000',
@@ -77,23 +78,6 @@ test.each([
   expect(parseSettings(given)).toEqual({ ...DEFAULT_SETTINGS, ...settings });
 });
 
-test.each([
-  [1_000.5, 1_001],
-  [1_499.4, 1_499],
-  [0.2, 1],
-])('a fraction, %d, is rounded to %d', (given, rounded) => {
-  expect(parseSettings({ operationTimeoutMs: given }).operationTimeoutMs).toBe(rounded);
-});
-
-test.each(['handoverTimeoutMs', 'handoversInFlightMax', 'decideDelayMs'] as const)(
-  '%s of an earlier release is taken, and a warning says that it has no effect',
-  async (name) => {
-    const warned = once(process, 'warning');
-    expect(parseSettings({ [name]: 400, valueBytesMax: 10 })).toEqual({ ...DEFAULT_SETTINGS, valueBytesMax: 10 });
-    expect(await warned).toEqual([expect.objectContaining({ message: expect.stringContaining(name) })]);
-  },
-);
-
 test('0 switches off the replacement of a home, and the error for any other wrong value says that it may be 0', () => {
   expect(parseSettings({ homeAwayMs: 0 }).homeAwayMs).toBe(0);
   expect(messageOf(() => parseSettings({ homeAwayMs: -1 }))).toContain('It must be 0, or a whole number');
@@ -101,8 +85,8 @@ test('0 switches off the replacement of a home, and the error for any other wron
 });
 
 test('what is no setting, or no settings at all, is refused', () => {
-  for (const settings of [{ heartbeat: 5 }, { constructor: 5 }, { toString: 5 }]) {
-    expect(() => parseSettings(settings as object)).toThrow('There is no setting');
+  for (const settings of [{ heartbeat: 5 }, { decideDelayMs: 5 }, { constructor: 5 }, { toString: 5 }]) {
+    expect(() => parseSettings(settings as object)).toThrow(`There is no setting ${Object.keys(settings)}.`);
   }
   for (const settings of [null, 5, 'fast'])
     expect(() => parseSettings(settings as unknown as object)).toThrow(BadInputError);

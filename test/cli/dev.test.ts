@@ -200,10 +200,10 @@ test('what was written is there after a restart, and kill -9 of dev leaves no pr
 test('a warning of a member that starts comes before the summary', async () => {
   const data = join(await temporaryDirectory(), 'cluster');
   const args = ['dev', '--port', String(await freePort()), '--data', data, '--nodes', '1'];
-  const dev = start(args, { STELE_SETTING: 'decideDelayMs=1' });
+  const dev = start(args, { NODE_OPTIONS: "--import=data:text/javascript,process.emitWarning('beware')" });
   await dev.untilPrinted(UP);
   dev.process.kill('SIGINT');
-  expect((await dev.ended).stderr).toMatch(/^n1 \| .*decideDelayMs/m);
+  expect((await dev.ended).stderr).toMatch(/^n1 \| .*beware/m);
 });
 
 test('a cluster that stops because its output is closed was not asked to stop (1)', async () => {

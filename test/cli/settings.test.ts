@@ -16,10 +16,15 @@ test('settings of several flags, or with commas between them, come together; the
   }
 });
 
-test('a member with a setting that is unknown, or contradicts another, does not start', async () => {
+test('a member with a setting that is unknown, is a fraction, or contradicts another, does not start', async () => {
   const node = ['node', '--data', await temporaryDirectory(), '--log-format', 'json'];
   const unknown = await run([...node, '--setting', 'hartbeatMs=100']);
   expect([unknown.code, unknown.stdout]).toEqual([2, expect.stringContaining('no setting hartbeatMs')]);
+  const fraction = await run([...node, '--setting', 'heartbeatMs=100.5']);
+  expect([fraction.code, fraction.stdout]).toEqual([
+    2,
+    expect.stringContaining('heartbeatMs is 100.5. It must be a whole'),
+  ]);
   const contradictory = await run(node, { env: { STELE_SETTING: 'heartbeatMs=5000,peerSilentMs=3500' } });
   expect([contradictory.code, contradictory.stdout]).toEqual([2, expect.stringContaining('peerSilentMs is 3500')]);
 });

@@ -8,7 +8,7 @@ import { listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checked, domainOption, groupOption, type ServiceFlags } from '../options.ts';
 import { patiently } from '../patience.ts';
 
-/** Matches a setting, such as `operationTimeoutMs=3000`. */
+/** Matches a setting, such as `operationTimeoutMs=3000`. A fraction passes, so that its refusal names the setting. */
 const SETTING = /^([A-Za-z]{1,40})=(\d{1,15}(?:\.\d{1,15})?)$/;
 
 /**
