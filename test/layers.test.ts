@@ -44,7 +44,7 @@ const LAYERS: Record<string, string> = {
   'index.ts': 'client/ contract/',
 
   // The tools work on stores and ask running members. A command only parses, calls and prints.
-  'admin/': `${PORTS} client/ follow/ formats/ nats-libraries/ store/ nats/discovery.ts node: jsonc-parser nats zod`,
+  'admin/': `${PORTS} client/ follow/ formats/ nats-libraries/ store/ nats/discovery.ts node: nats zod`,
   'cli/': `${PORTS} admin/ client/ formats/ nats-libraries/ node/index.ts follow/source.ts retire/rule-reporter.ts
     stream/walk.ts store/assign.ts store/compact.ts store/failures.ts store/files.ts store/init.ts store/open.ts store/verify.ts
     store/lock/job-lock.ts store/sqlite/driver.ts store/peek-names.ts observe/histogram.ts observe/prometheus.ts

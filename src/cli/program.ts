@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs';
 import { Command, type Option } from 'commander';
-import { firstForeignByte } from '../admin/files/byte-lines.ts';
 import { VERSION } from '../version.ts';
 import { addAssignCommand } from './commands/assign.ts';
 import { addBackupCommand } from './commands/backup.ts';
@@ -111,32 +109,13 @@ const REPLACEMENT = '\ufffd';
  * Such bytes would be written as another text, permanently.
  */
 export function problemWithBytes(given: readonly string[], environment: NodeJS.ProcessEnv): string | undefined {
-  const variables = Object.entries(environment).filter(([name]) => name.startsWith('STELE_'));
-  const foreign =
-    given.map((text, at) => foreignIn(`Argument ${at + 1}`, text, 'cmdline')).find(Boolean) ??
-    variables.map(([name, value]) => foreignIn(`The variable ${name}`, `${name}=${value}`, 'environ')).find(Boolean);
+  const texts = [
+    ...given.map((text, at) => [`Argument ${at + 1}`, text]),
+    ...Object.entries(environment).flatMap(([name, text]) =>
+      name.startsWith('STELE_') ? [[`The variable ${name}`, text]] : [],
+    ),
+  ];
+  const [foreign] = texts.find(([, text]) => text?.includes(REPLACEMENT)) ?? [];
   if (foreign === undefined) return undefined;
-  return `${foreign}, and would be read as another text. Nothing was done. Pass a value on standard input (stele write <name> - < file), and anything else in UTF-8.`;
-}
-
-/**
- * Describes the invalid bytes in a text.
- * @param list the file of Linux with the original bytes. On other systems, an intended U+FFFD cannot be told from a
- * replacement.
- */
-function foreignIn(what: string, text: string, list: 'cmdline' | 'environ'): string | undefined {
-  if (!text.includes(REPLACEMENT)) return undefined;
-  const meant = bytesOf(list).find((bytes) => bytes.toString() === text);
-  if (meant === undefined) return `${what} has U+FFFD, which stands for bytes that are not UTF-8`;
-  const foreign = firstForeignByte(list === 'environ' ? meant.subarray(meant.indexOf('=') + 1) : meant);
-  return foreign === undefined ? undefined : `${what} has ${foreign}, which is not UTF-8`;
-}
-
-function bytesOf(list: string): Buffer[] {
-  try {
-    const all = readFileSync(`/proc/self/${list}`).toString('latin1');
-    return all.split('\0').map((text) => Buffer.from(text, 'latin1'));
-  } catch {
-    return [];
-  }
+  return `${foreign} has U+FFFD, which stands for bytes that are not UTF-8. Nothing was done. Pass a value on standard input (stele write <name> - < file), and anything else in UTF-8.`;
 }

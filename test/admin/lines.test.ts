@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { formatLine, readLines } from '../../src/admin/export/lines.ts';
 import { LINE_BYTES_MAX, parseLine } from '../../src/admin/export/parse-line.ts';
@@ -57,48 +58,25 @@ test.each([
   '"Jos\\u00e9"',
   '{"b": [1.0], "b": 2}',
   'null',
+  '"\ufeff\ufffd"',
   `${'['.repeat(9_999)}${']'.repeat(9_999)}`,
 ])('a value is taken as it is written, as the service takes it (%#)', async (value) => {
   expect(await read(`{"register":"a","value": ${value} }`)).toEqual([['a', value]]);
 });
 
-describe('a refusal names the line, the character, and what to do:', () => {
+describe('a refusal names the line, the cause, and what to do:', () => {
   test.each([
-    ['{"register":"a","value":NaN}', 'it has NaN (character 25): JSON has no such number'],
-    ['{"register":"a","value":-Infinity}', 'it has -Infinity (character 25): JSON has no such number'],
-    ['{"register":"a","value":None}', 'it has None (character 25): JSON has no such value, so write null'],
-    ['{"register":"a","value":True}', 'it has True (character 25): write it in lower case'],
-    ['{"register":"a","value":007}', 'it has 007 (character 25): JSON needs a number without'],
-    ['{"register":"a","value":.5}', 'it has .5 (character 25): JSON needs a number without'],
-    ['{"register":"é𝄞","value":x}', 'it has x (character 26): a value belongs there'],
-    ['{"register":"a","value":1},', 'it has a comma at its end (character 27): delete it'],
-    ['{"register":"a","value":1,}', 'it has a comma before } (character 26): delete it'],
-    ['{"register":"a","value":[1,]}', 'it has a comma before ] (character 27): delete it'],
-    [
-      '{"register":"a","value":1} {"register":"b","value":1}',
-      'it has "{" (character 28): write each register on its own line',
-    ],
-    ['// the old orders', 'it has "/" (character 1): JSON has no comments'],
-    ['# the old orders', 'it has "#" (character 1): JSON has no comments'],
-    ['{"register":"a","value":1} // old', 'it has "/" (character 28): JSON has no comments'],
-    ['```json', 'it has "`" (character 1): it is the fence of a code block'],
-    ["{'register':'a','value':1}", 'it has "\'" (character 2): JSON needs plain double quotes'],
-    ['{“register”:"a","value":1}', 'it has "“", U+201C (character 2): JSON needs plain double quotes'],
-    ['{register:"a","value":1}', 'it has register (character 2): the name of a field in double quotes belongs there'],
-    ['{"register" "a"}', 'it has """ (character 13): a colon belongs there'],
-    ['{"register":"a";"value":1}', 'it has ";" (character 16): a comma or the closing bracket belongs there'],
-    ['{"register":"a",\u00a0"value":1}', 'it has U+00A0 (character 17): JSON needs a plain space'],
-    ['{"register":"a","value":"a\tb"}', 'it has U+0009 (character 27): write \\t for it'],
-    ['{"register":"a","value":"C:\\dir"}', 'it has a lone backslash (character 28): write two for one'],
-    ['{"register":"a","value":{', 'it ends in the middle. A register needs a line of its own'],
-    ['{"register":"a","value":"x', 'it ends in the middle. A register needs a line of its own'],
+    ['{"register":"a","value":NaN}', 'it is not JSON (Unexpected "N")'],
+    ['{"register":"a","value":\u001b}', 'it is not JSON (Unexpected U+001B)'],
+    ['{"register":"a","value":007}', 'at position 25)'],
+    ['{"register":"a","value":1,}', 'at position 26)'],
+    ['{"register":"a","value":1} {"register":"b","value":1}', 'at position 27)'],
+    ['{"register":"a","value":1}\r{"register":"b","value":1}', 'at position 27)'],
+    ['{"register":"a","value":1} // old', 'at position 27)'],
+    ['{"register":"a","value":"x', 'it is not JSON (Unterminated string'],
     ['[', "it begins a list. `jq -c '.[]'`"],
-    [
-      '{"register":"a","value":1}\r{"register":"b","value":1}',
-      'it has a CR alone (character 27): end each line with LF',
-    ],
     ['[{"register":"a","value":1}]', 'it begins a list. `jq -c'],
-    ['orders.17;alice', 'it has orders.17 (character 1): each line is a register'],
+    ['orders.17;alice', 'Each line is one register, such as'],
     ['{"register":"a","value":1,"value":2}', 'it has the field "value" more than once'],
     ['{"Register":"a","value":1}', 'it has an unknown field, "Register". Did you mean "register"?'],
     ['{"register":"a","value":1,"opid":"x"}', 'it has an unknown field, "opid". Did you mean "opId"?'],
@@ -107,7 +85,7 @@ describe('a refusal names the line, the character, and what to do:', () => {
     ['{"value":1}', 'it needs a field "register"'],
     ['7', 'it needs a field "register"'],
     ['{"register":"a","base64":1234}', 'its "base64" is not a string'],
-    [`{"register":"a","value":${'['.repeat(99_999)}`, 'it is not JSON, and nested too deep'],
+    [`{"register":"a","value":${'['.repeat(99_999)}`, 'it is not JSON ('],
     ['{"register":"a:b","value":1}', 'ill-formed: it has ":" (character 2)'],
     ['{"register":"a"}', 'it needs a field "value" with any JSON, or "base64"'],
     ['{"register":"a","value":1,"base64":"eA=="}', 'it has both "value" and "base64"'],
@@ -123,20 +101,30 @@ describe('a refusal names the line, the character, and what to do:', () => {
     expect(parseLine(Buffer.alloc(LINE_BYTES_MAX + 1, 'x'))).toContain('longer than 100000000 bytes');
   });
 
-  test('bytes of another encoding', async () => {
-    expect(await refusalOf(Buffer.from(`${GOOD}{"register":"a","value":"Zoë"}\n`, 'latin1'))).toContain(
-      `Line 2 of ${file} is not a register: it has the byte 0xEB (byte 28), which is not UTF-8.`,
-    );
+  test.each([
+    '{"register":"a","value":hunter2}',
+    '{"register":"a","value":["hunter2",x,"hunter2"],"opId":"longer than an excerpt"}',
+    '{"register":"a","value":"hunter2\\q"}',
+    '{"register":"a","value":"hunter2"\r,,}',
+    '{"register":"a","value":"hunter2',
+    'hunter2',
+  ])('but no part of the value in %s', async (line) => {
+    const refusal = await refusalOf(line);
+    expect(refusal).toContain('it is not JSON (');
+    expect(refusal.replace(file, '')).not.toMatch(/hun|ter2/);
   });
 
   test.each([
-    ['UTF-16', Buffer.from(`\ufeff${GOOD}`, 'utf16le')],
-    ['UTF-16', Buffer.from(GOOD, 'utf16le')],
-    ['UTF-16', Buffer.from(`\ufeff${GOOD}`, 'utf16le').swap16()],
-    ['compressed', Buffer.from('H4sIAAAAAAAAA6tWKkpNzywuSS1SslLKL0pJLdIzNFeqBQBCvyLkGAAAAA==', 'base64')],
-    ['a backup', Buffer.from('stele backup 1\n\0\0')],
-  ])('a file that is %s', async (kind, content) => {
-    expect(await refusalOf(content)).toMatch(new RegExp(`^${file} is (in )?${kind}.* Nothing was written\\.$`));
+    ['Latin-1', 2, Buffer.from(`${GOOD}{"register":"a","value":"Zoë"}\n`, 'latin1')],
+    ['UTF-16LE with a mark', 1, Buffer.from(`\ufeff${GOOD}`, 'utf16le')],
+    ['UTF-16LE', 1, Buffer.from(GOOD, 'utf16le')],
+    ['UTF-16BE with a mark', 1, Buffer.from(`\ufeff${GOOD}`, 'utf16le').swap16()],
+    ['UTF-16BE', 1, Buffer.from(GOOD, 'utf16le').swap16()],
+    ['gzip', 1, gzipSync(GOOD)],
+  ])('a file in %s', async (_, line, content) => {
+    expect(await refusalOf(content)).toBe(
+      `Line ${line} of ${file} is not a register: it is not text in UTF-8. Unpack a compressed file, and convert UTF-16 or Latin-1 with iconv -f <encoding> -t UTF-8. Nothing was written.`,
+    );
   });
 });
 

@@ -8,18 +8,18 @@ import { temporaryDirectory } from '../support/host.ts';
 import { run } from './support.ts';
 
 test.each<[string, string | Buffer]>([
-  ['it is empty', ''],
-  ['it is compressed', gzipSync('stele backup 1\n')],
-  ['`stele import` writes an export', '{"register":"a","value":1}\n'],
-  ['it is a database', 'SQLite format 3\0'],
-  ['its line ends were converted', 'stele backup 1\r\n'],
-  ['it was saved as text', Buffer.from('\ufeffstele backup 1\r\n', 'utf16le')],
-])('of a file that is no backup, the error says: %s', async (cause, content) => {
+  ['is empty', ''],
+  ['is compressed', gzipSync('stele backup 1\n')],
+  ['is an export', '{"register":"a","value":1}\n'],
+  ['is a store', 'SQLite format 3\0'],
+  ['has converted line ends', 'stele backup 1\r\n'],
+  ['was saved as text', Buffer.from('\ufeffstele backup 1\r\n', 'utf16le')],
+])('a file that %s is no backup, and the error says what to do', async (_, content) => {
   const file = join(await temporaryDirectory(), 'n1.backup');
   await writeFile(file, content);
   await expect(summaryOf(file)).rejects.toMatchObject({
     code: 'STELE_BAD_INPUT',
-    message: expect.stringContaining(cause),
+    message: expect.stringMatching(/is not a backup: .*unpack it.*as binary.*`stele import`.*`stele members rewrite`/),
   });
 });
 

@@ -27,15 +27,16 @@ async function inShell(command: string) {
 
 describe('bytes that are not UTF-8', () => {
   test.each([
-    [`stele write n "$(printf 'Zo\\353!')"`, 'Argument 3 has the byte 0xEB (byte 3)'],
-    [`stele write "$(printf 'Zo\\353')" v`, 'Argument 2 has the byte 0xEB (byte 3)'],
-    [`stele read n --prefix="$(printf 'a\\377')"`, 'Argument 3 has the byte 0xFF (byte 11)'],
-    [`stele import "$(printf '\\344.jsonl')"`, 'Argument 2 has the byte 0xE4 (byte 1)'],
-    [`STELE_OP_ID="$(printf 'o\\351')" stele write n v`, 'The variable STELE_OP_ID has the byte 0xE9 (byte 2)'],
-  ])('are refused in %s, by byte and place, and nothing is written', async (command, why) => {
+    [`stele write n "$(printf 'Zo\\353!')"`, 'Argument 3'],
+    [`stele write "$(printf 'Zo\\353')" v`, 'Argument 2'],
+    [`stele read n --prefix="$(printf 'a\\377')"`, 'Argument 3'],
+    [`stele write n '\ufffd'`, 'Argument 3'],
+    [`stele import "$(printf '\\344.jsonl')"`, 'Argument 2'],
+    [`STELE_OP_ID="$(printf 'o\\351')" stele write n v`, 'The variable STELE_OP_ID'],
+  ])('are refused in %s, by their place, and nothing is written', async (command, why) => {
     const { code, stdout, stderr } = await inShell(command);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
-    expect(stderr).toContain(`${why}, which is not UTF-8`);
+    expect(stderr).toContain(`${why} has U+FFFD, which stands for bytes that are not UTF-8`);
     expect(stderr).toContain('standard input');
     expect(world.member.decisions.size).toBe(0);
   });
@@ -43,7 +44,7 @@ describe('bytes that are not UTF-8', () => {
   test('come through standard input as they are, and so does a U+FFFD that is meant', async () => {
     expect(await inShell(`printf 'Zo\\353!' | stele write n -`)).toMatchObject({ code: 0 });
     expect(heldBy('n')).toEqual(Buffer.from('Zoë!', 'latin1'));
-    expect(await inShell(`stele write meant '\ufffd ✓'`)).toMatchObject({ code: 0 });
+    expect(await inShell(`printf '\ufffd ✓' | stele write meant -`)).toMatchObject({ code: 0 });
     expect(`${heldBy('meant')}`).toBe('\ufffd ✓');
   });
 });

@@ -5,7 +5,6 @@ import { BadInputError } from '../../contract/errors.ts';
 import { decodePulled, encodePulled, type Pulled } from '../../formats/journal.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { Guard } from '../../store/restore.ts';
-import { beginning, COMPRESSED } from '../files/byte-lines.ts';
 import { systemReason } from '../files/system-reason.ts';
 import { type Tell, writeWhole } from '../files/whole-file.ts';
 import { EntriesOfBackup } from './backup-pages.ts';
@@ -142,17 +141,7 @@ function lengthOf({ length }: Uint8Array): Buffer {
   return bytes;
 }
 
-const CONVERTED = 'its line ends were converted, which damaged it. Copy the original as binary';
-/** The first bytes of files that people take for a backup, and what to do with them. */
-const KINDS: readonly (readonly [RegExp, string])[] = [
-  [/^$/, 'it is empty'],
-  [COMPRESSED, 'it is compressed. Unpack it first'],
-  [beginning('{'), 'it is JSON. `stele import` writes an export into a cluster'],
-  [beginning('SQLite format 3'), 'it is a database. `stele members rewrite` makes a cluster out of its directory'],
-  [beginning(`${FORMAT}1\r`), CONVERTED],
-  [beginning(`${FORMAT}2\r`), CONVERTED],
-  [/^(?:fffe|feff|efbbbf)/, 'it was saved as text. Copy the original as binary'],
-];
+const ANY_FIRST_LINE = new RegExp(`^${FORMAT}\\d[\\d\\n]`);
 
 /**
  * Checks the first line of a backup.
@@ -160,9 +149,10 @@ const KINDS: readonly (readonly [RegExp, string])[] = [
  */
 function assertFormat(path: string, begin: Buffer): void {
   if (begin.equals(FIRST_LINE) || begin.equals(FIRST_LINE_WITH_RULES)) return;
-  const [, kind] = KINDS.find(([pattern]) => pattern.test(begin.toString('hex'))) ?? [];
-  if (kind !== undefined || !begin.toString('latin1').startsWith(FORMAT)) {
-    throw new BadInputError(`${path} is not a backup${kind === undefined ? '' : `: ${kind}`}.`);
+  if (!ANY_FIRST_LINE.test(begin.toString('latin1'))) {
+    throw new BadInputError(
+      `${path} is not a backup: it lacks the first line of one. If it is compressed, unpack it; if it was copied as text, copy the original as binary. An export needs \`stele import\`, and a store \`stele members rewrite\`.`,
+    );
   }
   throw new BadInputError(
     `The backup ${path} has a format that this release of stele does not support. Nothing was changed. Use the release that made it, or a later one.`,

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { BadInputError } from '../../contract/errors.ts';
 import { parseJsonBytes } from '../../contract/json-bytes.ts';
-import { beginning, byteLines, COMPRESSED } from '../files/byte-lines.ts';
+import { byteLines } from '../files/byte-lines.ts';
 import { systemReason } from '../files/system-reason.ts';
 import {
   type ExportedRegister,
@@ -12,23 +12,6 @@ import {
   longLineOf,
   parseLine,
 } from './parse-line.ts';
-
-/** The first bytes of other kinds of files, in hex, and what to do with them. */
-const KINDS: readonly (readonly [RegExp, string])[] = [
-  [
-    /^(?:fffe|feff|..00|00)/,
-    'is in UTF-16, as > of Windows PowerShell writes it. Save it as UTF-8 (iconv -f UTF-16 -t UTF-8), or export with --to.',
-  ],
-  [COMPRESSED, 'is compressed. Unpack it first.'],
-  [beginning('stele backup '), 'is a backup of a member. `stele restore` makes a cluster out of it.'],
-  [beginning('SQLite format 3'), 'is a database. `stele export` prints the registers of a running cluster.'],
-];
-
-/** Describes a file that is not lines of text, and what to do. Returns undefined if its beginning does not show it. */
-function foreignKindOf(begin: Buffer): string | undefined {
-  const bytes = begin.toString('hex', 0, 16);
-  return KINDS.find(([pattern]) => pattern.test(bytes))?.[1];
-}
 
 /** Formats a register as a line of JSON, from which `parseLine` returns the same bytes. */
 export function formatLine({ name, bytes, opId }: ExportedRegister): string {
@@ -98,8 +81,6 @@ async function* parsedLines<Parsed extends object>(
   try {
     for await (const line of byteLines(input, lineBytesMax)) {
       number += 1;
-      const kind = number === 1 ? foreignKindOf(line) : undefined;
-      if (kind !== undefined) throw new BadInputError(`${name} ${kind} ${meaning}`);
       const parsed = parse(line, number);
       if (typeof parsed === 'string')
         throw new BadInputError(`Line ${number} of ${name} is not a register: ${parsed} ${meaning}`);

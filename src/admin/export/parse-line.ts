@@ -1,12 +1,10 @@
-import { firstNotAllowed } from '../../contract/characters.ts';
+import { firstNotAllowed, nameOfCharacter } from '../../contract/characters.ts';
 import { assertNoMisspelt, isKnownField, shownField } from '../../contract/entry-fields.ts';
-import { bytesOfBase64, parseJsonBytes } from '../../contract/json-bytes.ts';
+import { bytesOfBase64, type Json } from '../../contract/json-bytes.ts';
 import { memberSlices } from '../../contract/json-slices.ts';
 import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
 import { parseRetirement, problemWithRepeats, type Retirement } from '../../contract/retirement.ts';
 import { asError } from '../../contract/thrown.ts';
-import { firstForeignByte } from '../files/byte-lines.ts';
-import { faultInJson } from './json-fault.ts';
 import { problemWithEncoding, problemWithOrigin } from './other-stores.ts';
 
 /** A register in a line of an export. */
@@ -33,17 +31,16 @@ export function isRule(line: Line | LongLine): line is Retirement {
 
 /** The longest line: the largest value of NATS as base64, and its name. */
 export const LINE_BYTES_MAX = 100_000_000;
-/**
- * The invisible character with which Windows marks a file as UTF-8. It can also be in the middle, if files were
- * joined.
- */
-const MARK = Buffer.from('\ufeff');
+/** Drops a byte order mark at the start of each line, not only the first: files may have been joined. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 type Fields = Readonly<Record<string, unknown>>;
 
 const NO_NAME = 'it needs a field "register" with the name, such as "orders.17".';
 const FORM = 'its fields must be "register", then "value" for JSON or "base64" for bytes, and optionally "opId".';
 const LIST = "it begins a list. `jq -c '.[]'` makes a line of each of its registers.";
+const NOT_UTF8 =
+  'it is not text in UTF-8. Unpack a compressed file, and convert UTF-16 or Latin-1 with iconv -f <encoding> -t UTF-8.';
 
 /**
  * Parses a line as the service parses the entry of a write: the value is the exact text of the field "value".
@@ -51,9 +48,8 @@ const LIST = "it begins a list. `jq -c '.[]'` makes a line of each of its regist
  */
 export function parseLine(line: Buffer): Line | string | undefined {
   if (line.length > LINE_BYTES_MAX) return `it is longer than ${LINE_BYTES_MAX} bytes, the limit for a register.`;
-  const bytes = line.subarray(0, MARK.length).equals(MARK) ? line.subarray(MARK.length) : line;
-  const json = parseJsonBytes(bytes);
-  if (json === undefined) return problemWithText(bytes);
+  const json = jsonOf(line);
+  if (typeof json !== 'object') return json;
   if (Array.isArray(json.value)) return problemWithOrigin(Object(json.value[0])) ?? LIST;
   if (typeof json.value !== 'object' || json.value === null) return NO_NAME;
   let repeated: string | undefined;
@@ -105,14 +101,25 @@ function problemWithSpelling(fields: Fields): string | undefined {
   }
 }
 
-function problemWithText(bytes: Buffer): string | undefined {
-  const foreign = firstForeignByte(bytes);
-  if (foreign !== undefined) {
-    return `it has ${foreign}, which is not UTF-8. Save the file as UTF-8, one from Windows by iconv -f WINDOWS-1252 -t UTF-8.`;
+/** Returns the JSON of a line, or a description of the problem. Undefined for an empty line. */
+function jsonOf(line: Buffer): Json | string | undefined {
+  let text: string | undefined;
+  try {
+    text = UTF8.decode(line);
+    return text.trim() === '' ? undefined : { text, value: JSON.parse(text) };
+  } catch (error) {
+    // ASCII in UTF-16 is valid UTF-8, with a NUL beside each character.
+    if (text === undefined || text.includes('\0')) return NOT_UTF8;
+    if (text.trimStart().startsWith('[')) return LIST;
+    return `it is not JSON (${reasonIn(error)}). Each line is one register, such as {"register":"orders.17","value":1}.`;
   }
-  const text = bytes.toString();
-  if (text.trim() === '') return undefined;
-  return text.trimStart().startsWith('[') ? LIST : faultInJson(text);
+}
+
+/** Returns the reason of `JSON.parse` without its excerpt of the line, which may show a value. */
+function reasonIn(error: unknown): string {
+  return asError(error)
+    .message.replace(/^Unexpected token '(.)'.*/s, (_, token: string) => `Unexpected ${nameOfCharacter(token)}`)
+    .replace(/ \(line .*/, '');
 }
 
 function registerOf(

@@ -1,23 +1,3 @@
-/**
- * Describes the first byte that is not valid UTF-8, such as `the byte 0xEB (byte 3)`. Returns undefined if all are
- * valid.
- */
-export function firstForeignByte(bytes: Uint8Array): string | undefined {
-  // The decoder replaces invalid bytes by U+FFFD, which has other bytes.
-  const readable = Buffer.from(Buffer.from(bytes).toString());
-  if (readable.equals(bytes)) return undefined;
-  const at = bytes.findIndex((byte, index) => byte !== readable[index]);
-  return `the byte 0x${bytes[at]?.toString(16).toUpperCase().padStart(2, '0')} (byte ${at + 1})`;
-}
-
-/** Matches the first bytes, in hex, of gzip, zip, zstd, xz and bzip2. */
-export const COMPRESSED = /^(?:1f8b|504b0304|28b52ffd|fd377a58|425a68)/;
-
-/** Returns a pattern for the first bytes, in hex, of a file that begins with a text. */
-export function beginning(text: string): RegExp {
-  return new RegExp(`^${Buffer.from(text).toString('hex')}`);
-}
-
 const LF = 0x0a;
 
 /**

@@ -1,4 +1,5 @@
 import { hasSilentDisk, type Present } from '../../admin/cluster/present.ts';
+import { columnsOf } from '../status/table.ts';
 
 /** Formats the voters and learners for people. */
 export function describe({ cluster, epoch, members, learners, absent = [] }: Present): string {
@@ -15,8 +16,6 @@ export function describe({ cluster, epoch, members, learners, absent = [] }: Pre
     ]),
     ...absent.map(({ member, observes, storeId }) => [member, `absent ${observes ? 'observer' : 'learner'}`, storeId]),
   ];
-  const table = [['member', 'state', 'store'], ...rows];
-  const widths = [0, 1].map((column) => Math.max(...table.map((row) => row[column]?.length ?? 0)));
-  const lines = table.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  '));
+  const lines = columnsOf([['member', 'state', 'store'], ...rows], () => false);
   return [`cluster ${cluster}, epoch ${epoch}`, '', ...lines].join('\n');
 }
