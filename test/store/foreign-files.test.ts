@@ -79,9 +79,9 @@ test('a restore keeps a directory beside its own, which earlier releases took fo
   expectKept();
 });
 
-test('a backup keeps a dated file that looks like the draft of an earlier release', async () => {
+test('a backup deletes an abandoned draft, and keeps files that only look like one', async () => {
   const directory = await freshDirectory();
   plant(directory, ['n1.backup.20270101.part', 'n1.backup.0a1b2c3d.part', 'n1.backup.7_20270101.part']);
   await writeWhole(join(directory, 'n1.backup'), async () => undefined);
-  expect(readdirSync(directory).sort()).toEqual(['n1.backup', 'n1.backup.20270101.part']);
+  expect(readdirSync(directory).sort()).toEqual(['n1.backup', 'n1.backup.0a1b2c3d.part', 'n1.backup.20270101.part']);
 });

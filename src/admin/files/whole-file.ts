@@ -11,11 +11,8 @@ import { isErrno } from '../../store/sqlite/codes.ts';
 import { diskFailure } from './disk-failure.ts';
 import { systemReason } from './system-reason.ts';
 
-/**
- * The end of the name of an unfinished file, with the id of its process. Earlier releases left the id out, but eight
- * digits that read as a date are an operator's.
- */
-const DRAFT = /^\.(?:(\d+)_|(?!20\d\d[01]\d[0-3]\d))[0-9a-f]{8}\.part$/;
+/** The end of the name of an unfinished file, with the id of its process. */
+const DRAFT = /^\.(\d+)_[0-9a-f]{8}\.part$/;
 
 /** Shows a sentence to the operator. */
 export type Tell = (sentence: string) => void;
@@ -79,7 +76,7 @@ async function removeDrafts(path: string): Promise<void> {
     if (lock === null) continue;
     if (lock === undefined) {
       throw new BadInputError(
-        `Another stele command (process ${found[1] ?? 'unknown'}) is writing ${path}, as ${draft} until it is complete. Nothing was changed. Wait for it, or choose another name.`,
+        `Another stele command (process ${found[1]}) is writing ${path}, as ${draft} until it is complete. Nothing was changed. Wait for it, or choose another name.`,
       );
     }
     await rm(draft, { force: true }).finally(() => lock.release());

@@ -12,7 +12,7 @@ const BEHIND_AT_CLOSE_ENTRIES = 64;
 export interface Snapshot {
   readonly entries: number;
   readonly rules: readonly Retirement[];
-  /** Absent in releases before 0.3.0. */
+  /** Absent in the record `rules`. */
   readonly lastNewEntry?: number;
 }
 
@@ -27,8 +27,7 @@ export class AppliedRules extends Retirements {
   /** Reads the snapshot. If it is missing or damaged, no entry is applied yet. */
   static async fromSnapshot(database: Database): Promise<AppliedRules> {
     const applied = new AppliedRules();
-    const read = (id: typeof RECORD.table | typeof RECORD.rules) => readRecord<Snapshot>(database, id);
-    const snapshot = (await read(RECORD.table)) ?? (await read(RECORD.rules));
+    const snapshot = await readRecord<Snapshot>(database, RECORD.table);
     const { entries, rules, lastNewEntry = entries } = snapshot ?? { entries: 0, rules: [] };
     applied.apply(rules, entries);
     applied.#lastNewEntry = lastNewEntry;

@@ -4,8 +4,8 @@ import { checksumOf } from '../sqlite/schema.ts';
 /**
  * The rows of the table `retirement`. Each has JSON with a checksum. Rows with higher ids are temporary.
  *
- * `rules` is the snapshot of releases before 0.3.0. They must never read `table`, because they would take its strict marks
- * for wider ones. They read the log instead, and refuse the store at the first strict mark.
+ * `rules` is a snapshot without strict marks, which some stores still have. Only a salvage reads it. Its id must never
+ * get another meaning.
  */
 export const RECORD = { table: 0, progress: 1, rules: 2, zones: 3, clean: 4 } as const;
 export const LAST_RECORD = RECORD.clean;
