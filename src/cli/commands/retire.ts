@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import type { NatsConnection } from 'nats';
 import { requireSupported } from '../../admin/cluster/releases.ts';
 import { NOT_ERASABLE } from '../../admin/stream/erasure-verdict.ts';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
@@ -89,15 +90,13 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
   const { withRegisters } = await import('../connect/connection.ts');
   const { isGroup } = await import('../status/groups.ts');
   const { isNotErasable } = await import('../../admin/stream/erasure.ts');
-  const { askIfPossible } = await import('../../admin/cluster/present.ts');
   return await withRegisters(flags, async (registers, connection) => {
     if (await isGroup(connection, prefix)) {
       throw new BadInputError(
         `The prefix ${prefix} is that of one group, and ${name} may be in another. Nothing was retired. Use the prefix that the clients use.`,
       );
     }
-    if (!flags.dryRun && !stopsMark(rule))
-      requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
+    await checkReleases(connection, rule, flags);
     await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
     if (!stopsMark(rule) && (await isNotErasable(connection, subjectsOf(prefix))))
@@ -108,6 +107,13 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
     await printLine(flags.json ? JSON.stringify({ outcome, rule, ...preview, isNew, lagMs }) : text);
     return outcome === 'declined' ? EXIT.otherwise : EXIT.ok;
   });
+}
+
+/** Refuses members of an unsupported release, unless the request retires nothing. */
+async function checkReleases(connection: NatsConnection, rule: Retirement, flags: RetireFlags): Promise<void> {
+  if (flags.dryRun || stopsMark(rule)) return;
+  const { askIfPossible } = await import('../../admin/cluster/present.ts');
+  requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
 }
 
 const SENTENCES = {
