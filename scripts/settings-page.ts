@@ -15,7 +15,7 @@ const CHANGE: Partial<Record<SettingName, string>> = {
   phaseTimeoutMs:
     'Lower it to notice a lost message sooner. That also shrinks journal pages, background reads, and batches between regions. Slow disks need no change.',
   chargeSilentMs: 'Raise it if writes move between members while all of them run.',
-  homeAwayMs: 'Raise it if the home often restarts. Set 0 to keep the writes at a home that is slow.',
+  homeAwayMs: 'Set 0 to keep the writes at a home that is slow.',
   heartbeatMs: 'Raise it with `peerSilentMs` if members pause for seconds.',
   peerSilentMs:
     'Raise it if members are reported as down while they run. That also delays the move of requests away from a silent member.',

@@ -7,7 +7,7 @@ import type { Refusable, StreamApi } from './stream-api.ts';
  * A direct get is cheap, but any replica may answer it, and so may any mirror of the stream. An answer with a message names
  * its stream, and counts only if that is ours. "No message" names none, so the stream's leader is asked to confirm it.
  *
- * The roles of releases before 0.3.0 do not permit that. Their members repeat the direct get instead, and each time NATS
+ * Until the leader has answered, and while it is away, the member repeats the direct get instead, and each time NATS
  * picks at random who answers. A wrong "no message" then costs a needless publication, or leaves a retired decision in the
  * stream. It never removes one.
  */

@@ -20,7 +20,7 @@ export const RESTORE_LOCK = 'restore.lock';
 
 /** A draft of `initStore` with the id of its store, SQLite's files beside it, and the lock of `publish`. */
 const INIT_DRAFT = /^stele\.sqlite\.draft-(?:[0-9a-f]+(?:-journal|-wal|-shm)?|lock)$/;
-/** All names that this release or an earlier one gives to files in the directory of a new store. */
+/** All names that files can have in the directory of a new store. */
 const STORE_NAMES = [
   /^stele(?:-index|-names)?\.sqlite(?:-journal|-wal|-shm)?$/,
   /^stele-(?:scan|stream|overwrites|prefix|roster)\.json(?:\.draft)?$/,

@@ -130,7 +130,7 @@ export async function createPrivate(path: string): Promise<void> {
   }
 }
 
-/** Removes the access that an earlier release, or a copy, gave to others. */
+/** Removes the access that others have to the files, as after a copy. */
 export async function makePrivate(paths: readonly string[]): Promise<void> {
   for (const path of paths) {
     const found = await stat(path).catch(() => undefined);

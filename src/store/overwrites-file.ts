@@ -11,7 +11,7 @@ interface Overwrites {
 
 /**
  * Returns the small file beside the store that lists the overwrites in the stream of decisions that JetStream has not
- * confirmed. It is a file of its own so that earlier releases leave it alone.
+ * confirmed.
  */
 export function overwritesFileIn(dataDir: string) {
   const file = join(dataDir, 'stele-overwrites.json');

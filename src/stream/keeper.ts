@@ -49,7 +49,7 @@ const STORED_NAMES = 65_536;
 /** After this many acknowledgements, other members sweep as soon as the home does. Forgotten ones cost lookups. */
 const BUSY_ACKNOWLEDGEMENTS = STORED_NAMES / 32;
 const NAMES_SHOWN = 20;
-/** The most undecided registers that a position names. With more, the lists of release 0.1.4 do not use the stream. */
+/** Once a position names more undecided registers than this, its list is no longer updated. */
 const UNDECIDED_MAX = 10_000;
 
 export interface StreamKeeperOptions extends PageCheckParts {

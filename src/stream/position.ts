@@ -11,10 +11,10 @@ export interface StreamPosition extends StreamExtent {
   readonly witness?: StoredDecision | undefined;
   /**
    * The registers up to `commit` that were undecided when they were compared. They can be decided without a further
-   * commit, so the lists of release 0.1.4 need their names, also after a rollback to it.
+   * commit, so the keeper reads them again. Without them, the stream could miss a decision.
    */
   readonly open: readonly string[];
-  /** The `commit` at which `open` was saved. Releases before 0.1.4 advance `commit` without updating `open`. */
+  /** The `commit` at which `open` was saved. A saved position where it is absent or differs is not trusted. */
   readonly openAt?: number;
   /** See `StreamMemory`. */
   readonly sighting?: Sighting | undefined;

@@ -15,7 +15,7 @@ export class StreamMemory implements PositionFile, Sightings {
     this.#file = file;
     this.#loaded = file.read().then((position) => {
       this.#position = position;
-      // Releases before 0.5.0 saved no sighting, but a position only for a stream that they saw.
+      // A saved position may lack the sighting. If it names a stream, the member has seen one.
       this.#sighting = position?.sighting ?? (position?.created ? {} : undefined);
     });
   }

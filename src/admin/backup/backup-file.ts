@@ -12,7 +12,7 @@ import { EntriesOfBackup } from './backup-pages.ts';
 /*
  * A backup is a copy of the journal of one member: a first line, then the pages as the member sent them, each after
  * its length in 4 bytes. A length of 0 ends them, and a summary in JSON follows. A file without its summary is
- * incomplete. Format 2 is format 1 with rules of retirement, which releases before 0.2.0 would overlook.
+ * incomplete. Format 2 is format 1 with rules of retirement, which a reader must not overlook.
  */
 const FORMAT = 'stele backup ';
 const FIRST_LINE = Buffer.from(`${FORMAT}1\n`);

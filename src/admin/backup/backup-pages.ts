@@ -13,7 +13,7 @@ import { pullEntries } from '../journal/entries.ts';
 export class EntriesOfBackup {
   /** The highest `retirements` of a page. */
   needed = 0;
-  /** Whether a page has an entry, decided or not. Releases before 0.2.0 cannot restore such a backup. */
+  /** Whether a page has an entry, decided or not. Such a backup has format 2. */
   hasAny = false;
   readonly #decided = new Set<string>();
 
@@ -36,7 +36,7 @@ export class EntriesOfBackup {
 
 /**
  * Pulls the journal of a member up to its present end, and then the rules that have arrived meanwhile. An empty first
- * page names the stores of the cluster, the time and the stream, as far as the member's release tells them.
+ * page names the stores of the cluster, the time and the stream, as far as the member tells them.
  */
 export async function* backupPages(source: Source): AsyncGenerator<Pulled> {
   const { type, sender, replicas, end, stream } = await source({

@@ -17,7 +17,7 @@ import { NO_EPOCH } from '../../protocol/epochs.ts';
  * stand for commits. The stream does not know its cluster, and has no rules of retirement.
  */
 
-/** No cluster can have this name, so releases before 0.6.0 refuse to merge such a backup with a member's. */
+/** No cluster can have this name, so such a backup is never taken for a member's. */
 const NO_CLUSTER = '(stream)';
 const SENDER = { cluster: NO_CLUSTER, member: 'stream', storeId: '-', epoch: NO_EPOCH, incarnation: 1, session: '-' };
 /** A page ends once it has this size. */

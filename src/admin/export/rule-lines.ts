@@ -4,7 +4,7 @@ import { type Retirement, Retirements } from '../../contract/retirement.ts';
 
 /*
  * The rules of retirement in an export. A rule is a line with the name and the body of a request to retire it. The line of a
- * strict mark says so, and releases before 0.3.0 refuse it for that field. A time without it has the wider meaning.
+ * strict mark says so. A time without it has the wider meaning.
  */
 
 /** Returns the body of the request that makes a rule. */

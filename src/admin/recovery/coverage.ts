@@ -46,7 +46,7 @@ function latestEpochOf(origins: readonly Origin[]): { latest: Origin[]; members:
   return { latest, members: latest.find(({ replicas }) => replicas.length > 0)?.replicas.map(({ member }) => member) };
 }
 
-/** A new store under the id of a member does not name itself. Backups of releases before 0.5.0 name no stores at all. */
+/** A new store under the id of a member does not name itself. Some backups name no stores at all. */
 function hasVoted({ storeId, replicas }: Origin): boolean {
   return replicas.length === 0 || replicas.some((replica) => replica.storeId === storeId);
 }

@@ -6,9 +6,9 @@ import { no, unknown, type Verdict, YES } from '../verdict.ts';
 /** The evidence that a store, or its backup, gives of its cluster. */
 export interface Origin extends Omit<Credentials, 'incarnation' | 'session'> {
   readonly path: string;
-  /** See `Pulled.replicas`. Empty in a backup of a release before 0.5.0. */
+  /** See `Pulled.replicas`. Empty if the backup names no stores. */
   readonly replicas: readonly Replica[];
-  /** The member's clock when the backup began. Backups of earlier releases have none. */
+  /** The member's clock when the backup began. Some backups have no time. */
   readonly timeMs?: number | undefined;
   readonly stream?: Pulled['stream'];
   /** The paths of the others whose first decision it neither holds nor has retired, as far as that was checked. */

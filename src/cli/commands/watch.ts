@@ -153,7 +153,7 @@ async function printAll(items: Items, count: number | undefined, flags: WatchFla
 
 async function printDecision(decided: Decided & { sequence?: number }, { json }: WatchFlags): Promise<void> {
   const { name, bytes, ballot, winner, sequence } = decided;
-  // opId is the former name of winner. An undefined sequence is left out.
+  // `stele import` takes the operation id from opId. An undefined sequence is left out.
   if (json) await printLine(jsonLine({ register: name, ballot, opId: winner, winner, sequence }, bytes));
   else await printLine(`${name}  ${showValue(bytes)}  ${ballot}`);
 }

@@ -5,7 +5,7 @@ import { RECORD, readRecord, sqlToWrite } from './records.ts';
 
 /*
  * Records that the journal and both indexes are clean (see `scrubber.ts`), so that the next process need not scan them.
- * That ends when SQLite makes a checkpoint by itself: in an earlier release, which begins another incarnation, or when it
+ * That ends when SQLite makes a checkpoint by itself: in an incarnation that did not scrub, or when it
  * closes a file after a failure, which deletes the log.
  */
 

@@ -18,7 +18,7 @@ import { Segment } from './segment.ts';
 
 /** The version of the file. An index of another version is rebuilt. */
 const INDEX_VERSION = 3;
-/** An earlier version, which lacks only a table. */
+/** The version that lacks only the table `followed`. It is read, because an index reveals a journal that was set back. */
 const VERSION_BEFORE_FOLLOWED = 2;
 export const READABLE_VERSIONS: readonly number[] = [VERSION_BEFORE_FOLLOWED, INDEX_VERSION];
 /** The number of segments that one statement reads or writes. */

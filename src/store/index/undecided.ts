@@ -21,7 +21,7 @@ export async function undecidedIn(
     const names = [...blocks.values()].flatMap((block) => block.names);
     const states = [...(await store.load(names.filter((name) => name !== '' && !keydir.hasDecidedFlag(name))))];
     for (const [name, { accepted, decided }] of states) if (accepted !== null && !decided) undecided.add(name);
-    // Releases up to 0.2.1 did not mark what they saved as decided.
+    // A saved index may lack the flag of a register that the journal has as decided.
     store.markDecided(states.flatMap(([name, { decided }]) => (decided ? [name] : [])));
   }
   return [...undecided].filter((name) => !store.retired.covers(name));

@@ -51,7 +51,7 @@ export class Journal {
   #version = 0;
 
   /**
-   * Opens the journal of a store of this release or of an earlier one.
+   * Opens the journal of a store of any readable schema.
    * @param cacheBytesMax the memory for blocks. None are kept by default.
    */
   static async open(database: Database, file: string, cacheBytesMax = 1): Promise<Journal> {

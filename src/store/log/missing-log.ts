@@ -6,7 +6,7 @@ import { holdsCommit } from './log-frames.ts';
 /*
  * SQLite deletes the write-ahead log when it closes the file. So a store that was not closed has a log, unless a copy or
  * a cleanup has left it out. The file alone looks intact, and lacks the latest commits. These signs can also
- * remain without a loss, so they only count where there is no watermark: stores of 0.10.0 and before have none.
+ * remain without a loss, so they only count where there is no watermark.
  */
 
 /**

@@ -12,7 +12,7 @@ import { EARLIER_BLOCKS } from './earlier-blocks.ts';
 const MEGABYTE = 1_000_000;
 
 /**
- * Converts a store of an earlier release to the present format. Commits keep their numbers. It is one transaction, so
+ * Converts a store of an earlier schema to the present one. Commits keep their numbers. It is one transaction, so
  * a crash leaves the store unchanged.
  */
 export async function migrate(

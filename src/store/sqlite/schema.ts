@@ -15,18 +15,18 @@ export const APPLICATION_ID = 0x5354454c;
 /** The version of the tables. */
 export const SCHEMA_VERSION = 4;
 /**
- * The version of a store that has a floor. Its tables are the same, but releases before 0.2.0 would overlook the floor,
- * and so must refuse the store.
+ * The version of a store that has a floor. Its tables are the same, but a reader that would overlook the floor
+ * must refuse the store.
  */
 const FLOOR_VERSION = 5;
 /**
  * The version of a store that has saved anything about retirement, with or without a floor. It has one more table, and
- * may have holes. Releases before 0.2.0 would take erased registers for empty ones, so the version is never lowered.
+ * may have holes. A reader of a lower version would take erased registers for empty ones, so the version is never lowered.
  */
 const RETIRING_VERSION = 6;
 /**
- * The version of such a store once it has applied a strict mark. Releases before 0.3.0 would stop at that entry of the log
- * anyway; this makes them say why, and leave the store as it is.
+ * The version of such a store once it has applied a strict mark. A reader that knows no such marks then
+ * refuses the store, and leaves it as it is.
  */
 export const STRICT_VERSION = 7;
 /** The first released schema. Its stores are migrated when a member starts. */
@@ -111,7 +111,7 @@ export async function createSchema(database: Database): Promise<void> {
   await database.exec(`PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${SCHEMA_VERSION}`);
 }
 
-/** Migrates the tables of an earlier release. The caller then writes the identity in the same transaction. */
+/** Migrates the tables of an earlier schema. The caller then writes the identity in the same transaction. */
 export async function renewSchema(database: Database): Promise<void> {
   await database.exec(`DROP TABLE identity; ${IDENTITY}; PRAGMA user_version = ${SCHEMA_VERSION}`);
 }
