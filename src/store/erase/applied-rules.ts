@@ -27,7 +27,8 @@ export class AppliedRules extends Retirements {
   /** Reads the snapshot. If it is missing or damaged, no entry is applied yet. */
   static async fromSnapshot(database: Database): Promise<AppliedRules> {
     const applied = new AppliedRules();
-    const snapshot = await readRecord<Snapshot>(database, RECORD.table);
+    const read = (id: typeof RECORD.table | typeof RECORD.rules) => readRecord<Snapshot>(database, id);
+    const snapshot = (await read(RECORD.table)) ?? (await read(RECORD.rules));
     const { entries, rules, lastNewEntry = entries } = snapshot ?? { entries: 0, rules: [] };
     applied.apply(rules, entries);
     applied.#lastNewEntry = lastNewEntry;

@@ -4,8 +4,8 @@ import { checksumOf } from '../sqlite/schema.ts';
 /**
  * The rows of the table `retirement`. Each has JSON with a checksum. Rows with higher ids are temporary.
  *
- * `rules` is a snapshot without strict marks, which some stores still have. Only a salvage reads it. Its id must never
- * get another meaning.
+ * `rules` is a snapshot without strict marks, which some stores still have. It is read if there is no `table`, and
+ * never written.
  */
 export const RECORD = { table: 0, progress: 1, rules: 2, zones: 3, clean: 4 } as const;
 export const LAST_RECORD = RECORD.clean;
