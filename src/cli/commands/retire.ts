@@ -1,4 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import type { NatsConnection } from 'nats';
+import { requireSupported } from '../../admin/cluster/releases.ts';
 import { NOT_ERASABLE } from '../../admin/stream/erasure-verdict.ts';
 import type { RegisterClient, RetireOptions, RetireOutcome, RetirePreview } from '../../client/index.ts';
 import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
@@ -44,8 +46,8 @@ Exit codes:
   2  bad usage or input, a mark in the future or over random ids, too many rules, or neither a
      terminal nor --yes: nothing was retired
   3  unknown (it may still take effect); or nothing was retired, because there is no quorum, a
-     member or an observer runs a release before 0.2.0,
-     or NATS cannot be reached or does not permit it`;
+     member or an observer runs an unsupported release, or NATS cannot be reached or does not
+     permit it`;
 
 interface RetireFlags extends ServiceFlags {
   readonly timeout: number;
@@ -94,6 +96,7 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
         `The prefix ${prefix} is that of one group, and ${name} may be in another. Nothing was retired. Use the prefix that the clients use.`,
       );
     }
+    await checkReleases(connection, rule, flags);
     await tell(meaningOf(rule, Date.now()), flags);
     const preview = stopsMark(rule) ? undefined : await showPreview(registers, rule, mark, flags);
     if (!stopsMark(rule) && (await isNotErasable(connection, subjectsOf(prefix))))
@@ -104,6 +107,13 @@ async function retire(name: string, flags: RetireFlags): Promise<number> {
     await printLine(flags.json ? JSON.stringify({ outcome, rule, ...preview, isNew, lagMs }) : text);
     return outcome === 'declined' ? EXIT.otherwise : EXIT.ok;
   });
+}
+
+/** Refuses members of an unsupported release, unless the request retires nothing. */
+async function checkReleases(connection: NatsConnection, rule: Retirement, flags: RetireFlags): Promise<void> {
+  if (flags.dryRun || stopsMark(rule)) return;
+  const { askIfPossible } = await import('../../admin/cluster/present.ts');
+  requireSupported(await askIfPossible(connection, flags), 'Nothing was retired.');
 }
 
 const SENTENCES = {

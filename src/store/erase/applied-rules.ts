@@ -12,7 +12,7 @@ const BEHIND_AT_CLOSE_ENTRIES = 64;
 export interface Snapshot {
   readonly entries: number;
   readonly rules: readonly Retirement[];
-  /** Absent in releases before 0.3.0. */
+  /** Absent in the record `rules`. */
   readonly lastNewEntry?: number;
 }
 
