@@ -51,7 +51,7 @@ ends, and the jobs under way are still acknowledged.
 `;
 
 /** Types that are exported only so that programs of earlier releases compile. */
-const UNLISTED = ['Provided', 'UnnoticedGap'];
+const UNLISTED = ['Provided'];
 
 /** The main types, in the order in which a reader needs them. */
 const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'PingMethods', 'SteleNode'];

@@ -1,4 +1,3 @@
-export type { UnnoticedGap } from './client/earlier-gap.ts';
 export type { Provided } from './client/earlier-types.ts';
 export type {
   CallOptions,

@@ -221,9 +221,8 @@ export class Client implements RegisterClient {
     assertOptions(options);
     if (!((options?.queueMax ?? 1) > 0))
       assertFine('The option queueMax must be a number above 0. Nothing is watched.');
-    if (this.#shape === undefined) return startWatch(this.#shared.connection, watched, options);
-    const watch = startWatch(this.#shared.connection, watched, options ?? {});
-    return subscriptionOver(this.#eachFitted(watch), watch.stop, options?.signal) as Watch;
+    const watch = startWatch(this.#shared.connection, watched, options);
+    return this.#shape === undefined ? watch : subscriptionOver(this.#eachFitted(watch), watch.stop, options?.signal);
   }
 
   decisions(options: DecisionsOptions = {}): Decisions {

@@ -9,6 +9,3 @@ export type Provided<Members> = {
   // biome-ignore lint/suspicious/noConfusingVoidType: explained above.
   readonly [Name in keyof Partial<Members>]: Members[Name] | (Members[Name] & void);
 };
-
-/** The `type` of a `WatchedDecision`: `decided`, except as a part of `UnnoticedGap`. */
-export type TypeOf<Kind> = unknown extends Kind ? 'gap' : 'decided';

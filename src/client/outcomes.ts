@@ -1,4 +1,4 @@
-import type { Provided, TypeOf } from './earlier-types.ts';
+import type { Provided } from './earlier-types.ts';
 import type { NakOptions } from './options.ts';
 
 /** A decided register. */
@@ -80,11 +80,9 @@ export interface RetirePreview {
   readonly danger?: string;
 }
 
-// `Kind` is only for `UnnoticedGap`.
 /** A decision that `watch` yields. */
-export interface WatchedDecision<Value = unknown, Kind = 'decided'> extends Decided<Value> {
-  /** `decided`. */
-  readonly type: TypeOf<Kind>;
+export interface WatchedDecision<Value = unknown> extends Decided<Value> {
+  readonly type: 'decided';
   /** The same as `winner`. */
   readonly opId: string;
 }
@@ -92,16 +90,14 @@ export interface WatchedDecision<Value = unknown, Kind = 'decided'> extends Deci
 /** Reports that decisions may be missing. Read the registers that you must not miss. */
 export interface WatchGap {
   readonly type: 'gap';
-  readonly name: undefined;
-  readonly value: undefined;
   /** The beginning of the gap, in milliseconds of Unix time. */
   readonly fromMs: number;
   /** Its end. */
   readonly toMs: number;
 }
 
-/** An item of `watch`. */
-export type WatchItem<Value = unknown, Gap = WatchGap> = WatchedDecision<Value> | Gap;
+/** An item of `watch`. A gap has no `name` and no `value`, so a loop compiles only if it tests `type`. */
+export type WatchItem<Value = unknown> = WatchedDecision<Value> | WatchGap;
 
 /**
  * A decision in the stream of decisions. `ack()` tells JetStream that it was processed, which a loop with the option

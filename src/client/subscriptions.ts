@@ -1,4 +1,3 @@
-import type { UnnoticedGap } from './earlier-gap.ts';
 import type { Provided } from './earlier-types.ts';
 import type { KeptDecision, WatchItem } from './outcomes.ts';
 
@@ -19,7 +18,7 @@ export interface Subscription<Item> extends AsyncIterable<Item>, AsyncDisposable
 }
 
 /** New decisions, and gaps. After `stop`, the loop still gets those that had arrived. */
-export interface Watch<Value = unknown> extends Subscription<WatchItem<Value, UnnoticedGap>> {}
+export interface Watch<Value = unknown> extends Subscription<WatchItem<Value>> {}
 
 /**
  * The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again.

@@ -68,14 +68,13 @@ test('a loop that is slower than decisions come holds so many, and a gap in plac
   const watch = createRegisters(world.client).watch('>', { queueMax: 3 });
   for (let number = 0; number < 10; number += 1) publish(`a.${number}`);
   await world.client.flush();
-  const seen: (string | undefined)[] = [];
+  const seen: string[] = [];
   for await (const item of watch) {
-    seen.push(item.name);
+    seen.push(item.type === 'gap' ? 'gap' : item.name);
     if (item.type === 'gap') {
       expect(item.toMs).toBeGreaterThanOrEqual(item.fromMs);
       publish('after');
-    }
-    if (item.name === 'after') break;
+    } else if (item.name === 'after') break;
   }
-  expect(seen).toEqual(['a.0', 'a.1', 'a.2', undefined, 'after']);
+  expect(seen).toEqual(['a.0', 'a.1', 'a.2', 'gap', 'after']);
 });

@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { createRegisters, type RegisterClient } from '../../src/index.ts';
+import { createRegisters, type RegisterClient, type WatchedDecision } from '../../src/index.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
@@ -106,7 +106,8 @@ test.each([REASON, undefined])(
   'a stream that is destroyed with %s closes the idle source of writeMany',
   async (error) => {
     const stock = stockOf(1);
-    const source = registers.watch(`${stock.scope}.>`);
+    // A generator that left out gaps would not notice the end while it is idle.
+    const source = registers.watch(`${stock.scope}.>`) as AsyncIterable<WatchedDecision>;
     await connection.flush();
     await publishDecisions(world.client, stock.names, '1');
     await destroyAfter(1, registers.writeMany(source), error);

@@ -73,7 +73,7 @@ describe('over a connection of @nats-io/nats-core 3', () => {
   });
 
   test('a watch has a gap where the connection was lost', async () => {
-    const watch = registers.watch('>', {});
+    const watch = registers.watch();
     await connection.flush();
     await world.server.kill();
     const server = await startNatsServer({ port: world.server.port });

@@ -91,9 +91,9 @@ test('a watch and many reads have the type, and a value that does not fit throws
   };
   decide('orders.1', '1');
   decide('orders.2', '"two"');
-  const seen: (number | undefined)[] = [];
+  const seen: (number | 'gap')[] = [];
   const loop = async () => {
-    for await (const { value } of watch) seen.push(value);
+    for await (const item of watch) seen.push(item.type === 'gap' ? 'gap' : item.value);
   };
   await expect(loop()).rejects.toThrow(ValueError);
   expect(seen).toEqual([1]);

@@ -1,6 +1,5 @@
-import { inspect } from 'node:util';
 import { connect } from 'nats';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseStamp } from '../../src/contract/announcement-stamp.ts';
 import {
   BadInputError,
@@ -15,7 +14,6 @@ import { startNatsServer } from '../support/nats-server.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { undo } from '../support/undo.ts';
-import { catchWarnings } from '../support/warnings.ts';
 
 let world: ServiceWorld;
 let registers: Registers;
@@ -40,11 +38,13 @@ function decide(name: string, value: string | Uint8Array = '"alice"', stamp?: st
   );
 }
 
+const nameOf = (item: WatchItem) => (item.type === 'gap' ? 'gap' : item.name);
+
 /** The names that come, and `gap` for each gap. */
 async function names(items: AsyncIterable<WatchItem>, count: number): Promise<string[]> {
   const seen: string[] = [];
   for await (const item of items) {
-    seen.push(item.type === 'gap' ? 'gap' : item.name);
+    seen.push(nameOf(item));
     if (seen.length === count) break;
   }
   return seen;
@@ -66,7 +66,7 @@ describe('watch', () => {
     ['a decision that only carries a stamp', 'a.*', ['a.1: s 0 0'], ['gap']],
     ['a decision that two members announce', 'a.*', ['a.1: s 1', 'a.1: t 1'], ['a.1']],
   ])('reads in the stamps %s', async (_, pattern, announcements, expected) => {
-    const watch = registers.watch(pattern, {});
+    const watch = registers.watch(pattern);
     for (const [name = '', stamp] of announcements.map((one) => one.split(': '))) decide(name, '1', stamp);
     decide('a.z');
     expect(await names(watch, expected.length + 1)).toEqual([...expected, 'a.z']);
@@ -92,8 +92,8 @@ describe('watch', () => {
   test('shows bytes that are no JSON as bytes', async () => {
     const watch = registers.watch();
     decide('n', Uint8Array.of(255));
-    for await (const { value } of watch) {
-      expect(value).toEqual(Uint8Array.of(255));
+    for await (const item of watch) {
+      expect(item).toMatchObject({ value: Uint8Array.of(255) });
       break;
     }
   });
@@ -144,7 +144,7 @@ describe('watch', () => {
       await world.client[end]();
       const seen: unknown[] = [];
       const loop = async () => {
-        for await (const { name } of watch) seen.push(name);
+        for await (const item of watch) seen.push(nameOf(item));
       };
       await expect(loop()).rejects.toMatchObject({
         code: 'STELE_REFUSED',
@@ -193,13 +193,9 @@ describe('watch', () => {
       for await (const item of watch) {
         seen.push(item);
         if (item.type === 'gap') decide('after');
-        if (item.name === 'after') break;
+        else if (item.name === 'after') break;
       }
-      expect(seen.map(({ type, name }) => [type, name])).toEqual([
-        ['decided', 'before'],
-        ['gap', undefined],
-        ['decided', 'after'],
-      ]);
+      expect(seen.map(nameOf)).toEqual(['before', 'gap', 'after']);
       const gap = seen[1];
       if (gap?.type !== 'gap') throw new Error('the second item is no gap');
       expect(gap.fromMs).toBeGreaterThanOrEqual(beforeMs);
@@ -251,110 +247,30 @@ describe('watch', () => {
     expect(await names(watch, 4)).toEqual(['a.1', 'gap', 'a.2', 'gap']);
   });
 
-  test('gives decisions alone to a loop that takes each item for one, as programs of the first release do', async () => {
-    const watch = registers.watch('orders.>');
-    const seen: string[] = [];
-    decide('orders.1');
-    decide('orders.2', '{"owner":"bob"}');
-    for await (const { name, value, bytes, ballot, opId } of watch) {
-      seen.push([name.split('.')[1], (value as { owner?: string }).owner, bytes.length, ballot, opId].join());
-      if (seen.length === 2) {
-        await losesNats();
-        decide('orders.3');
-      }
-      if (seen.length === 3) break;
-    }
-    expect(seen).toEqual(['1,,7,2/n3/5,op-1', '2,bob,15,2/n3/5,op-1', '3,,7,2/n3/5,op-1']);
-  });
-
-  test('gives decisions alone to such a loop also if it logs them', async () => {
-    const watch = registers.watch('orders.>');
-    const seen: unknown[] = [];
-    decide('orders.1');
+  test('tells a slow loop of the decisions that it missed, even if the loop has not looked at any type', async () => {
+    const watch = registers.watch('a.>');
+    decide('a.first');
+    const seen: WatchItem[] = [];
     for await (const item of watch) {
-      for (const logged of [inspect(item), JSON.stringify(item)]) expect(logged).toContain('decided');
-      if (seen.push(item.name) === 2) break;
-      await losesNats();
-      decide('orders.2');
+      if (seen.push(item) > 1) continue;
+      for (let index = 0; index < 12_000; index += 1) decide(`a.${index}`);
+      await world.client.flush();
+      watch.stop();
     }
-    expect(seen).toEqual(['orders.1', 'orders.2']);
+    const queued = Array.from({ length: 10_000 }, (_, index) => `a.${index}`);
+    expect(seen.map(nameOf)).toEqual(['a.first', ...queued, 'gap']);
   });
 
-  test.each([
-    ['later gaps', ['s 1', 's 3', 's 5'], undefined, 'name', 1],
-    ['a gap before the first decision', ['s 1 0', 's 2', 's 3'], undefined, 'name', 1],
-    ['nothing', ['s 1', 's 2', 's 3'], undefined, 'name', 0],
-    ['nothing, because it tests the type', ['s 1 0', 's 3', 's 5'], undefined, 'type', 0],
-    ['nothing, because it has options', ['s 1 0', 's 3', 's 5'], {}, 'name', 0],
-  ] as const)(
-    'warns once in a process, and only of gaps that a loop misses: %s',
-    async (_, stamps, options, key, count) => {
-      // The warning is remembered by its module.
-      vi.resetModules();
-      const fresh = (await import('../../src/index.ts')).createRegisters(world.client, PATIENT);
-      const warnings = catchWarnings();
-      const watches = [fresh.watch('a.*', options), fresh.watch('a.*', options)];
-      for (const [index, stamp] of stamps.entries()) decide(`a.${index}`, '1', stamp);
-      for (const watch of watches) for await (const item of watch) if (item[key] && item.name === 'a.2') break;
-      expect(warnings('left out the gap')).toHaveLength(count);
-    },
-  );
-
-  test('whose first item is a gap gives no loop an invented decision, and tells those that test the type', async () => {
-    const loop = async (look: (item: WatchItem) => unknown, count: number) => {
-      const seen: unknown[] = [];
-      for await (const item of watches.shift() ?? []) if (seen.push(look(item)) === count) break;
-      return seen;
-    };
-    const watches = Array.from({ length: 4 }, () => registers.watch('orders.>'));
-    await losesNats();
-    const loops = Promise.all([
-      loop(({ name, value }) => `${name} ${value}`, 2),
-      loop((item) => [item.type, item.name, 'ballot' in item, 'toMs' in item].join(), 3),
-      loop(({ name, type }) => `${name} ${type}`, 3),
-      loop((item) => ({ ...item }).name, 3),
-    ]);
-    decide('orders.1');
-    decide('orders.2');
-    expect(await loops).toEqual([
-      ['orders.1 alice', 'orders.2 alice'],
-      ['gap,,false,true', 'decided,orders.1,true,false', 'decided,orders.2,true,false'],
-      ['orders.1 decided', 'undefined gap', 'orders.2 decided'],
-      ['orders.1', undefined, 'orders.2'],
-    ]);
-  });
-
-  test('gives a gap that no decision follows to every loop, in a form that it can read', async () => {
-    const [early, later] = [registers.watch('orders.>'), registers.watch('orders.>')];
-    await losesNats();
-    for (const watch of [early, later]) watch.stop();
-    const seen: unknown[] = [];
-    for await (const { name, value } of early) seen.push([name.split('.')[1], (value as { owner?: string }).owner]);
-    for await (const item of later) seen.push([item.type, item.name, 'ballot' in item]);
-    expect(seen).toEqual([
-      [undefined, undefined],
-      ['gap', undefined, false],
-    ]);
-  });
-
-  test('tells a loop of gaps that has options, whatever it looks at', async () => {
-    const watch = registers.watch('orders.>', { queueMax: 10 });
-    decide('orders.1');
+  test('yields a gap before the first decision as an item of its own', async () => {
+    const watch = registers.watch('a.*');
+    decide('a.1', '1', 's 1 0');
     await world.client.flush();
-    await losesNats();
-    decide('orders.2');
+    watch.stop();
     const seen: unknown[] = [];
-    for await (const { name } of watch) if (seen.push(name) === 3) break;
-    expect(seen).toEqual(['orders.1', undefined, 'orders.2']);
-  });
-
-  test('shows each decision as a plain object', async () => {
-    const watch = registers.watch();
-    decide('a');
-    decide('b');
-    const shown: string[] = [];
-    for await (const item of watch) if (shown.push(inspect(item)) === 2) break;
-    expect(shown[0]).toBe(shown[1]?.replace("name: 'b'", "name: 'a'"));
+    for await (const item of watch) seen.push({ ...item });
+    expect(seen).toHaveLength(2);
+    expect(seen[0]).toStrictEqual({ type: 'gap', fromMs: expect.any(Number), toMs: expect.any(Number) });
+    expect(seen[1]).toMatchObject({ type: 'decided', name: 'a.1' });
   });
 
   test.each<[string, Partial<Connection>]>([

@@ -49,7 +49,11 @@ import { claim, SharedLog } from 'stele/recipes';
 
 export async function use(connection: NatsConnection, node: SteleNode): Promise<string> {
   const registers: Registers = createRegisters(connection, { prefix: 'other' });
-  for await (const decision of registers.watch('orders.>')) console.log(decision.name, decision.value);
+  for await (const item of registers.watch('orders.>')) if (item.type !== 'gap') console.log(item.name, item.value);
+  // @ts-expect-error A loop must test the type before it takes a name.
+  for await (const { name } of registers.watch('orders.>')) console.log(name);
+  // @ts-expect-error The same holds for a value.
+  for await (const { value } of registers.watch('orders.>')) console.log(value);
   for await (const item of registers.watch()) show(item);
   for await (const { sequence, name } of registers.decisions({ durable: 'a', from: 'now' })) console.log(sequence, name);
   const copied: unknown = await (await registers.mirror('orders.>', { bytesMax: 1_000 })).read('orders.17');

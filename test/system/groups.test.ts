@@ -105,8 +105,8 @@ test('`watch` and `waitFor` hear the decisions of all groups', async () => {
   const found = Promise.all(names.map((name) => registers.waitFor(name)));
   await connection.flush();
   for (const name of names) await registers.write(name, name);
-  const heard = new Set<string | undefined>();
-  for await (const { name } of watch) if (heard.add(name).size === names.length) break;
+  const heard = new Set<string>();
+  for await (const item of watch) if (item.type === 'decided' && heard.add(item.name).size === names.length) break;
   expect([...heard].sort()).toEqual([...names].sort());
   expect((await found).map(({ value }) => value)).toEqual(names);
 });

@@ -69,7 +69,8 @@ describe.each([
     const watched = (async () => {
       // A decision comes twice if the stream is slow to confirm it.
       const names = new Set<string>();
-      for await (const { name } of registers.watch('seen.new.*')) if (names.add(name).size === 2) break;
+      for await (const item of registers.watch('seen.new.*'))
+        if (item.type === 'decided' && names.add(item.name).size === 2) break;
       return [...names];
     })();
     const waited = registers.waitFor('seen.new.2');

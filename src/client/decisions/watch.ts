@@ -5,11 +5,10 @@ import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';
 import type { WatchOptions } from '../options.ts';
-import type { WatchedDecision, WatchGap, WatchItem } from '../outcomes.ts';
+import type { WatchGap, WatchItem } from '../outcomes.ts';
 import type { Watch } from '../subscriptions.ts';
 import { decidedIn, stampIn, subscribe, type Watched } from './announcements.ts';
 import { ConnectionWatch } from './connection-watch.ts';
-import { withGapsIfTested } from './earlier-loops.ts';
 import { LossDetector } from './loss-detector.ts';
 
 /** A queue for one loop. A gap replaces the items without room. The loop ends, or throws, after the last item. */
@@ -50,29 +49,10 @@ class Mailbox {
       if (items.length > 0 || this.#items.length > 0) continue;
       if (this.#end !== undefined && 'error' in this.#end) throw this.#end.error;
       if (this.#end !== undefined) return;
-      await this.#change();
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
     }
-  }
-
-  /** Waits for the first decision, and leaves it queued. Undefined after the end, or `waitMs` after the first gap. */
-  async firstDecision(waitMs: number): Promise<WatchedDecision | undefined> {
-    const find = () => this.#items.find((item) => item.type === 'decided');
-    while (this.#items.length === 0 && this.#end === undefined) await this.#change();
-    let isLate = false;
-    const giveUp = () => {
-      isLate = true;
-      this.#wake();
-    };
-    const stopTimer = after(waitMs, giveUp, giveUp);
-    while (find() === undefined && !isLate && this.#end === undefined) await this.#change();
-    stopTimer();
-    return find();
-  }
-
-  #change(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
   }
 
   #takeAll(): WatchItem[] {
@@ -149,11 +129,9 @@ export function startWatch(
   const stop = () => end();
   const letGo = hold(stop);
   const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, stop, letGo);
-  // A watch with options expects gaps, because the release without gaps had no options.
-  const items = options === undefined ? withGapsIfTested(mailbox) : mailbox.items();
-  return subscriptionOver(items, stop, signal) as Watch;
+  return subscriptionOver(mailbox.items(), stop, signal);
 }
 
 function gapOf(fromMs: number, toMs: number): WatchGap {
-  return { type: 'gap', name: undefined, value: undefined, fromMs, toMs };
+  return { type: 'gap', fromMs, toMs };
 }
