@@ -1,7 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe } from './api/declaration.ts';
-import { providedOf } from './api/provided.ts';
 import { errorItem, typeItem } from './api/summary.ts';
 
 const ENTRIES = [
@@ -50,20 +49,16 @@ values. \`decisions\` fetches up to 256 at a time, and can [drain](STREAM.md#rea
 ends, and the jobs under way are still acknowledged.
 `;
 
-/** Types that are exported only so that programs of earlier releases compile. */
-const UNLISTED = ['Provided'];
-
 /** The main types, in the order in which a reader needs them. */
 const MAIN = ['RegisterClient', 'Registers', 'ClientMethods', 'PingMethods', 'SteleNode'];
 
 /** Types whose parts are not listed, because nobody writes them by hand. */
 const OPAQUE = ['Connection', 'GivenConnection', 'Settings', 'StandardSchema'];
 
-/** Beside functions, classes and the main types: those that callers fill in. */
-const SHOWN_WHOLE = /^(Codec|\w+(Options|Settings))$/;
+/** Beside functions, classes and the main types: those that callers fill in, and results with methods. */
+const SHOWN_WHOLE = /^(Codec|Decisions|KeptDecision|Listing|TestRegisters|\w+(Options|Settings))$/;
 
 function isShownWhole(name: string, node: ts.Declaration): boolean {
-  if (providedOf(node).length > 0) return true;
   return ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node) || MAIN.includes(name) || SHOWN_WHOLE.test(name);
 }
 
@@ -80,7 +75,7 @@ export function apiPage(): string {
     const found = (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((symbol) => {
       const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
       const [declaration] = target.declarations ?? [];
-      if (declaration === undefined || seen.has(declaration) || UNLISTED.includes(symbol.name)) return [];
+      if (declaration === undefined || seen.has(declaration)) return [];
       seen.add(declaration);
       return [{ name: symbol.name, declaration }];
     });

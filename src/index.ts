@@ -1,4 +1,3 @@
-export type { Provided } from './client/earlier-types.ts';
 export type {
   CallOptions,
   ClientMethods,

@@ -1,6 +1,5 @@
 import ts from 'typescript';
 import { docstringOf, wrapped } from './docstring.ts';
-import { providedBy, providedOf } from './provided.ts';
 
 /**
  * Writes an exported declaration as Markdown: its docstring, and its code without bodies.
@@ -12,14 +11,10 @@ export function describe(name: string, node: ts.Declaration, isBrief: boolean): 
   // The heading of an options type already says what its docstring begins with.
   const parts = [`### ${name}`, docstring.replace(/^The options of `\w+`\.\s*/, '')];
   if (!ts.isInterfaceDeclaration(node) && !ts.isClassDeclaration(node)) return section([...parts, code(textOf(node))]);
-  const members = [...node.members, ...providedOf(node)].filter((member) => isOfUse(member, name));
+  const members = [...node.members].filter((member) => isOfUse(member, name));
   const methods = members.filter((member) => ts.isMethodSignature(member) || ts.isMethodDeclaration(member));
   const fields = members.filter((member) => !methods.includes(member as (typeof methods)[number]));
-  const bases = (node.heritageClauses ?? []).flatMap(({ types }) =>
-    types
-      .filter((base) => providedBy(base).length === 0)
-      .map((base) => `\`${base.getText().replace(/^Provided<(.*)>$/, '$1')}\``),
-  );
+  const bases = (node.heritageClauses ?? []).flatMap(({ types }) => types.map((base) => `\`${base.getText()}\``));
   const extended = bases.length === 0 ? '' : `Extends ${bases.join(', ')}.`;
   // A type with a few short methods is one list; one with much to say of each has a section for each.
   if (methods.every((method) => docstringOf(method).length < 200)) {

@@ -31,7 +31,7 @@ function partsOf(node: ts.Node): string[] {
   if (ts.isInterfaceDeclaration(node)) {
     const bases = (node.heritageClauses ?? []).flatMap(({ types }) => types.map((base) => base.expression.getText()));
     const members = node.members.filter((member) => isOfUse(member, node.name.text));
-    return [...bases.filter((base) => base !== 'Provided'), ...members.flatMap(({ name }) => name?.getText() ?? [])];
+    return [...bases, ...members.flatMap(({ name }) => name?.getText() ?? [])];
   }
   if (!ts.isTypeAliasDeclaration(node) || !ts.isUnionTypeNode(node.type)) return [];
   return node.type.types.map((type) => /'[^']+'/.exec(type.getText())?.[0] ?? type.getText().replace(/<.*/s, ''));

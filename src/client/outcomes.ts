@@ -1,4 +1,3 @@
-import type { Provided } from './earlier-types.ts';
 import type { NakOptions } from './options.ts';
 
 /** A decided register. */
@@ -45,11 +44,14 @@ export interface ListedOutcome {
   readonly value: undefined;
 }
 
-/**
- * The items of `list`, for one loop. `hasMore()` returns whether a register follows the last one that the loop got.
- * Unless the list has reached its end, it asks the members, and throws the errors of `list`.
- */
-export interface Listing<Item> extends AsyncIterable<Item>, Provided<{ hasMore(): Promise<boolean> }> {}
+/** The items of `list`, for one loop. */
+export interface Listing<Item> extends AsyncIterable<Item> {
+  /**
+   * Returns whether a register follows the last one that the loop got. Unless the list has reached its end, it asks the
+   * members, and throws the errors of `list`.
+   */
+  hasMore(): Promise<boolean>;
+}
 
 /** A failed operation of `writeMany` or `readMany`. */
 export interface FailedOutcome {
@@ -99,16 +101,16 @@ export interface WatchGap {
 /** An item of `watch`. A gap has no `name` and no `value`, so a loop compiles only if it tests `type`. */
 export type WatchItem<Value = unknown> = WatchedDecision<Value> | WatchGap;
 
-/**
- * A decision in the stream of decisions. `ack()` tells JetStream that it was processed, which a loop with the option
- * `ack: 'manual'` must do for each. `nak()` has a `durable` deliver it again, while the loop goes on. Only the first of
- * the two counts. `deliveries()` is 1 the first time, and also counts deliveries to loops that never got to it.
- */
-export interface KeptDecision<Value = unknown>
-  extends Decided<Value>,
-    Provided<{ ack(): void; nak(options?: NakOptions): void; deliveries(): number }> {
+/** A decision in the stream of decisions. Only the first call of `ack` or `nak` counts. */
+export interface KeptDecision<Value = unknown> extends Decided<Value> {
   /** The sequence in the stream, which rises. */
   readonly sequence: number;
+  /** Tells JetStream that the decision was processed. A loop with the option `ack: 'manual'` must call it for each. */
+  ack(): void;
+  /** Has a `durable` deliver the decision again, while the loop goes on. */
+  nak(options?: NakOptions): void;
+  /** Returns 1 the first time. It also counts deliveries to loops that never got to the decision. */
+  deliveries(): number;
 }
 
 /** The outcome of a ping. `nobody`: NATS knows no client that would answer. `silent`: no answer came in time. */

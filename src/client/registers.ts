@@ -1,4 +1,3 @@
-import type { Provided } from './earlier-types.ts';
 import type {
   CallOptions,
   DecisionsOptions,
@@ -158,7 +157,7 @@ export interface Registers<Input = unknown, Value = unknown> extends AsyncDispos
   typed<Schema extends StandardSchema>(scope: string, schema: Schema): Registers<InputOf<Schema>, OutputOf<Schema>>;
 }
 
-/** The methods that a `RegisterClient` has beyond those of `Registers`. A test double may leave them out. */
+/** The methods that a `RegisterClient` has beyond those of `Registers`. */
 export interface ClientMethods<Input = unknown, Value = unknown> {
   /**
    * Lists the decided registers that match a pattern, in the byte order of their names and each once. Misses none that
@@ -208,7 +207,7 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
   untyped(): RegisterClient;
 }
 
-/** Pings between clients, which the recipe `lead` uses. A test double may leave them out. */
+/** Pings between clients, which the recipe `lead` uses. */
 export interface PingMethods {
   /**
    * Asks whether another client answers pings for a name. It uses NATS alone, and no register. Its outcome proves
@@ -232,8 +231,8 @@ export interface PingMethods {
 /** The client that `createRegisters` returns. Most of its methods are those of `Registers` and `ClientMethods`. */
 export interface RegisterClient<Input = unknown, Value = unknown>
   extends Registers<Input, Value>,
-    Provided<ClientMethods<Input, Value>>,
-    Provided<PingMethods> {
+    ClientMethods<Input, Value>,
+    PingMethods {
   /** As in `Registers`. */
   mirror(pattern?: string, options?: MirrorOptions): Promise<RegisterClient<Input, Value>>;
 

@@ -1,4 +1,3 @@
-import type { Provided } from './earlier-types.ts';
 import type { KeptDecision, WatchItem } from './outcomes.ts';
 
 declare global {
@@ -20,11 +19,11 @@ export interface Subscription<Item> extends AsyncIterable<Item>, AsyncDisposable
 /** New decisions, and gaps. After `stop`, the loop still gets those that had arrived. */
 export interface Watch<Value = unknown> extends Subscription<WatchItem<Value>> {}
 
-/**
- * The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again.
- * `drain()` ends the loop too, but keeps the decisions that it has got until each has its `ack` or `nak`, and resolves
- * then. `stop` cuts a drain short; an aborted signal or a closed connection rejects it.
- */
-export interface Decisions<Value = unknown>
-  extends Subscription<KeptDecision<Value>>,
-    Provided<{ drain(): Promise<void> }> {}
+/** The stream of decisions. After `stop`, the loop gets no more, and those without an acknowledgement come again. */
+export interface Decisions<Value = unknown> extends Subscription<KeptDecision<Value>> {
+  /**
+   * Ends the loop, but keeps its decisions until each has its `ack` or `nak`, and resolves then. `stop` cuts a drain
+   * short; an aborted signal or a closed connection rejects it.
+   */
+  drain(): Promise<void>;
+}

@@ -1,5 +1,4 @@
 import type { Connection } from '../client/connection.ts';
-import type { Provided } from '../client/earlier-types.ts';
 import { createClient } from '../client/index.ts';
 import type { RegistersOptions } from '../client/options.ts';
 import type { RegisterClient } from '../client/registers.ts';
@@ -11,7 +10,7 @@ import { ShiftedGlobals } from './time/shifted-globals.ts';
 const CENTURY_MS = 36_525 * 24 * 3_600_000;
 
 /** Registers that fail on demand. Those that `typed` and `mirror` return share their faults. */
-export interface TestRegisters extends RegisterClient, Provided<TimeControl> {
+export interface TestRegisters extends RegisterClient {
   /**
    * Makes the next write throw at once: an UnknownOutcomeError, or a retryable RefusedError with status 429. Each call
    * fails one write, in the order of the calls.
@@ -26,10 +25,7 @@ export interface TestRegisters extends RegisterClient, Provided<TimeControl> {
 
   /** Brings all members back. Writes that ended `unknown` meanwhile may take effect. */
   restoreMajority(): Promise<void>;
-}
 
-/** Test registers always have this. A double of them may leave it out. */
-interface TimeControl {
   /**
    * Lets time pass at once, as if the machine had slept: leases end, and names under a `keep` expire. It moves the
    * members' clocks, and `Date` and `performance.now()` of this process until the registers are disposed of. It fires no
