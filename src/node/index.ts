@@ -18,7 +18,6 @@ import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
 import { PlacementCheck } from '../store/placement.ts';
 import { assemble, realMachine } from './assemble.ts';
-import type { Nats2Connection } from './earlier-connection.ts';
 import { requireNoUnknownMember, requireSafeMigration } from './earlier-releases.ts';
 import type { SteleNode } from './stele-node.ts';
 import { type Endings, endAll } from './wiring/wiring.ts';
@@ -29,12 +28,12 @@ export type { Listener, MemberEvent, MemberState } from '../events.ts';
 export type { GivenConnection } from '../nats/given-connection.ts';
 export type { Check, Health } from '../observe/health.ts';
 export type { RuleReport } from '../retire/rule-reporter.ts';
+export type { Settings } from '../settings.ts';
 export { type InitStoreOptions, initStore } from '../store/init.ts';
-export type { Settings } from './earlier-settings.ts';
 export type { SteleNode } from './stele-node.ts';
 
-/** The options of `createNode`. For a connection of `@nats-io/*`, write `NodeOptions<GivenConnection>`. */
-export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
+/** The options of `createNode`. To use `nats` for more, name its type, as in `NodeOptions<NatsConnection>`. */
+export interface NodeOptions<Nats extends GivenConnection = GivenConnection> {
   /**
    * The connection to NATS, of `nats` 2 or `@nats-io/transport-node` 3, which the caller owns. Make it with
    * `maxReconnectAttempts: -1, ignoreAuthErrorAbort: true`. A connection that may give up on NATS would end the member,
@@ -84,9 +83,6 @@ export interface NodeOptions<Nats extends GivenConnection = Nats2Connection> {
  * const node = await createNode({ nats, dataDir: '/var/lib/stele' });
  * await node.done;
  */
-export function createNode(options: NodeOptions<GivenConnection>): Promise<SteleNode>;
-/** The signature of earlier releases. `Parameters` finds the last one. */
-export function createNode(options: NodeOptions): Promise<SteleNode>;
 export async function createNode({
   nats,
   dataDir: givenDir,
@@ -97,7 +93,7 @@ export async function createNode({
   observer = false,
   onProgress = () => undefined,
   onRule,
-}: NodeOptions<GivenConnection>): Promise<SteleNode> {
+}: NodeOptions): Promise<SteleNode> {
   const all = parseSettings(settings);
   const problem = problemWithPrefix(prefix) ?? problemWithGroup(givenGroup) ?? problemWithDomain(jetstreamDomain);
   if (problem !== undefined) throw new BadInputError(problem);
