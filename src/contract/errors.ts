@@ -238,13 +238,9 @@ export class NotAdmittedError extends SteleError {
   /** The reason, such as `old-copy`. */
   readonly refusal: Refusal | 'removed';
 
-  /** As in the first release, which gave no reason. */
-  constructor(message: string, cause?: unknown);
-  constructor(refusal: Refusal | 'removed', message: string);
-  constructor(first: string, second?: unknown) {
-    const hasReason = typeof second === 'string';
-    super(hasReason ? second : first, hasReason ? undefined : second);
-    this.refusal = hasReason ? (first as Refusal | 'removed') : 'lost-disk';
+  constructor(refusal: Refusal | 'removed', message: string) {
+    super(message);
+    this.refusal = refusal;
   }
 
   override get runbook(): string {
@@ -270,12 +266,4 @@ export class PrefixTakenError extends SteleError {
 export class ServiceStoppedError extends SteleError {
   static override readonly code = 'STELE_SERVICE_STOPPED';
   readonly code = ServiceStoppedError.code;
-
-  /** As in the first release. */
-  constructor(cause: Error);
-  constructor(message: string, cause?: unknown);
-  constructor(message: string | Error, cause?: unknown) {
-    if (typeof message === 'string') super(message, cause);
-    else super(`NATS ended the service of this member (${message.message}), so it stops.`, message);
-  }
 }
