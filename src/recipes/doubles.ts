@@ -1,22 +1,8 @@
-import { type Decided, type RegisterClient, type Registers, SteleError } from '../index.ts';
+import type { RegisterClient, Registers } from '../index.ts';
 
-/* Programs pass test doubles to the recipes. A double has only the methods that the recipes of its release called. */
+/* The recipes take `Registers`, so a test double may lack the other methods of a client. */
 
-/** A decided register, of which a double may know the value alone. */
-export type Found = Pick<Decided, 'name' | 'value'> & Partial<Decided>;
-
-/** Finds a register. Falls back on `read` for a double whose `find` is missing or throws an error of its own. */
-export async function findIn(registers: Registers, name: string): Promise<Found | undefined> {
-  try {
-    return await registers.find(name);
-  } catch (error) {
-    if (SteleError.is(error) || typeof registers.read !== 'function') throw error;
-    const value = await registers.read(name);
-    return value === undefined ? undefined : { name, value };
-  }
-}
-
-/** Returns the registers with all methods of this release; undefined for a double. */
+/** Returns the registers with all methods of a client; undefined for a double. */
 export function clientOf(registers: Registers): RegisterClient | undefined {
   return 'encodeExactly' in registers ? (registers as RegisterClient) : undefined;
 }

@@ -1,7 +1,7 @@
-import { type Registers, ValueError, type WriteOutcome } from '../index.ts';
+import { type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
-import { type Found, findIn, snapshotOf, untyped } from './doubles.ts';
+import { snapshotOf, untyped } from './doubles.ts';
 import { Recent } from './idempotent/recent.ts';
 import { afterEffect, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
@@ -9,6 +9,9 @@ import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 /** The tries to write a result. They are few, because calling again is safe. */
 const TRIES_MAX = 3;
 const UNWRITTEN_MAX = 1_000;
+
+/** The register of a key. A note that typed registers have rejected has no `winner`. */
+type Found = Pick<Decided, 'name' | 'value' | 'bytes'> & { readonly winner?: string };
 
 /** The results that could not be written, by their keys. The next call writes its result, and runs no handler. */
 const unwrittenOf = new WeakMap<Registers, Recent<{ readonly result: unknown }>>();
@@ -36,7 +39,7 @@ export async function withIdempotencyKey<Result extends NonNullable<unknown> | n
   handler: () => Promise<Result>,
 ): Promise<Result> {
   assertFunction('The handler', handler);
-  const kept = (await findIn(registers, key).catch(noteIn)) ?? (await runAndKeep(registers, key, handler));
+  const kept = (await registers.find(key).catch(noteIn)) ?? (await runAndKeep(registers, key, handler));
   unwrittenOf.get(registers)?.delete(key);
   return resultIn(kept) as Result;
 }
@@ -66,12 +69,11 @@ async function keep(registers: Registers, key: string, result: unknown): Promise
     // Bytes are written as they are under every codec.
     const bytes = new TextEncoder().encode(`${NOTE}${JSON.stringify(reason)}}`);
     const note = await persist(() => untyped(registers).write(key, bytes));
-    return note.outcome === 'won' ? note : ((await findIn(registers, key)) ?? note);
+    return note.outcome === 'won' ? note : ((await registers.find(key)) ?? note);
   }
 }
 
 function resultIn({ name, value, bytes, winner }: Found): unknown {
-  if (bytes === undefined) return value;
   const bytesClass = classInOpId(winner);
   if (bytesClass !== undefined) return bytesAs(bytesClass, bytes);
   if (!isNote(bytes)) return value;

@@ -16,7 +16,7 @@ export interface Content {
   readonly isBuffer: boolean;
 }
 
-/** A cell that was read. A double may know the value alone. */
+/** A cell that was read. An empty one has no `winner`. */
 interface Cell {
   readonly value: unknown;
   readonly winner?: string;
@@ -97,23 +97,11 @@ export class Cells {
     options?: CallOptions,
   ): AsyncGenerator<{ position: number; content: unknown }> {
     let position = from;
-    for await (const cell of this.#readEach(from, to, options)) {
+    for await (const cell of this.#registers.readMany(this.#namesOf(from, to), options)) {
       if ('error' in cell) yield { position, content: ignoreRetired(cell.error) };
       else yield { position, content: entriesIn(cell) ?? (await this.fill(position, options)) };
       position += 1;
     }
-  }
-
-  async *#readEach(from: number, to: number, options?: CallOptions): AsyncGenerator<Cell | { error: unknown }> {
-    const names = this.#namesOf(from, to);
-    const client = clientOf(this.#registers);
-    if (client !== undefined) yield* client.readMany(names, options);
-    else
-      for (const name of names)
-        yield await this.#registers.read(name, options).then(
-          (value) => ({ value }),
-          (error: unknown) => ({ error }),
-        );
   }
 
   *#namesOf(from: number, to: number): Generator<string> {
