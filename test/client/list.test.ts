@@ -25,7 +25,6 @@ const names = async (pattern?: string, options?: ListOptions) =>
   (await all(registers.list(pattern, options))).map(({ name }) => name);
 
 const ORDERS = ['orders.1', 'orders.3', 'orders.eu.2'];
-const refusal = (code: 400 | 410) => ({ outcome: 'refused', code, error: 'of another release' }) as const;
 const page = (after: string | undefined, ...listed: string[]) =>
   ({ outcome: 'listed', registers: listed.map((name) => ({ name, decision: undefined })), after }) as const;
 
@@ -81,17 +80,6 @@ test.each([
   expect(() => registers.list('>', options as ListOptions)).toThrow(BadInputError);
 });
 
-test('a page that a member of release 0.1.4 refuses is asked for again', async () => {
-  world.member.nextPages.push(refusal(400), page('orders.1', 'orders.1'), refusal(410), refusal(400));
-  expect(await names('orders.>')).toEqual(ORDERS);
-});
-
-test('if only members of release 0.1.4 are left, their list is sorted and continues the one that was begun', async () => {
-  const refusals = Array.from({ length: 8 }, () => refusal(400));
-  world.member.nextPages.push(page('b', 'b'), ...refusals, page('p', 'e', 'b', 'c'), page(undefined, 'd', 'a', 'c'));
-  expect(await names('>', { after: 'a', limit: 3 })).toEqual(['b', 'c', 'd']);
-});
-
 test('a page is asked for as often as a read is, and a late answer counts', async () => {
   const patient = createRegisters(world.client, { timeoutMs: 60_000, tryTimeoutMs: 50 });
   let answer: (late: ReturnType<typeof page>) => void = () => undefined;
@@ -108,12 +96,12 @@ test('a member that is busy is asked again', async () => {
   expect(await names('orders.>')).toHaveLength(3);
 });
 
-test('a member of an earlier release is named as the reason', async () => {
-  world.member.nextPages.push(...Array.from({ length: 9 }, () => refusal(400)));
+test('a page that a member refuses as bad input is not asked for again', async () => {
+  world.member.nextPages.push({ outcome: 'refused', code: 400, error: 'It is ill-formed.' });
   await expect(names('orders.>')).rejects.toMatchObject({
     code: 'STELE_REFUSED',
-    status: 503,
-    message: expect.stringContaining('earlier release'),
+    status: 400,
+    message: expect.stringContaining('It is ill-formed.'),
   });
 });
 

@@ -2,12 +2,11 @@ import { BadInputError } from '../../contract/errors.ts';
 import { cursorOf } from '../../contract/list-cursor.ts';
 import { problemWithName } from '../../contract/names.ts';
 import type { ListOptions } from '../options.ts';
-import { orderedPage } from './earlier-release.ts';
 import { type Page, Pages, type PagesOptions } from './pages.ts';
 
 /** Lists the names of decided registers in order. Nothing is sent before the first name is asked for. */
 export function listNames(client: PagesOptions, pattern: string, options: ListOptions): AsyncGenerator<string, void> {
-  return namesIn(new Pages(client, pattern, options), options.after ?? '', options.limit);
+  return namesIn(new Pages(client, pattern, options), options);
 }
 
 /** @throws BadInputError for an invalid `limit` or `after`. */
@@ -21,18 +20,17 @@ export function assertRange(limit: number | undefined, after: string | undefined
 }
 
 /** Yields the names of each page while the next one is on its way. */
-async function* namesIn(pages: Pages, after: string, limit: number | undefined): AsyncGenerator<string, void> {
-  let [last, left] = [after, limit];
-  const request = (cursor: string) => {
-    const page = orderedPage(pages, cursor, last, left);
+async function* namesIn(pages: Pages, { after, limit }: ListOptions): AsyncGenerator<string, void> {
+  let left = limit;
+  const request = (cursor: string | undefined) => {
+    const page = pages.get(cursor, left);
     // The caller may leave the loop before it reads the page.
     page.catch(() => undefined);
     return page;
   };
-  for (let coming: Promise<Page> | undefined = request(cursorOf(after)); coming !== undefined; ) {
+  for (let coming: Promise<Page> | undefined = request(after && cursorOf(after)); coming !== undefined; ) {
     const page: Page = await coming;
     const names = page.names.slice(0, left);
-    last = names.at(-1) ?? last;
     if (left !== undefined) left -= names.length;
     coming = page.after === undefined || left === 0 ? undefined : request(page.after);
     yield* names;

@@ -72,7 +72,7 @@ export class Pages {
       return { names: reply.registers.map(({ register }) => register), after: reply.after };
     } catch (error) {
       if (scope === undefined && isUnanswered(error)) throw withHintAtGroups(error);
-      if (!isRefused(error, 403) || this.#scopes.length === 1) throw error;
+      if (!RefusedError.is(error) || error.status !== 403 || this.#scopes.length === 1) throw error;
       this.#scopes.shift();
       return await this.get(after, limit);
     }
@@ -87,8 +87,4 @@ function isUnanswered(error: unknown): error is RefusedError {
 function withHintAtGroups({ status, message, cause, isRetryable }: RefusedError): RefusedError {
   const hint = 'Behind groups, a pattern needs a first token that is no wildcard: list each one, or export each group.';
   return new RefusedError(status, `${message} ${hint}`, cause, isRetryable);
-}
-
-export function isRefused(error: unknown, ...statuses: readonly number[]): boolean {
-  return RefusedError.is(error) && statuses.includes(error.status);
 }

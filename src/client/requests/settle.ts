@@ -27,8 +27,7 @@ export interface SettleOptions {
   /** Creates the error for an operation without a certain answer. */
   readonly inDoubt: (reason: string, cause: unknown) => SteleError;
   /**
-   * Creates the error for a retired name. Only writes and reads have it: for a list, the same status means that its
-   * cursor is too old.
+   * Creates the error for a retired name. Only writes and reads have it.
    * @param isInDoubt whether an attempt of this call may have started the operation.
    */
   readonly retired?: (isInDoubt: boolean) => SteleError;

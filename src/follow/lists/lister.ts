@@ -1,5 +1,5 @@
 import { DamagedBlockError } from '../../contract/damaged-block.ts';
-import { cursorOf, isJournalPosition, nameInCursor, wrappedCursor } from '../../contract/list-cursor.ts';
+import { cursorOf, nameInCursor } from '../../contract/list-cursor.ts';
 import { problemWithName } from '../../contract/names.ts';
 import {
   type Listed,
@@ -31,7 +31,7 @@ const VALUES_READ_MAX = 64;
 const NAMES_READ_MAX = 512;
 
 interface ListerParts {
-  readonly store: Pick<Store, 'damage' | 'identity' | 'loadForCopy' | 'namesAfter' | 'retired'>;
+  readonly store: Pick<Store, 'damage' | 'loadForCopy' | 'namesAfter' | 'retired'>;
   readonly clock: Clock;
   readonly barrier: Pick<ListBarrier, 'wait'>;
   readonly read: QuorumRead;
@@ -60,9 +60,7 @@ export class Lister {
 
   /** Returns the next page. It has every register of its range that was decided before the call. */
   async list(request: ListRequest): Promise<ListResult> {
-    const cursor = request.after ?? '';
-    if (isJournalPosition(cursor, this.#parts.store.identity.members)) return EARLIER_CURSOR;
-    const after = nameInCursor(cursor);
+    const after = nameInCursor(request.after ?? '');
     const problem = after === '' ? undefined : problemWithName(after);
     if (problem !== undefined) return refused(400, `The field "after" is not a name. ${problem}`);
     if (this.#pages >= PAGES_MAX) return BUSY;
@@ -71,7 +69,7 @@ export class Lister {
       const page = await this.#page(request, after);
       if ('outcome' in page) return page;
       const { registers, next } = page;
-      return { outcome: 'listed', registers, after: next === undefined ? undefined : cursorFor(request, next) };
+      return { outcome: 'listed', registers, after: next === undefined ? undefined : cursorOf(next) };
     } catch (cause) {
       if (cause instanceof DamagedBlockError) return DAMAGED;
       throw cause;
@@ -187,15 +185,6 @@ function bytesOf({ name, decision }: Listed): number {
   return decision ? bytes + VALUE_AROUND_BYTES + Math.ceil((4 * decision.proposal.value.length) / 3) : bytes;
 }
 
-/**
- * Returns the `after` of a reply. It is a plain name if the request shows that its sender knows this release, unless it
- * is empty: a program could take that for the end.
- */
-function cursorFor({ after, limit }: ListRequest, name: string): string {
-  const knowsNames = limit !== undefined || (after !== undefined && after === nameInCursor(after));
-  return knowsNames && name !== '' ? cursorOf(name) : wrappedCursor(name);
-}
-
 function withoutIndex(problem: string): Refused {
   return refused(
     503,
@@ -203,10 +192,6 @@ function withoutIndex(problem: string): Refused {
   );
 }
 
-const EARLIER_CURSOR = refused(
-  410,
-  'This list was begun by a member of an earlier release, and this member cannot continue it. Begin again, without "after".',
-);
 const BUSY = refused(
   429,
   'This member has reached its limit of lists in progress. Send the same request after a pause.',

@@ -208,13 +208,19 @@ test.each([
   expect(await codeWith({ ...RULES, countsForList: () => true })).toBeUndefined();
 });
 
-test('a position of release 0.1.4 gets 410, and a name that looks like one does not', async () => {
+test('a list continues after a plain name of any shape, and after a wrapped one', async () => {
   const { own, page } = startWorld();
-  const names = ['logs/web/2026/12/25/23', 'n2/x/1/2/3/4', 'z'];
-  await save(own, DECIDED, ...names);
-  expect(await page({ after: 'n1/6f0a/311/0/0/9127' })).toEqual({ code: 410 });
-  expect(await page({ after: `gone/${'0f'.repeat(16)}/311/0/0/9127` })).toEqual({ code: 410 });
+  await save(own, DECIDED, 'a', 'n2/x/1/2/3/4', 'z');
+  expect((await page({ after: 'n2/x/1/2/3/4' })).names).toEqual(['z']);
+  expect((await page({ after: 'after/~n2/x/1/2/3/4/0/0/0/0' })).names).toEqual(['z']);
+  expect((await page({ after: 'after/~a/0/0/0/0' })).names).toEqual(['n2/x/1/2/3/4', 'z']);
+  for (const after of ['', 'after/~/0/0/0/0']) expect((await page({ after })).names).toHaveLength(3);
   expect(await page({ after: 'a..b' })).toEqual({ code: 400 });
-  const second = await page({ after: names[0], limit: 1 });
-  expect([second.names, (await page({ after: second.after })).names]).toEqual([[names[1]], ['z']]);
+});
+
+test('a reply has a plain name in "after", unless a member of 0.10.0 could refuse it', async () => {
+  const { own, page } = startWorld();
+  await save(own, DECIDED, 'a', 'n2/x/1/2/3/4', 'z');
+  expect(await page({ bytesMax: 1 })).toMatchObject({ names: ['a'], after: 'a' });
+  expect((await page({ limit: 2 })).after).toBe('after/~n2/x/1/2/3/4/0/0/0/0');
 });
