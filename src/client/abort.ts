@@ -1,10 +1,5 @@
 import type { Attempt, Call } from './requests/attempt.ts';
 
-/*
- * A caller's signal may be a polyfill. Those can lack `reason` and `throwIfAborted`, and call their listeners with
- * another `this`.
- */
-
 /** The only listener on a signal, and the callbacks that it calls. */
 interface SharedListener {
   readonly callbacks: Set<() => void>;
@@ -12,17 +7,6 @@ interface SharedListener {
 }
 
 const listenerOf = new WeakMap<AbortSignal, SharedListener>();
-
-/** Returns the reason of an aborted signal, or an `AbortError` if it has none. */
-export function abortReasonOf(signal: AbortSignal | undefined): unknown {
-  if (signal?.reason !== undefined) return signal.reason;
-  return Object.assign(new Error('This operation was aborted'), { name: 'AbortError' });
-}
-
-/** Throws the reason of a signal, if it is aborted. */
-export function throwIfAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw abortReasonOf(signal);
-}
 
 /**
  * Calls back once a signal is aborted. All calls on one signal share a listener, because adding and removing

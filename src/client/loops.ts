@@ -1,5 +1,5 @@
 import { BadInputError } from '../contract/errors.ts';
-import { onAbort, throwIfAborted } from './abort.ts';
+import { onAbort } from './abort.ts';
 import type { Subscription } from './subscriptions.ts';
 
 /* The parts that give all loops the same behavior. The section "Loops" of `docs/API.md` states it. */
@@ -109,7 +109,7 @@ async function* untilLeft<Item>(
 ): AsyncGenerator<Item, void> {
   try {
     for await (const item of items) {
-      throwIfAborted(signal);
+      signal?.throwIfAborted();
       yield item;
     }
   } finally {

@@ -4,7 +4,6 @@ import { OP_ID_HEADER, readyHeaders } from '../contract/headers.ts';
 import type { Retirements } from '../contract/retirement.ts';
 import { markAt } from '../contract/retirement.ts';
 import type { Subjects } from '../contract/subjects.ts';
-import { throwIfAborted } from './abort.ts';
 import type { DecidedCache } from './decisions/mirror.ts';
 import { listNames } from './lists/names.ts';
 import type { CallOptions, ListOptions, WriteOptions } from './options.ts';
@@ -109,7 +108,7 @@ export class ClientOperations {
    * @throws the errors of `Registers.read` that can occur once something may have been sent.
    */
   async read(name: string, { signal, timeoutMs = this.#options.timeoutMs }: CallOptions): Promise<Answer> {
-    throwIfAborted(signal);
+    signal?.throwIfAborted();
     const known = this.#options.cache?.get(name);
     if (known !== undefined && !this.#options.retired.covers(name)) return known;
     const entry = { name, opId: '', value: NOTHING };

@@ -41,11 +41,13 @@ export function assertOptions(options: unknown): void {
   const { signal, timeoutMs } = options as CallOptions;
   assertDuration('timeoutMs', timeoutMs);
   if (signal === undefined || isSignal(signal)) return;
-  throw new BadInputError('The option signal is not an AbortSignal. Pass controller.signal. Nothing was sent.');
+  throw new BadInputError(
+    'The option signal is not an AbortSignal. Pass controller.signal of the built-in AbortController. Nothing was sent.',
+  );
 }
 
 function isSignal(value: unknown): boolean {
-  return typeof (value as Partial<AbortSignal> | null)?.addEventListener === 'function';
+  return typeof (value as Partial<AbortSignal> | null)?.throwIfAborted === 'function';
 }
 
 /**

@@ -2,7 +2,7 @@ import { RefusedError } from '../contract/errors.ts';
 import { ask, listen } from '../nats-libraries/guarded-callbacks.ts';
 import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
 import { respond } from '../nats-libraries/sending.ts';
-import { abortReasonOf, onAbort, throwIfAborted } from './abort.ts';
+import { onAbort } from './abort.ts';
 import type { Connection, Message } from './connection.ts';
 import { ConnectionWatch, closedError } from './decisions/connection-watch.ts';
 import type { CallOptions } from './options.ts';
@@ -71,12 +71,12 @@ async function whileOpen<Result>(
   signal: AbortSignal | undefined,
   task: () => Promise<Result>,
 ): Promise<Result> {
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const releases: (() => void)[] = [];
   try {
     return await new Promise<Result>((resolve, reject) => {
       releases.push(
-        onAbort(signal, () => reject(abortReasonOf(signal))),
+        onAbort(signal, () => reject(signal?.reason)),
         ConnectionWatch.of(connection).follow({ onClosed: reject }),
         hold(reject),
       );

@@ -27,7 +27,7 @@ export function assertFunction(what: string, value: unknown): void {
 export function assertOptions(options: CallOptions): void {
   if (Object(options) !== options) refuse('The argument options', options, 'an object such as { signal }');
   const { signal } = options;
-  if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
+  if (signal !== undefined && typeof signal?.throwIfAborted !== 'function') {
     refuse('The option signal', signal, 'an AbortSignal');
   }
 }

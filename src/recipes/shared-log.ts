@@ -90,8 +90,7 @@ export class SharedLog<Entry> {
         if (content === undefined) throw new RetiredError(this.#cells.nameOf(position));
         for (const entry of content as Entry[]) yield { position, entry };
       }
-      // A polyfilled signal may lack `reason` and `throwIfAborted`.
-      if (options.signal?.aborted) throw AbortSignal.abort(options.signal.reason).reason;
+      options.signal?.throwIfAborted();
     } finally {
       state.hasEnded = true;
     }

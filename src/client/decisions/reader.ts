@@ -1,6 +1,6 @@
 import type { StreamAddress } from '../../contract/decisions-stream.ts';
 import { BadInputError, ValueError } from '../../contract/errors.ts';
-import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
+import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';
 import type { DecisionsOptions } from '../options.ts';
@@ -29,7 +29,7 @@ export interface Kept extends Watched {
 /** Reads the stream of decisions. Before the loop begins, it only asks where the stream ends, for `from: 'now'`. */
 export function readDecisions(connection: Connection, kept: Kept, options: DecisionsOptions): Decisions {
   const { durable, from = 'start', ack = 'auto', unacknowledgedMax, signal } = options;
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const stream = new JetStream(connection, kept.stream);
   const position = positionOf(from);
   if (durable !== undefined) assertDurable(durable);
@@ -44,7 +44,7 @@ export function readDecisions(connection: Connection, kept: Kept, options: Decis
     from === 'now' ? stream.lastSequence(kept.subject).then((last) => consumer.startAfter(last)) : undefined;
   if (started !== undefined) kept.onStarting(started);
   const feed = new Feed(stream, consumer);
-  const endAbort = onAbort(signal, () => feed.end({ error: abortReasonOf(signal) }));
+  const endAbort = onAbort(signal, () => feed.end({ error: signal?.reason }));
   const letGo = kept.hold(() => feed.end());
   const stop = () => {
     endAbort();

@@ -1,7 +1,7 @@
 import { RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
 import { backoffMs } from '../../timing/pauses.ts';
 import { attempt } from '../../timing/timers.ts';
-import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
+import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';
 import type { Decided } from '../outcomes.ts';
@@ -28,7 +28,7 @@ export async function waitUntilDecided(
   { name, subject, find, hold }: Waited,
   { timeoutMs, signal }: WaitOptions,
 ): Promise<Decided> {
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const wakeup = new Wakeup();
   let lastFailure: unknown;
   const look = () =>
@@ -42,7 +42,7 @@ export async function waitUntilDecided(
   const letGo = hold(wakeup.fail);
   const timeUp = () => wakeup.fail(new WaitTimeoutError(name, timeoutMs ?? 0, lastFailure));
   const timer = timeoutMs === undefined ? undefined : setTimeout(attempt, timeoutMs, timeUp, wakeup.fail);
-  const endAbort = onAbort(signal, () => wakeup.fail(abortReasonOf(signal)));
+  const endAbort = onAbort(signal, () => wakeup.fail(signal?.reason));
   try {
     for (let looks = 0; ; looks += 1) {
       wakeup.reset();

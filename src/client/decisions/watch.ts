@@ -1,7 +1,7 @@
 import { REPEATED } from '../../contract/announcement-stamp.ts';
 import { RecentNames } from '../../contract/recent-names.ts';
 import { after, attempt } from '../../timing/timers.ts';
-import { abortReasonOf, onAbort, throwIfAborted } from '../abort.ts';
+import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';
 import type { WatchOptions } from '../options.ts';
@@ -80,7 +80,7 @@ export function startWatch(
   options: WatchOptions | undefined,
 ): Watch {
   const { timeoutMs, signal, queueMax } = options ?? {};
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const startedMs = Date.now();
   const mailbox = new Mailbox(
     queueMax ?? QUEUE_MAX,
@@ -115,7 +115,7 @@ export function startWatch(
     },
     onClosed: (error) => end({ error }),
   });
-  const endAbort = onAbort(signal, () => end({ error: abortReasonOf(signal) }));
+  const endAbort = onAbort(signal, () => end({ error: signal?.reason }));
   // Whichever way it ends, nothing else remains.
   const end = (how?: { readonly error: unknown }) => {
     mailbox.end(how);

@@ -1,5 +1,4 @@
 import { RetiredError } from '../../contract/errors.ts';
-import { throwIfAborted } from '../abort.ts';
 import { Loop } from '../loops.ts';
 import type { ListOptions } from '../options.ts';
 import type { FailedOutcome, ListedOutcome, Listing, ReadOutcome } from '../outcomes.ts';
@@ -30,14 +29,14 @@ export function listingOf(source: Listable, { signal, timeoutMs, values, limit, 
     const names = source.names({ signal: loop.signal, timeoutMs, limit: count, after: last });
     let [listed, retired] = [0, 0];
     for await (const one of values ? source.read(names, new Loop(loop.signal), timeoutMs) : names) {
-      throwIfAborted(loop.signal);
+      loop.signal.throwIfAborted();
       const item: Item = typeof one === 'string' ? { outcome: 'listed', name: one, value: undefined } : one;
       last = item.name;
       listed += 1;
       if (item.outcome === 'failed' && RetiredError.is(item.error)) retired += 1;
       else yield item;
     }
-    throwIfAborted(loop.signal);
+    loop.signal.throwIfAborted();
     isAtEnd = listed !== count;
     return retired;
   }

@@ -3,7 +3,7 @@ import { isWithin } from '../../contract/names.ts';
 import { literalIn } from '../../contract/patterns.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { throwIfAborted, untilAborted } from '../abort.ts';
+import { untilAborted } from '../abort.ts';
 import type { CallOptions } from '../options.ts';
 import type { TryTime } from '../requests/attempt.ts';
 import type { Requester } from '../requests/requester.ts';
@@ -53,7 +53,7 @@ export class Pages {
   async get(after: string | undefined, limit?: number): Promise<Page> {
     const { subjects, requester, tryTimeoutMs } = this.#options;
     const { signal, timeoutMs = this.#options.timeoutMs } = this.#call;
-    throwIfAborted(signal);
+    signal?.throwIfAborted();
     const [list, [scope]] = [this.#pattern, this.#scopes];
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
     const payload = new TextEncoder().encode(JSON.stringify({ list, after, limit }));

@@ -1,4 +1,4 @@
-import { onAbort, throwIfAborted } from '../abort.ts';
+import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { Loop } from '../loops.ts';
 import type { FailedOutcome } from '../outcomes.ts';
@@ -31,16 +31,16 @@ export async function* eachOf<Item, Outcome>(
   try {
     void ahead.run();
     for (;;) {
-      throwIfAborted(signal);
+      signal.throwIfAborted();
       const next = ahead.first;
       if (next !== undefined) {
         const outcome = await next;
-        throwIfAborted(signal);
+        signal.throwIfAborted();
         ahead.shift(outcome);
         yield outcome;
       } else if (!(await ahead.more())) break;
     }
-    throwIfAborted(signal);
+    signal.throwIfAborted();
   } finally {
     loop.end();
     letGo();

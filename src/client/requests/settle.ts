@@ -1,7 +1,6 @@
 import { RefusedError, type SteleError } from '../../contract/errors.ts';
 import { RETIRED_CODE } from '../../contract/retirement.ts';
 import { backoffMs } from '../../timing/pauses.ts';
-import { abortReasonOf } from '../abort.ts';
 import { type Answer, type Attempt, type Failure, Interest, type TryTime } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';
@@ -132,7 +131,7 @@ function errorOf(
 ): unknown {
   if (attempt.type === 'aborted') {
     const mayHaveStarted = hasEffects && (doubt !== undefined || attempt.isSent);
-    return mayHaveStarted ? inDoubt('The caller stopped waiting.', abortReasonOf(signal)) : abortReasonOf(signal);
+    return mayHaveStarted ? inDoubt('The caller stopped waiting.', signal?.reason) : signal?.reason;
   }
   const { reason, isTransient, cause } = attempt.type === 'in-doubt' ? (doubt ?? attempt.failure) : attempt.failure;
   // A permanent refusal settles a read. It says nothing about an earlier attempt of a write.

@@ -4,7 +4,7 @@ import { jsonIn } from '../../contract/json-bytes.ts';
 import { type MarkOutlook, type RetireResult, SENDER_HEADER } from '../../contract/retirement.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { throwIfAborted, untilAborted } from '../abort.ts';
+import { untilAborted } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import type { RetireOutcome } from '../outcomes.ts';
 import type { TryTime } from '../requests/attempt.ts';
@@ -75,7 +75,7 @@ export async function askOutlook(
   { rule, body }: AskedRule,
 ): Promise<Outlook> {
   if (rule.kind !== 'time' && rule.kind !== 'keep') return {};
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const payload = new TextEncoder().encode(JSON.stringify({ ...body, dryRun: true }));
   const options = { timeoutMs: Math.min(timeoutMs, 2 * tryTimeoutMs) };
   const asked = requester.attempt(subjects.retireOf(rule.name), payload, options, REPLIES);

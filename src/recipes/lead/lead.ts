@@ -59,7 +59,6 @@ export async function lead<Result>(
   assertOptions(options);
   // A signal in the place of the options would never stop the work.
   if ('aborted' in options) refuse('The argument options', options, 'an object such as { signal }');
-  // The campaign gets a signal of its own, because a polyfill may lack `reason` and `throwIfAborted`.
   return await race(options.signal, (stop) => campaign(officeOf(registers, office, options), work, stop));
 }
 

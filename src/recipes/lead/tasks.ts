@@ -57,7 +57,6 @@ function onAbort(signal: AbortSignal | undefined, callback: () => void): () => v
   };
 }
 
-/** Creates a listener for one signal, because a polyfill may not pass the signal as `this`. */
 function createListener(signal: AbortSignal): SharedListener {
   const callbacks = new Set<() => void>();
   const callAll = () => {

@@ -5,7 +5,6 @@ import { z } from 'zod';
 import { BadInputError, RefusedError, RetiredError } from '../../../src/index.ts';
 import { currentTerm, elect, lead, nextTerm, type OwnTerm } from '../../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../../src/testing/index.ts';
-import { polyfilledController } from '../../support/polyfilled-signal.ts';
 import { campaign } from './candidacy.ts';
 
 /** No test waits for this lease, so a busy machine cannot end it. */
@@ -58,14 +57,15 @@ describe('lead resigns and settles', () => {
     expect([await registers.ping('billing.epoch-1'), (await names()).at(-1)]).toEqual(['nobody', '1.ended']);
   });
 
-  test('with an AbortError for a polyfilled signal, as a leader and as a follower', async () => {
-    const { signal, abort, listeners } = polyfilledController();
+  test('with an AbortError as a leader and as a follower, and keeps no listener', async () => {
+    const shutdown = new AbortController();
+    const { signal } = shutdown;
     const run = () => lead(registers, 'billing', (term) => once(term.signal, 'abort'), { signal, leaseMs: LONG_MS });
     const ended = Promise.allSettled([run(), run()]);
     await expect.poll(names).toContain('1.began');
-    abort();
+    shutdown.abort();
     expect(await ended).toMatchObject(Array(2).fill({ reason: { name: 'AbortError' } }));
-    expect([await names(), listeners()]).toEqual([['1', '1.began', '1.ended'], 0]);
+    expect([await names(), getEventListeners(signal, 'abort')]).toEqual([['1', '1.began', '1.ended'], []]);
   });
 
   test('with an error that the work has while it shuts down', async () => {

@@ -1,8 +1,8 @@
+import { getEventListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { SharedLog } from '../../src/recipes/index.ts';
+import { lead, SharedLog } from '../../src/recipes/index.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
-import { polyfilledController } from '../support/polyfilled-signal.ts';
 
 type Call = [name: string, call: (options: { signal: AbortSignal }) => Promise<unknown>];
 
@@ -23,15 +23,16 @@ test.each<Call>([
   ['answerPings', (options) => registers.answerPings('a', options)],
   ['watch', async (options) => run(registers.watch('>', options))],
   ['decisions', async (options) => run(registers.decisions(options))],
-])('a polyfilled signal ends %s, and keeps no listener', async (_, call) => {
-  const { signal, abort, listeners } = polyfilledController();
+])('a signal ends %s, and keeps no listener', async (_, call) => {
+  const controller = new AbortController();
+  const { signal } = controller;
   const waiting = call({ signal });
   await registers.write('b', 1);
   await nextTurn();
-  abort();
+  controller.abort();
   await expect(waiting).rejects.toMatchObject(ABORTED);
   await expect(call({ signal })).rejects.toMatchObject(ABORTED);
-  expect(listeners()).toBe(0);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
 
 test.each<Call>([
@@ -42,10 +43,22 @@ test.each<Call>([
   ['read', (options) => registers.read('a', options)],
   ['write', (options) => registers.write('a', 1, options)],
   ['SharedLog.read', (options) => run(new SharedLog(registers, 'log').read(0, options))],
-])('%s works with a polyfilled signal until that aborts', async (_, call) => {
-  const { signal, abort, listeners } = polyfilledController();
+])('%s works with a signal until that aborts', async (_, call) => {
+  const controller = new AbortController();
+  const { signal } = controller;
   await call({ signal });
-  abort();
+  controller.abort();
   await expect(call({ signal })).rejects.toMatchObject(ABORTED);
-  expect(listeners()).toBe(0);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+});
+
+test.each<Call>([
+  ['write', (options) => registers.write('a', 1, options)],
+  ['watch', async (options) => run(registers.watch('>', options))],
+  ['lead', (options) => lead(registers, 'a', () => 1, options)],
+])('%s refuses an imitation of a signal that lacks throwIfAborted, before it sends anything', async (_, call) => {
+  const signal = Object.assign(new EventTarget(), { aborted: false }) as AbortSignal;
+  const refusal = { code: 'STELE_BAD_INPUT', message: expect.stringContaining('AbortSignal') };
+  await expect(call({ signal })).rejects.toMatchObject(refusal);
+  expect(await registers.list().hasMore()).toBe(false);
 });
