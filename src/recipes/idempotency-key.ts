@@ -1,8 +1,8 @@
+import { LRUCache } from 'lru-cache';
 import { type Decided, type Registers, ValueError, type WriteOutcome } from '../index.ts';
 import { assertFunction } from './arguments.ts';
 import { bytesAs, classInOpId, classOfBytes, opIdWith } from './bytes.ts';
 import { snapshotOf, untyped } from './doubles.ts';
-import { Recent } from './idempotent/recent.ts';
 import { afterEffect, repeated } from './outages.ts';
 import { sentenceOfLoss, whyNeverWritten, withPlainZeros } from './results.ts';
 
@@ -14,7 +14,7 @@ const UNWRITTEN_MAX = 1_000;
 type Found = Pick<Decided, 'name' | 'value' | 'bytes'> & { readonly winner?: string };
 
 /** The results that could not be written, by their keys. The next call writes its result, and runs no handler. */
-const unwrittenOf = new WeakMap<Registers, Recent<{ readonly result: unknown }>>();
+const unwrittenOf = new WeakMap<Registers, LRUCache<string, { readonly result: unknown }>>();
 
 /**
  * Runs a handler under an idempotency key. Every call with the key returns the first result that was written, even if
@@ -49,7 +49,7 @@ async function runAndKeep(registers: Registers, key: string, handler: () => Prom
   try {
     return await keep(registers, key, result).catch(noteIn);
   } catch (error) {
-    const unwritten = unwrittenOf.get(registers) ?? new Recent(UNWRITTEN_MAX);
+    const unwritten = unwrittenOf.get(registers) ?? new LRUCache({ max: UNWRITTEN_MAX });
     unwrittenOf.set(registers, unwritten.set(key, { result }));
     throw afterEffect(error, `The handler for ${key} ran, but its result may not be stored yet.`);
   }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { BadInputError, type Registers, UnknownOutcomeError } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
 import { afterEffect } from '../outages.ts';
@@ -8,7 +9,6 @@ import { InProgressError, KeyReusedError, ResultNotKeptError } from './errors.ts
 import { isBytes, isSameRequest } from './fingerprint.ts';
 import { type ClaimStep, holdLease, leaseLeftMs } from './lease.ts';
 import type { IdempotentOutcome, IdempotentRun, Settings } from './options.ts';
-import { Recent } from './recent.ts';
 import { type Chain, forwardTo, type Step, Steps } from './steps.ts';
 
 interface CallRequest<Result = unknown> extends KeyedRequest {
@@ -36,7 +36,9 @@ const RELEASED = { type: 'released' } as const;
  * The ends of attempts that this process could not write, by the id of their claim's write. The next call that meets
  * such a claim writes its end, and so neither waits for the lease nor runs the handler again.
  */
-const unwritten = new Recent<typeof RELEASED | { readonly type: 'result'; readonly result: unknown }>(1_000);
+const unwritten = new LRUCache<string, typeof RELEASED | { readonly type: 'result'; readonly result: unknown }>({
+  max: 1_000,
+});
 
 /** One call, which walks along the steps of its key. It runs the handler at most once. */
 class KeyedCall {

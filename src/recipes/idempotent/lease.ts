@@ -1,7 +1,7 @@
+import { LRUCache } from 'lru-cache';
 import type { Registers } from '../../index.ts';
 import { untyped } from '../doubles.ts';
 import { endOf } from '../ends.ts';
-import { Recent } from './recent.ts';
 import { type ClaimNote, decidedWithin, joinLine, type Step, type Steps, splitLine } from './steps.ts';
 
 /*
@@ -32,7 +32,7 @@ const RENEWALS_A_TERM = 3;
 const NOTHING = new Uint8Array();
 
 /** The time at which this process first saw each of the latest terms, by the id of its write. */
-const firstSeenMs = new Recent<number>(10_000);
+const firstSeenMs = new LRUCache<string, number>({ max: 10_000 });
 
 /** Returns the rest of a term if it had begun when this process first saw it. The true rest is not longer. */
 function leftAtMostMs({ winner, leaseMs }: Term): number {

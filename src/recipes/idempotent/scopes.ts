@@ -1,9 +1,9 @@
+import { LRUCache } from 'lru-cache';
 import { RefusedError, type RegisterClient, type Registers } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
 import { isRetired } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
 import { keepMsOf, type Scope } from './options.ts';
-import { Recent } from './recent.ts';
 import { type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 
 /*
@@ -17,7 +17,7 @@ const LONG_AGO = '1970-01';
 const SCOPES_REMEMBERED = 10_000;
 
 /** The scopes of each client that have passed the check, or are being checked. */
-const checks = new WeakMap<Registers, Recent<Promise<Scope | undefined>>>();
+const checks = new WeakMap<Registers, LRUCache<string, Promise<Scope | undefined>>>();
 
 /**
  * Checks the `keep` of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
@@ -25,7 +25,8 @@ const checks = new WeakMap<Registers, Recent<Promise<Scope | undefined>>>();
  * @throws the errors of `RegisterClient.retire`.
  */
 export function ensureScope(registers: Registers, { scope, keep }: Scope): Promise<Scope | undefined> {
-  const scopes = checks.get(registers) ?? new Recent<Promise<Scope | undefined>>(SCOPES_REMEMBERED);
+  // With `max`, each client would reserve the room for all scopes at once.
+  const scopes = checks.get(registers) ?? new LRUCache({ maxSize: SCOPES_REMEMBERED, sizeCalculation: () => 1 });
   const both = `${scope} ${keep}`;
   const known = scopes.get(both);
   if (known !== undefined) return known;
