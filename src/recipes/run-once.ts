@@ -109,7 +109,7 @@ async function writeEnd(
 }
 
 /**
- * Writes a result that is bytes to a register of its own. The ending stays JSON, because releases before 0.5.0 read it.
+ * Writes a result that is bytes to a register of its own. The stored ending is always JSON.
  * @returns the bytes and their class; undefined if none were written.
  */
 async function keepBytes(registers: Registers, ended: string, result: unknown, given: CallOptions, persist: Persist) {

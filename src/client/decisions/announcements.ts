@@ -31,7 +31,7 @@ export function decidedIn(message: Message, nameIn: Watched['nameIn'], decode: W
   return { name: nameIn(subject), value: decode(bytes), bytes, ballot, winner: headers?.get(OP_ID_HEADER) ?? '' };
 }
 
-/** Reads the stamp of an announcement. Earlier releases send none, nor do members that fill the stream. */
+/** Reads the stamp of an announcement. Members that fill the stream send none. */
 export function stampIn(message: Message): Stamp | undefined {
   return parseStamp(headersIn(message)?.get(STAMP_HEADER) ?? '');
 }

@@ -66,7 +66,7 @@ export interface Outlook {
   readonly refusal?: string;
 }
 
-/** The refusals that the real request would get too. Members before 0.3.0 refuse the question itself, with 400. */
+/** The refusals that the real request would get too. */
 const LASTING_STATUSES: ReadonlySet<number> = new Set([409, 413]);
 
 /** Asks the members once what they would do with a time mark. A user that may not retire learns nothing. */
@@ -101,7 +101,7 @@ function attemptOf({ data }: Message): Attempt {
 function explained(attempt: Attempt, subject: string, { retireOf }: Subjects): Attempt {
   if (attempt.type !== 'not-started') return attempt;
   const { status, failure } = attempt;
-  const needs = `The user needs the permission to publish on ${subject}, and the members need release 0.2.0 or later and the permission to subscribe to ${retireOf('>')}.`;
+  const needs = `The user needs the permission to publish on ${subject}, and the members need the permission to subscribe to ${retireOf('>')}.`;
   if (status === 403) return notStarted(status, `NATS does not permit it. ${needs}`, false, failure.cause);
   if (natsFaultOf(failure.cause) !== 'no-responders') return attempt;
   const reason = `No member listens on ${subject}: none is up, the prefix differs, or the mappings of groups lack that subject. ${needs}`;

@@ -74,7 +74,7 @@ function doubtfulId({ first: { doubtful } }: Survey, { mark }: Outlook): string 
   if (doubtful === undefined) return undefined;
   const what = `${doubtful} only looks like a ULID or a UUIDv7, or has a time before 2016.`;
   if (mark?.isStrict) return `${what} The mark will never cover it.`;
-  return `${what} The mark covers it and all such names, even fresh ones, if the mark or any member is from before 0.3.0.`;
+  return `${what} The mark covers it and all such names, even fresh ones, if the mark is from before 0.3.0.`;
 }
 
 function minutesForMonths(keepMs: number, { first: { old } }: Survey): string | undefined {

@@ -38,7 +38,7 @@ export class ServingPeers {
     if (stage !== 'serving' || record?.storeId !== storeId) return;
     this.#sessions.set(member, session);
     if (record.session === session) return;
-    // Earlier releases saved no session, so their position may be one of this very process.
+    // A stored record may have no session. Then its position may be one of this very process.
     this.#onNewProcess({ member, storeId }, record.session === '' ? commits : hello.credentials.commits);
     lifetime.run(store.savePeer(member, { ...record, incarnation, session, commits }));
   }

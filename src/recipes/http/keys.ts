@@ -7,8 +7,8 @@ import { forwardTo, Steps } from '../idempotent/steps.ts';
  * The IETF draft makes the header a string of RFC 8941: in quotes, with parameters that mean nothing here. Most clients
  * send bare text. A header that is repeated arrives as a list.
  *
- * Releases before 0.5.0 take parameters and lists for a part of the key. So a request still begins at the registers of
- * that literal key, where it meets their responses and their running copies, and is forwarded from there.
+ * A response may be stored under the literal key, which includes parameters and lists, and by default it never expires.
+ * So a request begins at the registers of that key, and is forwarded from there unless they have a history.
  */
 
 const STRING = String.raw`"((?:[^"\\]|\\["\\])*)"`;

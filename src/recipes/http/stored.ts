@@ -14,7 +14,7 @@ import {
  * earlier middleware had set. A replay makes the same changes to the headers of its own request.
  */
 
-/** The line before the body. Releases before 0.5.0 know none of the optional fields, and 0.5.0 lacks `hookHeaders`. */
+/** The line before the body. A stored one may lack any of the optional fields. */
 interface Head extends Pick<Answer, 'status' | 'statusText' | 'headers' | 'form' | 'hookHeaders'> {
   /** The headers whose stored values follow those of earlier middleware, such as `Vary`. */
   readonly appended?: readonly string[] | undefined;
@@ -47,7 +47,7 @@ export function bytesOf(
   return joinLine({ status, statusText, headers, form, appended, removed, hookHeaders } satisfies Head, body);
 }
 
-/** Reads a stored response, and marks it as a replay. Releases before 0.3.0 stored the headers of the connection too. */
+/** Reads a stored response, and marks it as a replay. It drops the hop-by-hop headers that some records have. */
 export function replayOf(bytes: Uint8Array, preset: HeaderPairs): Answer {
   const { line, rest: body } = splitLine<Head>(bytes);
   const { status, statusText, form, hookHeaders, appended = [], removed = [] } = line;

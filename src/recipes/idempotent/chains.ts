@@ -8,8 +8,8 @@ import { ensureScope } from './scopes.ts';
 import { type Chain, forwardTo, Steps } from './steps.ts';
 
 /*
- * Every copy of a service must meet the others in the first register of a chain. So a key that is to be stored elsewhere
- * than an earlier release or an earlier scope would store it first takes that register, with a forward.
+ * Every copy of a service must meet the others in the first register of a chain, and a key may already have a history
+ * under another name, such as that in an earlier scope. So it first takes that register, with a forward.
  */
 
 /** The hex digits of the id that fit into a name beside the token: 128 bits. */

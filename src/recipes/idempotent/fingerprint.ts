@@ -16,7 +16,7 @@ async function hashOf(data: Uint8Array | string): Promise<string> {
 
 /** The fingerprints of a request. Two requests are the same if they agree in any. */
 export interface Fingerprints {
-  /** The only one that releases before 0.3.0 compare. */
+  /** Every stored claim has this one, and some have no other. */
   readonly fingerprint: string;
   /** Leaves out what may differ in a retry, such as the boundary of a form. */
   readonly alias?: string | undefined;

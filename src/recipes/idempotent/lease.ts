@@ -13,7 +13,7 @@ import { type ClaimNote, decidedWithin, joinLine, type Step, type Steps, splitLi
  * If the answer is late, a successor starts early. That costs a second run with a higher attempt, never a second result.
  *
  * A lease that is renewed consists of terms, to each of which this applies. The claim is the first, and `<claim>.1`,
- * `<claim>.2`, … follow. Releases before 0.3.0 know no terms, and wait for the longest that the lease can last.
+ * `<claim>.2`, … follow. A claim without `termMs` has one term, which is its whole lease.
  */
 
 export type ClaimStep = Step & ClaimNote;

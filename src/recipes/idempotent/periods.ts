@@ -14,7 +14,7 @@
 const UUID_7 = /^0[1-3][\da-f]{6}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i;
 const ULID = /^0[1-3][\dA-HJKMNP-TV-Z]{24}$/i;
 const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-/** No release has run a key that had expired by this time, which is after all ULIDs that consist of hex digits. */
+/** No key was ever stored that had expired by this time, which is after all ULIDs that consist of hex digits. */
 const FIRST_EXPIRY_MS = Date.UTC(2024, 0);
 /** A strict mark reads no id with an earlier time. */
 const FIRST_ID_MS = Date.UTC(2016, 0);

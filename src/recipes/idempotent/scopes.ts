@@ -9,7 +9,7 @@ import { type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 /*
  * The names of a key's registers depend on `keep`, so a copy with another `keep` would run the key again. The first copy
  * with a `keep` records it in `<scope>.idempotency.keep`. A copy with another one warns, and looks for its keys under
- * the other names too. It does not refuse to run, because programs for 0.2 have several kinds of keys in one scope.
+ * the other names too. It does not refuse to run, because a scope may already hold keys of several kinds.
  */
 
 /** A month that every time mark covers. */

@@ -34,7 +34,7 @@ export interface ClaimNote extends Fingerprints {
   readonly forward?: Chain;
 }
 
-/** Returns a forward. Releases before 0.3.0 take it for a claim whose lease never ends, so they run nothing. */
+/** Returns a forward. Its stored form is a claim whose lease never ends. */
 export function forwardTo(forward: Chain, { fingerprint }: Fingerprints): ClaimNote {
   return { type: 'claim', attempt: 1, fingerprint, startedMs: 0, leaseMs: Number.MAX_SAFE_INTEGER, forward };
 }

@@ -2,7 +2,7 @@ import type { RegisterClient } from '../../index.ts';
 import { keepMsOf, type Scope } from './options.ts';
 import { PERIOD_END, periodsAt, timeIn, tokenOf } from './periods.ts';
 
-/* A scope has no record of its `keep` if it has none, or if a release before 0.3.0 set it. Then its names tell. */
+/* A scope without a record of its `keep` may still hold keys that were stored with one. Then its names tell. */
 
 const SAMPLE_NAMES = 100;
 const ID = /^[\da-f]{64}$/;

@@ -5,8 +5,8 @@ import { describesBody, payloadOf, type Reply, setHead } from './reply.ts';
 /**
  * Corrects a replay once the earlier `onSend` hooks have run: a stored cookie gives way to a fresh one of its name.
  *
- * Releases before 0.5.0 stored a response after those hooks, and without a form. Its body must not be changed twice. Its
- * cookies may hold the session of another user, so they also give way to those that the client already has.
+ * A response without a `form` may have been stored after those hooks. Its body must not be changed twice. Its cookies
+ * may hold the session of another user, so they also give way to those that the client already has.
  * @param cookieHeader the header `Cookie` of the request.
  * @returns the payload to send, or undefined to leave it as it is.
  */
