@@ -31,7 +31,7 @@ export function keptDecisionOf(decided: Decided, message: Message, feed: Feed, m
   return Object.defineProperties(
     { ...decided, sequence },
     { ack: { value: ack, enumerable: mode.ack === 'manual' }, nak: { value: nak }, deliveries: { value: () => times } },
-  );
+  ) as KeptDecision;
 }
 
 function delayIn(options: NakOptions | undefined): number {

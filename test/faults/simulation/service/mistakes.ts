@@ -77,7 +77,9 @@ export const SERVICE_MISTAKES: readonly ServiceMistake[] = [
     name: 'a list that ends normally when it cannot be read',
     scene: 'answerLost',
     property: 'a list misses nothing that was decided before',
-    library: ({ list }) => ({ list: ((pattern: string) => untilFailure(list(pattern))) as Library['list'] }),
+    library: ({ list }) => ({
+      list: (pattern) => Object.assign(untilFailure(list(pattern)), { hasMore: async () => false }),
+    }),
   },
   {
     name: 'a wait that reads once, and then relies on the announcement',
