@@ -32,7 +32,7 @@ export type { Settings } from '../settings.ts';
 export { type InitStoreOptions, initStore } from '../store/init.ts';
 export type { SteleNode } from './stele-node.ts';
 
-/** The options of `createNode`. To use `nats` for more, name its type, as in `NodeOptions<NatsConnection>`. */
+/** The options of `createNode`. `Nats` is the type of the connection. */
 export interface NodeOptions<Nats extends GivenConnection = GivenConnection> {
   /**
    * The connection to NATS, of `nats` 2 or `@nats-io/transport-node` 3, which the caller owns. Make it with
