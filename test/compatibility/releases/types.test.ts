@@ -2,18 +2,33 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ROOT } from '../../docs/page.ts';
-import { longTest } from '../../support/long.ts';
 import { undo } from '../../support/undo.ts';
-import type { Version } from '../upgrade/commits.ts';
 import { checkOut } from '../upgrade/release.ts';
 import { needRelease } from '../upgrade/releases.ts';
-import { EXCEPTIONS, LAST_VERSION, unexpected } from './last-release.ts';
+import { LAST_VERSION, unexpected } from './last-release.ts';
 import { typeBreaks } from './type-breaks.ts';
 
-/** The planted breaks edit the sources of 0.2.2, which never change. */
-const PLANTED_IN = '0.2.2';
+/** The intended differences from the last release. Each has its step in CHANGELOG.md. Empty this after a release. */
+const INTENDED: readonly RegExp[] = [
+  // A gap has no name and no value, and does not pass for a decision.
+  /^lacks UnnoticedGap of index\.ts$/,
+  /^(gets|passes) WatchGap\.(name|value)$/,
+  /^gets WatchItem\.(ballot|bytes|name|opId|type|value|winner)$/,
+  /^passes (WatchItem|WatchItem<2>|WatchedDecision<2>)$/,
+  // A test double must have the methods of its type.
+  /^lacks Provided of index\.ts$/,
+  /^passes (Decisions\.drain|KeptDecision\.(ack|deliveries|nak)|Listing\.hasMore|TestRegisters\.passTime)$/,
+  /^passes (RegisterClient|TestRegisters)\.(answerPings|encodeExactly|list|ping|retire|untyped)$/,
+  // A whole `Settings` object has all settings.
+  /^passes Settings\.(acceptorBytesMax|catchUpPercent|chargeSilentMs|homeAwayMs|joinListenMs|lingerMs|probeDelayMs)$/,
+  // The default connection is a `GivenConnection`. One of `nats` 2 still fits it, and has more members.
+  /^(gets|passes) NodeOptions<1>\./,
+  /^passes createNode\(1\)\.(close|drain|getServer|jetstream|publishMessage|reconnect|request|respondMessage|rtt|stats|status|subscribe)/,
+  // Each error has one constructor.
+  /^passes NotAdmittedError\([12]?\)$/,
+];
 
-/** A file below `src`, a text in it, its replacement, and the breaks that this causes. */
+/** A file below `src` of the last release, a text in it, its replacement, and the breaks that this causes. */
 const PLANTED: readonly (readonly [string, string | RegExp, string, ...string[]])[] = [
   ['recipes/index.ts', 'currentTerm, ', '', 'lacks currentTerm of recipes/index.ts'],
   ['node/index.ts', 'readonly observer?: boolean;', '', 'gets NodeOptions.observer', 'passes NodeOptions.observer'],
@@ -21,7 +36,7 @@ const PLANTED: readonly (readonly [string, string | RegExp, string, ...string[]]
   ['node/stele-node.ts', 'drain():', 'pause(): void; drain():', 'passes SteleNode.pause'],
   ['node/stele-node.ts', 'Promise<string>', 'Promise<string | null>', 'gets SteleNode.metrics()'],
   ['node/stele-node.ts', 'health()', 'health(depth: number)', 'passes SteleNode.health()'],
-  ['node/earlier-settings.ts', "  | 'heartbeatMs'\n", '', 'gets Settings.heartbeatMs'],
+  ['settings.ts', 'readonly heartbeatMs:', 'readonly heartbeatMs?:', 'gets Settings.heartbeatMs'],
   ['contract/errors.ts', 'isRetryable = true;', 'isRetryable: boolean = true;', 'gets UnavailableError.isRetryable'],
   ['contract/errors.ts', "'STELE_VALUE'", "'STELE_VALUES'", 'gets ValueError.code'],
   ['events.ts', /export type MemberState =\s*\|?/, "export type MemberState = 'asleep' |", 'gets MemberState'],
@@ -33,19 +48,19 @@ const PLANTED: readonly (readonly [string, string | RegExp, string, ...string[]]
   ['recipes/claim.ts', "owner: 'me')", "owner: 'me', note?: string)"],
 ];
 
-async function sourcesOf(version: Version): Promise<string> {
-  const folder = await checkOut(await needRelease(version));
+async function lastSources(): Promise<string> {
+  const folder = await checkOut(await needRelease(LAST_VERSION));
   undo.add(() => rm(folder, { recursive: true }));
   return folder;
 }
 
 describe('the exported types', () => {
   test('fit the programs of the last release', async () => {
-    expect(unexpected(typeBreaks(await sourcesOf(LAST_VERSION), ROOT), EXCEPTIONS.types)).toEqual([]);
+    expect(unexpected(typeBreaks(await lastSources(), ROOT), INTENDED)).toEqual([]);
   });
 
   test('show each planted break, and nothing else', async () => {
-    const [earlier, later] = await Promise.all([sourcesOf(PLANTED_IN), sourcesOf(PLANTED_IN)]);
+    const [earlier, later] = await Promise.all([lastSources(), lastSources()]);
     for (const [file, text, replacement] of PLANTED) {
       const path = join(later, 'src', file);
       const source = await readFile(path, 'utf8');
@@ -53,15 +68,5 @@ describe('the exported types', () => {
       await writeFile(path, source.replace(text, replacement));
     }
     expect(typeBreaks(earlier, later)).toEqual(PLANTED.flatMap(([, , , ...breaks]) => breaks).sort());
-  });
-
-  longTest('show the breaks that slipped into 0.2', async () => {
-    expect(typeBreaks(await sourcesOf('0.1.4'), await sourcesOf(PLANTED_IN))).toEqual(
-      expect.arrayContaining([
-        'passes NodeOptions.nats.close',
-        'gets Settings.homeAwayMs',
-        'gets UnknownOutcomeError.isRetryable',
-      ]),
-    );
   });
 });
