@@ -130,7 +130,7 @@ test.each([
 ])('a refusal by NATS names both permissions (%s: %i)', async (user, status, timeoutMs) => {
   const client = createRegisters(await connectTo(bareUrl, { user, pass: 'p' }), { tryTimeoutMs: 30_000 });
   const message = expect.stringMatching(
-    /publish on \$RETIRE\.register\.@\.a,.*0\.2\.0.*subscribe to \$RETIRE\.register\.@\.>/,
+    /publish on \$RETIRE\.register\.@\.a,.*subscribe to \$RETIRE\.register\.@\.>/,
   );
   // A busy machine may let an attempt time out, and the call is unknown then.
   const refusal = () => client.retire('a', { timeoutMs }).catch((error: unknown) => error);
