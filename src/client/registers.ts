@@ -186,7 +186,7 @@ export interface ClientMethods<Input = unknown, Value = unknown> {
    * Closes names for ever, and has their values erased. It cannot be undone, and repeating it is harmless.
    * @throws BadInputError for an invalid name or mark, an unknown option, or `before` or `keep` set to `undefined`.
    * @throws RefusedError if this call retired nothing: NATS does not permit it (403), the mark is in the future (400),
-   * a member or an observer runs an earlier release (409), or the limit of rules is reached (413).
+   * or the limit of rules is reached (413).
    * @throws UnknownOutcomeError if there was no certain answer. Call it again.
    * @example
    * await registers.retire('orders.2024'); // that name, and all below it

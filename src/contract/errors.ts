@@ -83,8 +83,8 @@ export class RefusedError extends SteleError {
   static override readonly code = 'STELE_REFUSED';
   readonly code = RefusedError.code;
   /**
-   * As in HTTP: 400, 403 (NATS permissions), 404 (no stream of decisions), 409 (`retire` during an upgrade), 413, 429
-   * (overload) or 503 (no member serves, or the connection is closed).
+   * As in HTTP: 400, 403 (NATS permissions), 404 (no stream of decisions), 413, 429 (overload) or 503 (no member
+   * serves, or the connection is closed).
    */
   readonly status: number;
   override readonly isRetryable: boolean;

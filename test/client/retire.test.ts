@@ -129,9 +129,7 @@ test.each([
   ['operator', 503, 1_500],
 ])('a refusal by NATS names both permissions (%s: %i)', async (user, status, timeoutMs) => {
   const client = createRegisters(await connectTo(bareUrl, { user, pass: 'p' }), { tryTimeoutMs: 30_000 });
-  const message = expect.stringMatching(
-    /publish on \$RETIRE\.register\.@\.a,.*subscribe to \$RETIRE\.register\.@\.>/,
-  );
+  const message = expect.stringMatching(/publish on \$RETIRE\.register\.@\.a,.*subscribe to \$RETIRE\.register\.@\.>/);
   // A busy machine may let an attempt time out, and the call is unknown then.
   const refusal = () => client.retire('a', { timeoutMs }).catch((error: unknown) => error);
   await expect.poll(refusal).toMatchObject({ code: 'STELE_REFUSED', status, message });

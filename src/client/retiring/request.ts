@@ -66,9 +66,6 @@ export interface Outlook {
   readonly refusal?: string;
 }
 
-/** The refusals that the real request would get too. */
-const LASTING_STATUSES: ReadonlySet<number> = new Set([409, 413]);
-
 /** Asks the members once what they would do with a time mark. A user that may not retire learns nothing. */
 export async function askOutlook(
   { requester, subjects, timeoutMs, tryTimeoutMs, signal }: RequestOptions,
@@ -81,9 +78,8 @@ export async function askOutlook(
   const asked = requester.attempt(subjects.retireOf(rule.name), payload, options, REPLIES);
   const attempt = await (signal === undefined ? asked : untilAborted(signal, asked));
   if (attempt.type === 'answered') return { mark: (jsonIn(attempt.bytes) as Outlook).mark };
-  return attempt.type === 'not-started' && LASTING_STATUSES.has(attempt.status)
-    ? { refusal: attempt.failure.reason }
-    : {};
+  // The real request would reach the limit of rules too.
+  return attempt.type === 'not-started' && attempt.status === 413 ? { refusal: attempt.failure.reason } : {};
 }
 
 const OUTCOMES: ReadonlySet<unknown> = new Set<RetireResult['outcome']>(['retired', 'unknown', 'dry-run', 'refused']);
