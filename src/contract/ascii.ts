@@ -7,16 +7,10 @@ export function putAscii(bytes: Uint8Array, at: number, text: string): number {
   return at + text.length;
 }
 
-/** Creates a function that reads the bytes from `start` up to, not including, `end`, as one character each. */
-export function asciiReader(bytes: Uint8Array): (start: number, end: number) => string {
-  // Buffer is the fastest way. Browsers lack it, so they use a loop.
-  if (typeof Buffer === 'function') {
-    const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    return (start, end) => buffer.toString('latin1', start, end);
-  }
-  return (start, end) => {
-    let text = '';
-    for (let at = start; at < end; at += 1) text += String.fromCharCode(bytes[at] ?? 0);
-    return text;
-  };
+/** It keeps a byte order mark, which would otherwise vanish from an invalid name and leave a valid one. */
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** Reads text that should be ASCII. Other bytes become other characters, which the caller's checks refuse. */
+export function asciiIn(bytes: Uint8Array): string {
+  return DECODER.decode(bytes);
 }

@@ -1,4 +1,4 @@
-import { asciiReader, putAscii } from './ascii.ts';
+import { asciiIn, putAscii } from './ascii.ts';
 import { BadInputError } from './errors.ts';
 
 /* The binary form of a batch. docs/SERVICE.md describes it for authors of clients. Numbers are big-endian. */
@@ -179,13 +179,11 @@ function decode<Item>(frame: Uint8Array, read: (from: FrameReader) => Item): Ite
 export class FrameReader {
   readonly #frame: Uint8Array;
   readonly #view: DataView;
-  readonly #text: (start: number, end: number) => string;
   #at = 0;
 
   constructor(frame: Uint8Array) {
     this.#frame = frame;
     this.#view = new DataView(frame.buffer, frame.byteOffset, frame.byteLength);
-    this.#text = asciiReader(frame);
   }
 
   number(bytes: 1 | 2 | 4): number {
@@ -195,9 +193,7 @@ export class FrameReader {
   }
 
   text(length: number): string {
-    if (length === 0) return '';
-    const at = this.#pass(length);
-    return this.#text(at, at + length);
+    return length === 0 ? '' : asciiIn(this.bytes(length));
   }
 
   bytes(length: number): Uint8Array {

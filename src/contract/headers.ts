@@ -18,9 +18,7 @@ export const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence';
  * these internals, tests for sent headers fail, and received headers are read in the slower way of the library.
  */
 
-/** Encodes text. Buffer is twice as fast as TextEncoder; browsers have none. */
-const bytesOf =
-  typeof Buffer === 'function' ? (text: string) => Buffer.from(text) : (text: string) => new TextEncoder().encode(text);
+const ENCODER = new TextEncoder();
 
 /**
  * Builds headers from the text that is sent, once for each message.
@@ -71,7 +69,7 @@ class ReadyHeaders implements MsgHdrs {
   }
 
   encode(): Uint8Array {
-    return bytesOf(this.toString());
+    return ENCODER.encode(this.toString());
   }
 
   toString(): string {

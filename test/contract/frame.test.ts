@@ -63,6 +63,11 @@ describe('a frame', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (rest) => decodeAny(Uint8Array.of(1, 0, ...rest))));
   });
 
+  test('keeps a byte order mark in a name, so that the name stays invalid', () => {
+    const frame = encodeEntries([{ name: '\xef\xbb\xbfa', opId: '', value: new Uint8Array() }]);
+    expect(decodeEntries(frame)).toMatchObject([{ name: '\ufeffa' }]);
+  });
+
   test('begins with a byte that no JSON begins with', () => {
     expect(isFrame(encodeEntries([]))).toBe(true);
     for (const text of ['{', '[', ' [', '\n[', '\t[', '\r[', '1', '']) expect(isFrame(Buffer.from(text))).toBe(false);
