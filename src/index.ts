@@ -1,5 +1,3 @@
-export type { UnnoticedGap } from './client/earlier-gap.ts';
-export type { Provided } from './client/earlier-types.ts';
 export type {
   CallOptions,
   ClientMethods,

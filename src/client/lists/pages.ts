@@ -3,7 +3,7 @@ import { isWithin } from '../../contract/names.ts';
 import { literalIn } from '../../contract/patterns.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { throwIfAborted, untilAborted } from '../abort.ts';
+import { untilAborted } from '../abort.ts';
 import type { CallOptions } from '../options.ts';
 import type { TryTime } from '../requests/attempt.ts';
 import type { Requester } from '../requests/requester.ts';
@@ -53,7 +53,7 @@ export class Pages {
   async get(after: string | undefined, limit?: number): Promise<Page> {
     const { subjects, requester, tryTimeoutMs } = this.#options;
     const { signal, timeoutMs = this.#options.timeoutMs } = this.#call;
-    throwIfAborted(signal);
+    signal?.throwIfAborted();
     const [list, [scope]] = [this.#pattern, this.#scopes];
     const subject = scope === undefined ? subjects.read : subjects.batchReadOf(scope);
     const payload = new TextEncoder().encode(JSON.stringify({ list, after, limit }));
@@ -72,7 +72,7 @@ export class Pages {
       return { names: reply.registers.map(({ register }) => register), after: reply.after };
     } catch (error) {
       if (scope === undefined && isUnanswered(error)) throw withHintAtGroups(error);
-      if (!isRefused(error, 403) || this.#scopes.length === 1) throw error;
+      if (!RefusedError.is(error) || error.status !== 403 || this.#scopes.length === 1) throw error;
       this.#scopes.shift();
       return await this.get(after, limit);
     }
@@ -87,8 +87,4 @@ function isUnanswered(error: unknown): error is RefusedError {
 function withHintAtGroups({ status, message, cause, isRetryable }: RefusedError): RefusedError {
   const hint = 'Behind groups, a pattern needs a first token that is no wildcard: list each one, or export each group.';
   return new RefusedError(status, `${message} ${hint}`, cause, isRetryable);
-}
-
-export function isRefused(error: unknown, ...statuses: readonly number[]): boolean {
-  return RefusedError.is(error) && statuses.includes(error.status);
 }

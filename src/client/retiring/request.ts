@@ -4,7 +4,7 @@ import { jsonIn } from '../../contract/json-bytes.ts';
 import { type MarkOutlook, type RetireResult, SENDER_HEADER } from '../../contract/retirement.ts';
 import type { Subjects } from '../../contract/subjects.ts';
 import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { throwIfAborted, untilAborted } from '../abort.ts';
+import { untilAborted } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import type { RetireOutcome } from '../outcomes.ts';
 import type { TryTime } from '../requests/attempt.ts';
@@ -66,24 +66,20 @@ export interface Outlook {
   readonly refusal?: string;
 }
 
-/** The refusals that the real request would get too. Members before 0.3.0 refuse the question itself, with 400. */
-const LASTING_STATUSES: ReadonlySet<number> = new Set([409, 413]);
-
 /** Asks the members once what they would do with a time mark. A user that may not retire learns nothing. */
 export async function askOutlook(
   { requester, subjects, timeoutMs, tryTimeoutMs, signal }: RequestOptions,
   { rule, body }: AskedRule,
 ): Promise<Outlook> {
   if (rule.kind !== 'time' && rule.kind !== 'keep') return {};
-  throwIfAborted(signal);
+  signal?.throwIfAborted();
   const payload = new TextEncoder().encode(JSON.stringify({ ...body, dryRun: true }));
   const options = { timeoutMs: Math.min(timeoutMs, 2 * tryTimeoutMs) };
   const asked = requester.attempt(subjects.retireOf(rule.name), payload, options, REPLIES);
   const attempt = await (signal === undefined ? asked : untilAborted(signal, asked));
   if (attempt.type === 'answered') return { mark: (jsonIn(attempt.bytes) as Outlook).mark };
-  return attempt.type === 'not-started' && LASTING_STATUSES.has(attempt.status)
-    ? { refusal: attempt.failure.reason }
-    : {};
+  // The real request would reach the limit of rules too.
+  return attempt.type === 'not-started' && attempt.status === 413 ? { refusal: attempt.failure.reason } : {};
 }
 
 const OUTCOMES: ReadonlySet<unknown> = new Set<RetireResult['outcome']>(['retired', 'unknown', 'dry-run', 'refused']);
@@ -101,7 +97,7 @@ function attemptOf({ data }: Message): Attempt {
 function explained(attempt: Attempt, subject: string, { retireOf }: Subjects): Attempt {
   if (attempt.type !== 'not-started') return attempt;
   const { status, failure } = attempt;
-  const needs = `The user needs the permission to publish on ${subject}, and the members need release 0.2.0 or later and the permission to subscribe to ${retireOf('>')}.`;
+  const needs = `The user needs the permission to publish on ${subject}, and the members need the permission to subscribe to ${retireOf('>')}.`;
   if (status === 403) return notStarted(status, `NATS does not permit it. ${needs}`, false, failure.cause);
   if (natsFaultOf(failure.cause) !== 'no-responders') return attempt;
   const reason = `No member listens on ${subject}: none is up, the prefix differs, or the mappings of groups lack that subject. ${needs}`;

@@ -1,7 +1,7 @@
+import { LRUCache } from 'lru-cache';
 import type { Registers } from '../../index.ts';
 import { untyped } from '../doubles.ts';
 import { endOf } from '../ends.ts';
-import { Recent } from './recent.ts';
 import { type ClaimNote, decidedWithin, joinLine, type Step, type Steps, splitLine } from './steps.ts';
 
 /*
@@ -13,7 +13,7 @@ import { type ClaimNote, decidedWithin, joinLine, type Step, type Steps, splitLi
  * If the answer is late, a successor starts early. That costs a second run with a higher attempt, never a second result.
  *
  * A lease that is renewed consists of terms, to each of which this applies. The claim is the first, and `<claim>.1`,
- * `<claim>.2`, … follow. Releases before 0.3.0 know no terms, and wait for the longest that the lease can last.
+ * `<claim>.2`, … follow. A claim without `termMs` has one term, which is its whole lease.
  */
 
 export type ClaimStep = Step & ClaimNote;
@@ -32,7 +32,7 @@ const RENEWALS_A_TERM = 3;
 const NOTHING = new Uint8Array();
 
 /** The time at which this process first saw each of the latest terms, by the id of its write. */
-const firstSeenMs = new Recent<number>(10_000);
+const firstSeenMs = new LRUCache<string, number>({ max: 10_000 });
 
 /** Returns the rest of a term if it had begun when this process first saw it. The true rest is not longer. */
 function leftAtMostMs({ winner, leaseMs }: Term): number {

@@ -1,15 +1,15 @@
+import { LRUCache } from 'lru-cache';
 import { RefusedError, type RegisterClient, type Registers } from '../../index.ts';
 import { clientOf } from '../doubles.ts';
 import { isRetired } from '../retired.ts';
 import { warnOnce } from '../warnings.ts';
 import { keepMsOf, type Scope } from './options.ts';
-import { Recent } from './recent.ts';
 import { type OtherUse, otherKeysIn } from './unrecorded-scopes.ts';
 
 /*
  * The names of a key's registers depend on `keep`, so a copy with another `keep` would run the key again. The first copy
  * with a `keep` records it in `<scope>.idempotency.keep`. A copy with another one warns, and looks for its keys under
- * the other names too. It does not refuse to run, because programs for 0.2 have several kinds of keys in one scope.
+ * the other names too. It does not refuse to run, because a scope may already hold keys of several kinds.
  */
 
 /** A month that every time mark covers. */
@@ -17,7 +17,7 @@ const LONG_AGO = '1970-01';
 const SCOPES_REMEMBERED = 10_000;
 
 /** The scopes of each client that have passed the check, or are being checked. */
-const checks = new WeakMap<Registers, Recent<Promise<Scope | undefined>>>();
+const checks = new WeakMap<Registers, LRUCache<string, Promise<Scope | undefined>>>();
 
 /**
  * Checks the `keep` of a scope, and makes sure that the members retire its old keys. After one success it sends nothing.
@@ -25,7 +25,8 @@ const checks = new WeakMap<Registers, Recent<Promise<Scope | undefined>>>();
  * @throws the errors of `RegisterClient.retire`.
  */
 export function ensureScope(registers: Registers, { scope, keep }: Scope): Promise<Scope | undefined> {
-  const scopes = checks.get(registers) ?? new Recent<Promise<Scope | undefined>>(SCOPES_REMEMBERED);
+  // With `max`, each client would reserve the room for all scopes at once.
+  const scopes = checks.get(registers) ?? new LRUCache({ maxSize: SCOPES_REMEMBERED, sizeCalculation: () => 1 });
   const both = `${scope} ${keep}`;
   const known = scopes.get(both);
   if (known !== undefined) return known;
