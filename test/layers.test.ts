@@ -34,12 +34,11 @@ const LAYERS: Record<string, string> = {
   'nats/': `${PORTS} codec/ formats/ nats-libraries/ node: lru-cache nats zod`,
   'store/': `${PORTS} codec/ node: lru-cache sqlite3`,
   'node/index.ts node/assemble.ts node/wiring/': `${MEMBER} nats/ store/ node: nats`,
-  'node/earlier-connection.ts': 'nats',
   'node/': MEMBER,
 
   // These run in other people's services. A recipe can be copied into one, so it knows only what the library exports.
   'client/': 'contract/ timing/ nats-libraries/ *.ts lru-cache',
-  'recipes/': 'index.ts',
+  'recipes/': 'index.ts lru-cache',
   'testing/': `${PORTS} index.ts client/ nats/ nats-libraries/ node/ node: nats`,
   'index.ts': 'client/ contract/',
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { BadInputError, NoStoreError, StoreLockedError, StoreVersionError } from '../contract/errors.ts';
+import { BadInputError, NoStoreError, StoreLockedError } from '../contract/errors.ts';
 import { sentenceOf } from './failure.ts';
 
 const PAUSE_MS = 500;
@@ -45,8 +45,6 @@ export async function patiently<Result>(
 }
 
 function patienceWith(error: unknown): number {
-  if (error instanceof StoreLockedError || (error instanceof StoreVersionError && error.isRetryable)) {
-    return OTHERS_PATIENCE_MS;
-  }
+  if (error instanceof StoreLockedError) return OTHERS_PATIENCE_MS;
   return error instanceof NotReadyError || error instanceof NoStoreError ? PATIENCE_MS : 0;
 }

@@ -186,16 +186,10 @@ export class StoreLockedError extends SteleError {
   readonly code = StoreLockedError.code;
 }
 
-/** The store was written by a version of stele that this one cannot read, or that other members still run. */
+/** The store was written by a version of stele that this one cannot read. */
 export class StoreVersionError extends SteleError {
   static override readonly code = 'STELE_STORE_VERSION';
   readonly code = StoreVersionError.code;
-  override readonly isRetryable: boolean;
-
-  constructor(message: string, cause?: unknown, isRetryable = false) {
-    super(message, cause);
-    this.isRetryable = isRetryable;
-  }
 }
 
 /** The store is damaged. */

@@ -23,7 +23,7 @@ export function isRetired(result: { readonly outcome: string; readonly code?: nu
   return result?.outcome === 'refused' && result.code === RETIRED_CODE;
 }
 
-/** The header in which a request to retire may name its sender. Earlier releases ignore it. */
+/** The header in which a request to retire may name its sender. */
 export const SENDER_HEADER = 'Register-Sender';
 export const SENDER_LENGTH_MAX = 100;
 

@@ -15,7 +15,7 @@ export interface PeerStatus {
   readonly incarnation: number | null;
   /** The time since its last message. Null before the first. */
   readonly silentMs: number | null;
-  /** Set if it is up, but does not answer this member. Members before 0.6.0 do not say. */
+  /** Set if it is up, but does not answer this member. */
   readonly oneWay?: boolean | undefined;
   /** Its round-trip time without load. Absent if it is down, or if no member has a region. */
   readonly roundTripMs?: number | undefined;
