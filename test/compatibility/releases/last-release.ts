@@ -2,7 +2,7 @@ import { COMMITS } from '../upgrade/commits.ts';
 import type { Correction } from './old-results.ts';
 
 /** The last release. After a release, add it to `COMMITS`, name it here, and empty its exceptions and corrections. */
-export const LAST_VERSION = '0.9.0';
+export const LAST_VERSION = '0.10.0';
 export const LAST_RELEASE = COMMITS[LAST_VERSION];
 
 /**

@@ -41,6 +41,31 @@ export interface Scenario {
   readonly mutex: keyof typeof WAITS | 'none';
 }
 
+/** Returns a scenario with nothing but these features. */
+export function plainScenario(framework: Scenario['framework'], features: Partial<Scenario>): Scenario {
+  const { endings, mounts } = KITS[framework];
+  const [ending = '', mount = ''] = [Object.keys(endings)[0], mounts[0]];
+  return {
+    framework,
+    isHttp2: false,
+    before: [],
+    mount,
+    after: [],
+    ending,
+    usesCallbacks: false,
+    stopsOn: 'nothing',
+    hasErrorHandler: true,
+    releases: 'never',
+    story: 'retries',
+    leavesFirst: false,
+    body: 'json',
+    isChunked: false,
+    reuse: 'never',
+    mutex: 'none',
+    ...features,
+  };
+}
+
 export function draw(dice: Dice, framework: Scenario['framework']): Scenario {
   const { parts, endings, mounts, hasHttp2 } = KITS[framework];
   const story = dice.pick([...STORIES, 'times out', 'times out', 'leaves'] as const);
