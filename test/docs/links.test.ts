@@ -42,7 +42,7 @@ function isDead(link: string): boolean {
   return !files.includes(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
 }
 
-test('every link that an error or an alert of an earlier release prints still leads somewhere', () => {
+test('every link that an error or an alert of the last release prints still leads somewhere', () => {
   const printed = readPage('test/docs/printed-links.txt').trimEnd().split('\n');
   expect(printed.filter(isDead)).toEqual([]);
 });

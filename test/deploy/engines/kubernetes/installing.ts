@@ -20,19 +20,16 @@ export async function upgrade(site: Site): Promise<void> {
   await unpackManifests(site, released, IMAGES.released);
   const [servers = '', members = ''] = blocksOf(relative(ROOT, join(released, DEPLOY)), 'Kubernetes');
   await operator.run(servers);
-  // The last command of 0.9.0 comes before the members serve.
-  await operator.run(`${members.trim()} || [ $? = 3 ]`);
-  const oldStatus = 'kubectl exec stele-operator -- stele status';
-  await until(operator.run, oldStatus, /3 of 3 members up/);
-  await operator.run('kubectl wait --for condition=Ready pods --all --timeout 3m');
+  await operator.run(members);
+  const status = 'kubectl exec stele-toolbox-0 -- stele status';
+  await until(operator.run, status, /3 of 3 members up/);
+  await operator.run('kubectl wait --for condition=Ready pods --selector app.kubernetes.io/name=stele --timeout 3m');
 
   await unpackManifests(site);
   await clients.undisturbedBy(async () => {
     const said = await operator.run(blocksOf(DEPLOY, 'Apply a change')[0] ?? '');
     assert.deepEqual(said.match(/^\S+(?= restarts$)/gm), ['stele-3', 'stele-2', 'stele-1']);
-    // Scripts of the last release apply the whole directory, and use its pod.
-    await operator.run('kubectl apply --filename deploy/kubernetes');
-    await until(operator.run, oldStatus, /3 of 3 members up/);
+    await until(operator.run, status, /3 of 3 members up/);
   });
   const images = await cluster.field('pods --selector app.kubernetes.io/name=stele', '{..spec.containers[0].image}');
   assert.equal(images, Array(3).fill(IMAGES.present).join(' '));
