@@ -23,7 +23,7 @@ const PROGRAMS = 'test/{docs/pages,recipes/examples,recipes/languages,testing/cl
 /** `npm run test:system`: the fault tools, clusters of processes, the command line, deployments and upgrades. */
 const SYSTEM = [
   'test/faults/{simulation,explore,torture,power-cut,doubles/store}/**/!(smoke).test.ts',
-  'test/{system,deploy,compatibility/upgrade,compatibility/releases,compatibility/programs,package,page,bench}/**/*.test.ts',
+  'test/{system,deploy,compatibility/{upgrade,releases,programs,recorded/releases},package,page,bench}/**/*.test.ts',
   `test/cli/**/!(${PURE_CLI}).test.ts`,
   PROGRAMS,
   SLOW,
@@ -34,8 +34,8 @@ const EXTENDED = [
   'test/store/{erasing-costs,erasing-traces,old-damage,round-trip,snapshots,start-checks}.slow.test.ts',
   'test/system/{catch-up,damaged-block,floors,members-verify,publish-burst,retire-slips}.test.ts',
   'test/{client/long-lives,node/embedded/long-lives,nats-libraries/pulse}.slow.test.ts',
-  'test/{nats/stream-erasure,nats/stream-failed-overwrite,recipes/middleware/earlier-release}.slow.test.ts',
-  'test/compatibility/upgrade/{floor,members-verify,next-version,recovery,regions,retire,strict-marks}.test.ts',
+  'test/{nats/stream-erasure,nats/stream-failed-overwrite,recipes/middleware/known-faults}.slow.test.ts',
+  'test/compatibility/{releases/manual,upgrade/next-version,upgrade/regions}.test.ts',
   'test/faults/{torture/regions,power-cut/erasing}.test.ts',
   'test/deploy/{features-dev,image,regions,runbook-systemd}.test.ts',
   'test/{package/runners,package/second-copy,cli/driver-missing,cli/export-rules}.test.ts',

@@ -57,15 +57,6 @@ export const testsWithLibraries: Reader = (output) => {
   return { ...found, covered: found.covered && `${found.covered}, with ${output.match(/(?<=^Libraries: ).*/m)}` };
 };
 
-export const lastRelease: Reader = (output) => {
-  const { covered } = tests(output);
-  const corrected = sum(output, /^Corrected results: (\d+)/gm);
-  return {
-    covered: covered && `${covered}, ${corrected} corrected results`,
-    violations: sum(output, /^Problems: (\d+)/gm),
-  };
-};
-
 /** Reads a verbose run of Vitest, in which each test with these words in its title plants one mistake. */
 export const testedMistakes =
   (words: RegExp): Reader =>

@@ -45,7 +45,7 @@ const NEWEST = 'scripts/with-newest.sh';
 const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${scripts[script]} ${flags}`.trimEnd();
 
 const LIBRARY_TESTS =
-  'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{earlier-release,simulated}.*"';
+  'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{known-faults,simulated}.*"';
 
 /** These long tests have steps of their own. Most of those count the planted mistakes among them. */
 const APART = {
@@ -113,7 +113,6 @@ const ALONE: readonly Step[] = [
   whole('extended', 30, read.tests, `${NEWEST} npx vitest run --project extended`),
   whole('repetitions', 60, read.tests, newest('test:long', NOT_APART.join(' '))),
   whole('slow-home', 10, read.tests, newest('test:long', APART.slowHome)),
-  whole('last-release', 45, read.lastRelease, scripts['test:last-release']),
   whole('upgrade', 15, read.upgradeFrom(LAST_VERSION), newest('upgrade', `--from ${LAST_RELEASE}`)),
   whole('old-server', 20, read.tests, scripts['test:old-server']),
   whole('node-24', 20, read.tests, `${NEWEST} npx vitest run --project integration`),

@@ -3,9 +3,8 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
-import type { openStore } from '../../src/store/open.ts';
+import { openStore } from '../../src/store/open.ts';
 import { run } from '../cli/support.ts';
-import { builtRelease } from '../compatibility/upgrade/releases.ts';
 import { BALLAST, damageOldBlock, OLD_VALUE } from '../store/old-damage.ts';
 import { type Cluster, exitOf, startCluster } from '../support/cluster.ts';
 
@@ -63,10 +62,7 @@ test('a member with an old damaged block keeps the majority up while a lost disk
   await cluster.ready(['n1', 'n3']);
   expect((await registers.read('old')) === OLD_VALUE.toString()).toBe(true);
 
-  const earlier: { openStore: typeof openStore } = await import(
-    join(await builtRelease('0.5.0'), 'dist/store/open.js')
-  );
-  const store = await earlier.openStore({ dataDir: cluster.dataDir('n2') });
+  const store = await openStore({ dataDir: cluster.dataDir('n2') });
   const states = await store.load(['ballast.500', 'new']).finally(() => store.close());
   expect([...states.keys()]).toEqual(['ballast.500', 'new']);
 }, 360_000);

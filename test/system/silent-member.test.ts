@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
+import { LAST_VERSION } from '../compatibility/releases/last-release.ts';
 import { builtRelease } from '../compatibility/upgrade/releases.ts';
 import { MAIN } from '../support/command.ts';
 import { until } from '../support/host.ts';
@@ -145,8 +146,8 @@ longTest('a hub prefers the leaf nodes of the healthy members', async ({ skip })
   await expectToOutlast(cluster, FROZEN_HOME);
 });
 
-longTest('a frozen home of 0.8.0 gets few requests beside members of this release', async () => {
-  const earlier = join(await builtRelease('0.8.0'), 'dist/cli/main.js');
+longTest('a frozen home of the last release gets few requests beside members of this release', async () => {
+  const earlier = join(await builtRelease(LAST_VERSION), 'dist/cli/main.js');
   await expectToOutlast(await startRoutedCluster({ mains: [earlier, MAIN, MAIN] }), FROZEN_HOME);
 });
 

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
+import { LAST_VERSION } from '../compatibility/releases/last-release.ts';
 import { builtRelease } from '../compatibility/upgrade/releases.ts';
 import { startMember } from '../support/cluster.ts';
 import { MAIN } from '../support/command.ts';
@@ -106,17 +107,16 @@ longTest(
   },
 );
 
-longTest.each([
-  [0, 'n1'],
-  [1, 'n1'],
-  [2, 'n2'],
-])('if member %i runs 0.9.0, it drops no message, and %s takes the writes', async (place, taker) => {
-  const earlier = join(await builtRelease('0.9.0'), 'dist/cli/main.js');
-  const cluster = await startRoutedCluster({ mains: [MAIN, MAIN, MAIN].with(place, earlier) });
-  const stop = keepCalling(cluster);
-  await slowDownHome(cluster, throttle);
-  await sleep(8_000);
-  expect(await whoTakesWrites(cluster)).toEqual([taker]);
-  expect(cluster.site(`n${place + 1}`).member.log()).not.toContain('dropped');
-  await stop();
-});
+longTest.each([0, 1, 2])(
+  'if member %i runs the last release, it drops no message, and n2 takes the writes',
+  async (place) => {
+    const earlier = join(await builtRelease(LAST_VERSION), 'dist/cli/main.js');
+    const cluster = await startRoutedCluster({ mains: [MAIN, MAIN, MAIN].with(place, earlier) });
+    const stop = keepCalling(cluster);
+    await slowDownHome(cluster, throttle);
+    await untilAside(cluster);
+    await expect.poll(() => whoTakesWrites(cluster)).toEqual(['n2']);
+    expect(cluster.site(`n${place + 1}`).member.log()).not.toContain('dropped');
+    await stop();
+  },
+);

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { IS_LONG } from '../../support/long.ts';
-import { buildOf } from './build.ts';
+import { type Build, buildOf } from './build.ts';
 import { isWorse, judge } from './judge.ts';
 import type { Program } from './program.ts';
 import { run } from './run.ts';
 
 /* All times are simulated. */
 
-/** A program that 0.9.0 made worse. */
+/** A program that a release once made worse. */
 interface Known {
   readonly program: Program;
   /** The figure that shows it, and the most that is right. */
@@ -86,15 +86,25 @@ test.each(CASES)('a program works well although %s', async (_, { program, figure
   expect((await run(program, await buildOf(), 0))[figure] ?? 0).toBeLessThanOrEqual(max);
 });
 
-test.each(CASES.slice(0, IS_LONG ? undefined : 2))(
-  'the judge finds that 0.9.0 is worse than 0.8.0 if %s',
-  async (_, { program, figure, max }) => {
-    const differences = await judge(program, { before: await buildOf('0.8.0'), after: await buildOf('0.9.0') });
-    const { after = [] } = differences.find((found) => found.figure === figure) ?? {};
-    expect(Math.max(...after)).toBeGreaterThan(max);
-  },
-  600_000,
-);
+test('the judge finds a library that writes one register at a time', async () => {
+  const before = await buildOf();
+  const after: Build = () => {
+    const stele = before();
+    const createRegisters: typeof stele.createRegisters = (...given) => {
+      const registers = stele.createRegisters(...given);
+      const write = registers.write.bind(registers);
+      let last: Promise<unknown> = Promise.resolve();
+      const inTurn = (...call: Parameters<typeof write>) => {
+        last = last.catch(() => undefined).then(() => write(...call));
+        return last;
+      };
+      return Object.assign(registers, { write: inTurn });
+    };
+    return { ...stele, createRegisters };
+  };
+  const differences = await judge({ ...SLOW_LINK, workload: 'write', calls: 10 }, { before, after });
+  expect(differences.map(({ figure }) => figure)).toContain('ms of the first round');
+});
 
 test('a figure is not worse if a run of the earlier build came as far, or if few runs of the later one do', () => {
   const figure = 'failures after the fault';

@@ -6,20 +6,18 @@ import * as library from '../../../src/index.ts';
 import * as recipes from '../../../src/recipes/index.ts';
 import { startTestCluster, type TestCluster } from '../../../src/testing/index.ts';
 import { catchWarnings } from '../../support/warnings.ts';
+import { LAST_VERSION } from '../releases/last-release.ts';
 import { builtRelease } from './releases.ts';
-
-/** The first release with `idempotentEndpoint`. */
-const EARLIER = '0.2.1';
 
 type Release = typeof library & typeof recipes;
 type Options = Partial<recipes.IdempotentEndpointOptions>;
 
-describe('idempotency keys beside release 0.2.1', () => {
+describe('idempotency keys beside the last release', () => {
   const releases = { now: { ...library, ...recipes } } as Record<'old' | 'now', Release>;
   let cluster: TestCluster;
   let nats: NatsConnection;
   beforeAll(async () => {
-    const folder = await builtRelease(EARLIER);
+    const folder = await builtRelease(LAST_VERSION);
     const load = (path: string) => import(pathToFileURL(join(folder, 'dist', path)).href);
     releases.old = { ...(await load('index.js')), ...(await load('recipes/index.js')) };
     cluster = await startTestCluster({ members: 1 });
@@ -96,21 +94,9 @@ describe('idempotency keys beside release 0.2.1', () => {
     ])('do not run again if %s', async (_, keep, key) => {
       const { handler, copy } = service();
       await copy(first, { keep })(key);
-      expect(await summaryOf(copy(second, { keep })(key))).toBe(second === 'now' ? 'paid' : 409);
+      expect(await summaryOf(copy(second, { keep })(key))).toBe('paid');
       expect(handler).toHaveBeenCalledTimes(1);
     });
-  });
-
-  test('a response that the old release stored with the headers of its transport is replayed without them', async () => {
-    const headers = {
-      'Transfer-Encoding': 'chunked',
-      'Content-Encoding': 'br',
-      Connection: 'keep-alive',
-      'X-Own': '1',
-    };
-    const { copy } = service(() => new Response('paid', { headers }));
-    await copy('old')();
-    expect([...(await copy('now')()).headers.keys()]).toEqual(['content-type', 'idempotent-replayed', 'x-own']);
   });
 
   test('the old release does not take over a lease that is renewed', async () => {
@@ -127,7 +113,7 @@ describe('idempotency keys beside release 0.2.1', () => {
     handler.mockRejectedValueOnce(new Error('negative'));
     await expect(copy('old', { releaseOnError: true })('k', '-1')).rejects.toThrow('negative');
     expect(await summaryOf(copy('now')('k', '1'))).toBe('paid');
-    expect(await summaryOf(copy('old')('k', '-1'))).toBe(409);
+    expect(await summaryOf(copy('old')('k', '-1'))).toBe(422);
     expect(handler).toHaveBeenCalledTimes(2);
   });
 
@@ -165,7 +151,7 @@ describe('idempotency keys beside release 0.2.1', () => {
         await left(one);
         expect(await summaryOf(between(one))).toBe('paid');
         await between(two);
-        expect(await summaryOf(left(two))).toBe(which === 'now' ? 'paid' : 409);
+        expect(await summaryOf(left(two))).toBe('paid');
         expect(await summaryOf(copy('now', moved)(two))).toBe('paid');
         expect(handler).toHaveBeenCalledTimes(2);
       }
@@ -200,14 +186,6 @@ describe('idempotency keys beside release 0.2.1', () => {
     await cluster.registers.retire(scope, { keep: '1h' });
     for (const key of ['new', 'new']) expect(await summaryOf(copy('now', { keep: '1h' })(key))).toBe('paid');
     expect(await summaryOf(copy('now')('permanent'))).toBe('paid');
-    expect(handler).toHaveBeenCalledTimes(2);
-  });
-
-  test('a scope to which the old release has added keep goes on with it', async () => {
-    const { handler, copy } = service();
-    await copy('old')('long ago');
-    await copy('old', { keep: '1d' })();
-    expect(await summaryOf(copy('now', { keep: '24h' })())).toBe('paid');
     expect(handler).toHaveBeenCalledTimes(2);
   });
 });

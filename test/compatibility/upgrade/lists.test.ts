@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { createRegisters } from '../../../src/index.ts';
 import { type Cluster, exitOf, startCluster } from '../../support/cluster.ts';
+import { LAST_VERSION } from '../releases/last-release.ts';
 import { builtRelease } from './releases.ts';
 
-const UNORDERED = '0.1.4';
 /** Long names and small messages, so that a list has a few pages. */
 const CONFIG = 'max_payload: 70000';
 const nameOf = (at: number) => `orders.${(at * 7_919) % 10_007}.${'x'.repeat(80)}`;
@@ -20,8 +20,8 @@ async function namesIn(items: AsyncIterable<{ readonly name: string }>): Promise
   return names;
 }
 
-test('the libraries of release 0.1.4 and of this one get whole lists at every step of an upgrade', async () => {
-  const release = await builtRelease(UNORDERED);
+test('the libraries of the last release and of this one get whole lists at every step of an upgrade', async () => {
+  const release = await builtRelease(LAST_VERSION);
   const earlier: { createRegisters: typeof createRegisters } = await import(join(release, 'dist/client/index.js'));
   cluster = await startCluster({ config: CONFIG, main: join(release, 'dist/cli/main.js') });
   await cluster.ready();
@@ -38,8 +38,9 @@ test('the libraries of release 0.1.4 and of this one get whole lists at every st
       cluster.start(id);
       await cluster.ready();
     }
-    expect(await namesIn(registers.list('orders.>'))).toEqual(written);
-    expect(await namesIn(registers.list('>', { after: written[99], limit: 800 }))).toEqual(written.slice(100, 900));
-    expect((await namesIn(earlierRegisters.list('orders.>'))).sort()).toEqual(written);
+    for (const client of [registers, earlierRegisters]) {
+      expect(await namesIn(client.list('orders.>'))).toEqual(written);
+      expect(await namesIn(client.list('>', { after: written[99], limit: 800 }))).toEqual(written.slice(100, 900));
+    }
   }
 });

@@ -10,16 +10,16 @@ import { temporaryDirectory } from '../../support/host.ts';
 import { inEachRegion, startPlainRegions } from '../../support/plain-regions.ts';
 import { MEMBER_IN, RegionalMembers, untilParts } from '../../support/regional-members.ts';
 import { undo } from '../../support/undo.ts';
+import { LAST_VERSION } from '../releases/last-release.ts';
 import { builtRelease } from './releases.ts';
 
-/** A release that knows nothing of regions. */
-const EARLIER = '0.2.1';
+const PARTS = { n1: 'in charge', n2: 'regional', n3: 'regional' } as const;
 
 test.skipIf(!CAN_FIND_DIALER)(
-  'regions take their own writes only while no member runs an earlier release (needs Linux)',
+  'regions take their own writes at every step of an upgrade, and of a rollback (needs Linux)',
   { timeout: 300_000 },
   async () => {
-    const release = await builtRelease(EARLIER);
+    const release = await builtRelease(LAST_VERSION);
     const earlier = join(release, 'dist/cli/main.js');
     const [{ urls, clients }, directory] = [await startPlainRegions(5), await temporaryDirectory()];
     const members = new RegionalMembers({ directory, accessOf: (region) => [urls[region]], owner: undo });
@@ -31,25 +31,25 @@ test.skipIf(!CAN_FIND_DIALER)(
     let written = 0;
 
     /** Replaces a member while all regions write, and waits until the parts are settled. */
-    const replace = async (region: Region, main: string, others: 'regional' | 'none') => {
+    const replace = async (region: Region, main: string) => {
       const loads = REGIONS.map((from) => new Writers(registers[from], `load.${from}.${written}`, 1, 20));
       expect(await members.end(region, 'SIGTERM')).toBe(0);
       await members.start(region, main);
-      await untilParts(clients.east, { n1: 'in charge', n2: others, n3: others });
+      await untilParts(clients.east, PARTS);
       expect((await Promise.all(loads.map((load) => load.stop()))).flat()).toEqual([]);
       for (const from of REGIONS) {
         const answering = () => members.answering(() => registers[from].write(`one.${written++}`, from));
-        await expect.poll(answering).toEqual([others === 'regional' ? from : 'east']);
+        await expect.poll(answering).toEqual([from]);
       }
     };
     const dropped = () => Promise.all(REGIONS.map((region) => members.count(region, /^stele_nats_dropped_total/)));
 
-    await untilParts(clients.east, { n1: 'in charge', n2: 'none', n3: 'none' });
-    await replace('north', MAIN, 'none');
-    await replace('east', MAIN, 'none');
+    await untilParts(clients.east, PARTS);
+    await replace('north', MAIN);
+    await replace('east', MAIN);
     expect(await dropped()).toEqual([0, 0, 0]);
-    await replace('west', MAIN, 'regional');
-    // The others may ask the earlier member about its region before they notice its release, so it may drop that.
-    await replace('east', earlier, 'none');
+    await replace('west', MAIN);
+    await replace('east', earlier);
+    expect(await dropped()).toEqual([0, 0, 0]);
   },
 );

@@ -29,8 +29,7 @@ export async function builtRelease(version: Version): Promise<string> {
   await extract(commit, draft);
   await compile(draft);
   const main = join(draft, 'dist/cli/main.js');
-  // The first release loads `nats` with `import()`, which yields no named exports in a bundle.
-  if (version !== '0.1.0') await bundleCommand(main, main);
+  await bundleCommand(main, main);
   await rename(draft, folder).catch(async (error: unknown) => {
     await rm(draft, { recursive: true });
     if (!existsSync(folder)) throw error;

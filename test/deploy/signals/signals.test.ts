@@ -4,36 +4,25 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
 import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
-import type { Version } from '../../compatibility/upgrade/commits.ts';
-import { extract } from '../../compatibility/upgrade/release.ts';
-import { builtRelease, needRelease } from '../../compatibility/upgrade/releases.ts';
+import { LAST_VERSION } from '../../compatibility/releases/last-release.ts';
+import { builtRelease } from '../../compatibility/upgrade/releases.ts';
 import { anchorsOf, ROOT, readPage } from '../../docs/page.ts';
 import { MAIN } from '../../support/command.ts';
-import { temporaryDirectory } from '../../support/host.ts';
 import { need } from '../../support/programs.ts';
 import { FAULTS, type Fault, withSenderN1 } from './faults.ts';
 import { Monitor } from './monitor.ts';
 import { type Kit, MEMBERS, makeKit, OBSERVER, Site } from './site.ts';
 
-/*
- * Real faults judge the alerts, the logs and `stele status`. With SIGNALS=all, every fault runs. SIGNALS_RELEASE=0.5.0
- * judges an earlier release with its own rules, which shows that these tests can fail.
- */
+/* Real faults judge the alerts, the logs and `stele status`. With SIGNALS=all, every fault runs. */
 const RUNS_ALL = process.env.SIGNALS === 'all';
-const RELEASE = process.env.SIGNALS_RELEASE as Version | undefined;
-const RULES = 'deploy/alerts.yml';
+const RULES_FILE = join(ROOT, 'deploy/alerts.yml');
 const POLLING = { interval: 1_000 };
 
 let kit: Kit;
-let rulesFile = join(ROOT, RULES);
 
 beforeAll(async () => {
   need('promtool');
-  kit = await makeKit(RELEASE === undefined ? MAIN : join(await builtRelease(RELEASE), 'dist/cli/main.js'));
-  if (RELEASE === undefined) return;
-  const folder = await temporaryDirectory();
-  await extract(await needRelease(RELEASE), folder, [RULES]);
-  rulesFile = join(folder, RULES);
+  kit = await makeKit(MAIN);
 });
 
 /** Waits until a scrape can stand for a cluster that stays healthy. */
@@ -45,7 +34,7 @@ async function untilHealthy(site: Site): Promise<void> {
 async function monitoredSite(natsServers?: number, rising?: RegExp): Promise<{ site: Site; monitor: Monitor }> {
   const site = await Site.start(kit, natsServers);
   await untilHealthy(site);
-  const monitor = new Monitor(site, rulesFile, rising);
+  const monitor = new Monitor(site, RULES_FILE, rising);
   await monitor.scrape();
   monitor.hold(2);
   return { site, monitor };
@@ -110,7 +99,7 @@ test.each(named(RUN))('every signal tells that %s', { timeout: 900_000 }, async 
 });
 
 test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alerts: [alert], step }) => {
-  const rules = readFileSync(rulesFile, 'utf8');
+  const rules = readFileSync(RULES_FILE, 'utf8');
   const [, anchor] = new RegExp(`alert: ${alert}\\n.*?runbook_url: docs/RUNBOOK\\.md#(\\S+)`, 's').exec(rules) ?? [];
   const entries = readPage('docs/RUNBOOK.md').split(/^### /m);
   const entry = entries.find((text) =>
@@ -119,27 +108,23 @@ test.each(named(FAULTS))('the alert leads to steps that help if %s', (_, { alert
   expect(entry?.replaceAll(/\s+/g, ' ')).toMatch(step);
 });
 
-test.runIf(RUNS_ALL).each(['0.1.4', '0.5.0'] as const)(
-  'a quorum is the same beside members of %s',
-  { timeout: 900_000 },
-  async (version) => {
-    const main = join(await builtRelease(version), 'dist/cli/main.js');
-    const site = await Site.start(kit);
-    await site.stop('SIGTERM', 'n1', 'n3');
-    for (const id of ['n1', 'n3']) site.releases.set(id, main);
-    await site.start('n1', 'n3');
-    await site.untilReady(...MEMBERS);
-    // Long enough for unanswered hellos to count.
-    await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
-    const status = async () => (await site.stele('status')).stdout;
-    await expect.poll(status, POLLING).toMatch(/^quorum: yes, 3 of 3/m);
-    await site.untilReady('n2');
-    expect(site.logOf('n2')).not.toContain('no answers');
-    await site.setRoles(withSenderN1);
-    await expect.poll(status, POLLING).toMatch(/^quorum: no, 3 of 3/m);
-    await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
-  },
-);
+test.runIf(RUNS_ALL)('a quorum is the same beside members of the last release', { timeout: 900_000 }, async () => {
+  const main = join(await builtRelease(LAST_VERSION), 'dist/cli/main.js');
+  const site = await Site.start(kit);
+  await site.stop('SIGTERM', 'n1', 'n3');
+  for (const id of ['n1', 'n3']) site.releases.set(id, main);
+  await site.start('n1', 'n3');
+  await site.untilReady(...MEMBERS);
+  // Long enough for unanswered hellos to count.
+  await sleep(2 * DEFAULT_SETTINGS.peerSilentMs);
+  const status = async () => (await site.stele('status')).stdout;
+  await expect.poll(status, POLLING).toMatch(/^quorum: yes, 3 of 3/m);
+  await site.untilReady('n2');
+  expect(site.logOf('n2')).not.toContain('no answers');
+  await site.setRoles(withSenderN1);
+  await expect.poll(status, POLLING).toMatch(/^quorum: no, 3 of 3/m);
+  await expect.poll(() => site.page('n2', '/metrics')).toMatch(/^stele_quorum\S* 0$/m);
+});
 
 test.runIf(RUNS_ALL)('load and a rolling restart page nobody', { timeout: 900_000 }, async () => {
   const { site, monitor } = await monitoredSite();

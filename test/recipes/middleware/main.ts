@@ -1,6 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { earlierReleases, faultIn } from './earlier-releases.ts';
-import { lastReleases, rightReleaseFor } from './last-releases.ts';
+import { faultIn, isRightIn, lastRelease } from './last-releases.ts';
 import { startReleases } from './releases.ts';
 import type { Scenario } from './scenario.ts';
 import { drawsOf } from './selection.ts';
@@ -16,7 +15,7 @@ function amount(text: string): number {
 
 const { seed, minutes, build, only, patienceMs } = new Command('test:middleware')
   .description(
-    'Checks the properties of the idempotency middleware in generated services, one for each seed, and compares it with earlier releases.',
+    'Checks the properties of the idempotency middleware in generated services, one for each seed, and compares it with the last release.',
   )
   .option('--seed <n>', 'the first seed', amount, Math.floor(Math.random() * 2 ** 31))
   .option('--minutes <n>', 'how long to go on; 0 plays only the first seed', amount, 1)
@@ -29,12 +28,11 @@ const { seed, minutes, build, only, patienceMs } = new Command('test:middleware'
 
 const releases = await startReleases();
 const release = build === undefined ? releases.present : await releases.builtIn(build);
-const earlier = build === undefined ? await earlierReleases(releases) : undefined;
-const last = await lastReleases(releases);
+const last = await lastRelease(releases);
 const endMs = performance.now() + minutes * 60_000;
 const counts = { played: 0, violations: 0, limits: 0, served: 0 };
 let current = seed;
-/** Undefined while the last releases play a scenario that may crash them. */
+/** Undefined while the last release plays a scenario that may crash it. */
 let playing: Scenario | undefined;
 let crashes = 0;
 
@@ -45,38 +43,34 @@ function report(violation: string, scenario: Scenario): void {
   console.log(`seed ${current}: ${violation}\n  ${JSON.stringify(scenario)}`);
 }
 
-async function askLastReleases(scenario: Scenario): Promise<string | undefined> {
+async function isRightInLast(scenario: Scenario): Promise<boolean> {
   const before = crashes;
   playing = undefined;
-  const right = await rightReleaseFor(scenario, last);
-  return crashes === before ? right : undefined;
+  return (await isRightIn(scenario, last)) && crashes === before;
 }
 
 async function play(scenario: Scenario): Promise<void> {
   counts.played += 1;
   playing = scenario;
-  const violation = await (earlier === undefined
-    ? violationIn(scenario, release, patienceMs)
-    : faultIn(scenario, release, earlier, patienceMs));
+  const violation = await faultIn(scenario, release, last, patienceMs);
   if (violation === undefined) return;
-  report(`${violation} (right in ${(await askLastReleases(scenario)) ?? 'neither of the last releases'})`, scenario);
+  report(`${violation} (${(await isRightInLast(scenario)) ? 'right' : 'also wrong'} in the last release)`, scenario);
 }
 
 async function playLimit(scenario: Scenario): Promise<void> {
   counts.limits += 1;
-  const right = await askLastReleases(scenario);
-  if (right === undefined) return;
+  if (!(await isRightInLast(scenario))) return;
   counts.served += 1;
   playing = scenario;
   const violation = await violationIn(scenario, release, patienceMs);
   if (violation === undefined) return;
   for (let repeat = 0; repeat < REPEATS; repeat += 1) {
-    if ((await askLastReleases(scenario)) !== undefined) continue;
+    if (await isRightInLast(scenario)) continue;
     counts.served -= 1;
-    console.log(`seed ${current}: a limit, which ${right} passes only at times: ${violation}`);
+    console.log(`seed ${current}: a limit, which the last release passes only at times: ${violation}`);
     return;
   }
-  report(`${violation} (no limit, because it is right in ${right})`, scenario);
+  report(`${violation} (no limit, because it is right in the last release)`, scenario);
 }
 
 process.on('uncaughtException', (error) => {
@@ -90,9 +84,7 @@ do {
   current += 1;
 } while (performance.now() < endMs);
 
-console.log(
-  `${counts.limits} scenarios were left out as limits; ${counts.served} had to pass, as on one of the last releases`,
-);
+console.log(`${counts.limits} scenarios were left out as limits; ${counts.served} had to pass, as on the last release`);
 console.log(`${counts.played} scenarios from seed ${seed}: ${counts.violations} violations`);
 await releases.stop();
 process.exit(counts.violations === 0 ? 0 : 1);

@@ -12,7 +12,6 @@ export type Releases = Awaited<ReturnType<typeof startReleases>>;
 export async function startReleases() {
   const cluster = await startTestCluster({ members: 1 });
   const connections: NatsConnection[] = [];
-  // Two earlier releases that share a connection break it after some thousand requests.
   const clientOf = async ({ createRegisters }: typeof library) => {
     const nats = await connect({ servers: cluster.url });
     connections.push(nats);
