@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { promisify } from 'node:util';
 import ts from 'typescript';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { initStore } from '../../../src/node/index.ts';
@@ -70,11 +72,11 @@ test.each(["'register.write'", 'registers.read('])('the program of README with %
 });
 
 test('the tests of TEST-YOUR-SERVICE.md and of the Fastify example pass', async () => {
-  await project.write('page.test.ts', programOf('TEST-YOUR-SERVICE'));
-  const flags = ['run', '--root', project.directory, '--testTimeout', '60000'];
-  const vitest = pathOf('node_modules/vitest/vitest.mjs');
-  const { code, stdout, stderr } = await startScript(vitest, flags, { NO_COLOR: '1' }).ended;
-  expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: expect.stringMatching(/Tests +4 passed/) });
+  await project.write('examples/fastify/page.test.ts', programOf('TEST-YOUR-SERVICE'));
+  const args = [pathOf('node_modules/vitest/vitest.mjs'), 'run', '--testTimeout', '60000'];
+  // The example starts its service from the working directory.
+  const options = { cwd: pathOf('examples/fastify'), env: { PATH: process.env.PATH, NO_COLOR: '1' } };
+  expect((await promisify(execFile)(process.execPath, args, options)).stdout).toMatch(/Tests +4 passed/);
 });
 
 test('the embedded member of the guide serves', async () => {
