@@ -6,10 +6,7 @@ import { sentenceOf } from './failure.ts';
 const PAUSE_MS = 500;
 /** The time for other tasks of a booting machine: mounting a volume, writing a key, freeing a port. */
 const PATIENCE_MS = 20_000;
-/**
- * The time for another process to release the store. `stele verify` reads thirty million registers in it, and an
- * operator replaces all members of a small cluster.
- */
+/** The time for another process to release the store. `stele verify` reads thirty million registers in it. */
 const OTHERS_PATIENCE_MS = 60_000;
 
 /**

@@ -18,7 +18,9 @@ export const EXPECTED_SEQUENCE_HEADER = 'Nats-Expected-Last-Subject-Sequence';
  * these internals, tests for sent headers fail, and received headers are read in the slower way of the library.
  */
 
-const ENCODER = new TextEncoder();
+/** Encodes text. Buffer takes a quarter to half of the time of TextEncoder, for each message; browsers have none. */
+const bytesOf =
+  typeof Buffer === 'function' ? (text: string) => Buffer.from(text) : (text: string) => new TextEncoder().encode(text);
 
 /**
  * Builds headers from the text that is sent, once for each message.
@@ -69,7 +71,7 @@ class ReadyHeaders implements MsgHdrs {
   }
 
   encode(): Uint8Array {
-    return ENCODER.encode(this.toString());
+    return bytesOf(this.toString());
   }
 
   toString(): string {
