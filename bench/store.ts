@@ -3,7 +3,7 @@ import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import type { Store } from '../src/ports.ts';
+import type { Store } from '../src/common/ports.ts';
 import { type Change, UNTOUCHED } from '../src/protocol/register.ts';
 import { initStore } from '../src/store/init.ts';
 import { openStore } from '../src/store/open.ts';

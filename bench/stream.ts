@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { connect, headers, type NatsConnection } from 'nats';
-import { decisionsStreamSettings } from '../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../src/common/contract/decisions-stream.ts';
+import { subjectsOf } from '../src/common/contract/subjects.ts';
 import { type Cluster, startCluster } from '../test/support/cluster.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../test/support/decisions-stream.ts';
 import { median } from './harness/median.ts';

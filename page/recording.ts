@@ -1,2 +1,2 @@
-/* A recording is what the page draws. A cluster writes the same format: see `formats/recording.ts`. */
-export type * from '../src/formats/recording.ts';
+/* A recording is what the page draws. A cluster writes the same format: see `common/formats/recording.ts`. */
+export type * from '../src/common/formats/recording.ts';

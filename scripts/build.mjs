@@ -39,10 +39,10 @@ function runNode(...args) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
-/** Replaces the import of package.json in `src/version.ts` by the version itself. */
+/** Replaces the import of package.json in `src/common/version.ts` by the version itself. */
 function writeVersion(manifest) {
   const version = JSON.stringify(manifest.version);
-  writeFileSync('dist/version.js', `export const VERSION = ${version};\n`);
+  writeFileSync('dist/common/version.js', `export const VERSION = ${version};\n`);
   writeFileSync('dist/version.cjs', `exports.VERSION = ${version};\n`);
   rmSync('dist/version.js.map', { force: true });
 }

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
-import { SETTING_SPECS, type SettingName } from '../src/settings.ts';
+import { SETTING_SPECS, type SettingName } from '../src/common/settings.ts';
 import { docstringOf } from './api/docstring.ts';
 
-const SOURCE = fileURLToPath(new URL('../src/settings.ts', import.meta.url));
+const SOURCE = fileURLToPath(new URL('../src/common/settings.ts', import.meta.url));
 
 /** When to change a setting. Nobody should need to change those that are not here. */
 const CHANGE: Partial<Record<SettingName, string>> = {
@@ -26,7 +26,7 @@ const CHANGE: Partial<Record<SettingName, string>> = {
 
 const HEAD = `# Settings of a member
 
-Written from \`src/settings.ts\` by \`npm run docs\`.
+Written from \`src/common/settings.ts\` by \`npm run docs\`.
 
 Give all members the same settings, and restart them one after the other:
 
@@ -77,6 +77,6 @@ function docstrings(): ReadonlyMap<string, string> {
 }
 
 function inOneLine(text: string): string {
-  if (text === '') throw new Error('A setting has no docstring: say in src/settings.ts what it is.');
+  if (text === '') throw new Error('A setting has no docstring: say in src/common/settings.ts what it is.');
   return text.replaceAll('\n', ' ');
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a command in a temporary copy of this checkout that has the newest NATS libraries and HTTP frameworks.
 #
-#   scripts/with-newest-libraries.sh npx vitest run test/nats-libraries/
+#   scripts/with-newest-libraries.sh npx vitest run test/common/nats-libraries/
 set -euo pipefail
 cd "$(dirname "$0")/.."
 libraries=(nats @nats-io/nats-core @nats-io/transport-node express fastify hono @hono/node-server)

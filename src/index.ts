@@ -47,4 +47,4 @@ export {
   ValueError,
   type ValueIssue,
   WaitTimeoutError,
-} from './contract/errors.ts';
+} from './common/contract/errors.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asError } from '../../src/contract/thrown.ts';
+import { asError } from '../../src/common/thrown.ts';
 import { LAST_RELEASE } from '../../test/compatibility/releases/last-release.ts';
 import { buildRelease, commitIn } from '../../test/compatibility/upgrade/release.ts';
 import { aside } from '../growth/clusters.ts';

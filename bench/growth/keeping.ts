@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { decisionsStreamOf } from '../../src/contract/decisions-stream.ts';
-import type { RetireResult } from '../../src/contract/retirement.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decisionsStreamOf } from '../../src/common/contract/decisions-stream.ts';
+import type { RetireResult } from '../../src/common/contract/retirement.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { stepOf } from '../../src/protocol/marks.ts';
 import { openWire } from '../../test/support/wire.ts';

@@ -1,7 +1,7 @@
 import { createHistogram, performance, type RecordableHistogram } from 'node:perf_hooks';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { connect, createInbox, type Msg } from 'nats';
-import { ERROR_CODE_HEADER, OUTCOME_HEADER } from '../../src/contract/headers.ts';
+import { ERROR_CODE_HEADER, OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
 import { createRegisters } from '../../src/index.ts';
 import type { Flood, Flooded, Outcome } from './flooded.ts';
 

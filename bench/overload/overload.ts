@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { headers, type NatsConnection } from 'nats';
-import { OP_ID_HEADER, OUTCOME_HEADER } from '../../src/contract/headers.ts';
+import { OP_ID_HEADER, OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
 import { peakMemoryBytes } from '../harness/cpu.ts';
 import { type Site, until } from '../harness/site.ts';
 import { startStele } from '../harness/systems/stele.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import { OUTCOME_HEADER } from '../../src/contract/headers.ts';
+import { OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
 
 const PAUSE_MS = 20;
 const TIMEOUT_MS = 5_000;

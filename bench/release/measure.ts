@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { asError } from '../../src/contract/thrown.ts';
+import { asError } from '../../src/common/thrown.ts';
 import { aside } from '../growth/clusters.ts';
 import { canSyncAlways, machineWords, versionOf } from '../harness/machine.ts';
 import { json, save } from '../harness/save.ts';

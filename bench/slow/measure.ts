@@ -1,4 +1,4 @@
-import { asError } from '../../src/contract/thrown.ts';
+import { asError } from '../../src/common/thrown.ts';
 import { aside } from '../growth/clusters.ts';
 import type { SystemId } from '../harness/gather.ts';
 import { type Run, withBefore } from '../release/parts/run.ts';

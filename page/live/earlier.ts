@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import type { EarlierRegisters } from '../../src/formats/recording.ts';
+import type { EarlierRegisters } from '../../src/common/formats/recording.ts';
 import { WITH_TOKEN } from './access.ts';
 
 /** How long the page waits for the list before it starts to watch. */

@@ -1,4 +1,4 @@
-import { trimmed } from '../../src/formats/recording.ts';
+import { trimmed } from '../../src/common/formats/recording.ts';
 import type { RecordedEvent, RecordingHeader } from '../recording.ts';
 import type { Action, Source } from '../source.ts';
 import { TOKEN, WITH_TOKEN } from './access.ts';

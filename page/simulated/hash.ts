@@ -1,4 +1,4 @@
-import { crc32 } from '../../src/formats/journal.ts';
+import { crc32 } from '../../src/common/formats/journal.ts';
 import type { RecordedEvent } from '../recording.ts';
 
 /** Sums up a run in eight hex digits. Equal seeds and scenarios have equal ones, wherever they run. */

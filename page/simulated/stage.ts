@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { type Assembled, assemble } from '../../test/faults/simulation/assemble.ts';
 import { Client } from '../../test/faults/simulation/client.ts';
 import type { Call } from '../../test/faults/simulation/history/history.ts';

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, type Option } from 'commander';
-import { nameOfCharacter } from '../contract/characters.ts';
+import { nameOfCharacter } from '../common/contract/characters.ts';
 
 const SWITCHES = [
   'JSON',

@@ -6,7 +6,7 @@ import { Written } from '../admin/export/written.ts';
 import { diskFailure } from '../admin/files/disk-failure.ts';
 import { systemReason } from '../admin/files/system-reason.ts';
 import { giveName, syncNameIfPossible } from '../admin/files/whole-file.ts';
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { exists, sync } from '../store/files.ts';
 import { type JobLock, lockForJob } from '../store/lock/job-lock.ts';
 import { say, writeAll, writeOut } from './output.ts';

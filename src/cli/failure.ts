@@ -6,9 +6,9 @@ import {
   SteleError,
   UnavailableError,
   UnknownOutcomeError,
-} from '../contract/errors.ts';
-import { asError } from '../contract/thrown.ts';
-import { deniedBy, natsFaultOf } from '../nats-libraries/nats-errors.ts';
+} from '../common/contract/errors.ts';
+import { deniedBy, natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
+import { asError } from '../common/thrown.ts';
 import { printLine, say } from './output.ts';
 
 /** The exit codes. The help of each command says which of them it uses, and for what. */

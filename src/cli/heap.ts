@@ -1,5 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { every } from '../timing/timers.ts';
+import { every } from '../common/timing/timers.ts';
 
 /*
  * Bounds the heap of a member's process. A member keeps about 20 MiB alive, but on a machine with much memory V8 lets

@@ -1,7 +1,7 @@
 import { fstatSync, writeSync } from 'node:fs';
 import { systemReason } from '../admin/files/system-reason.ts';
-import { UnavailableError } from '../contract/errors.ts';
-import { decodeUtf8, parseJsonBytes } from '../contract/json-bytes.ts';
+import { UnavailableError } from '../common/contract/errors.ts';
+import { decodeUtf8, parseJsonBytes } from '../common/contract/json-bytes.ts';
 
 /**
  * Writes to standard output. Resolves when the system has the data, or nobody reads it any more.

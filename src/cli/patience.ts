@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { BadInputError, NoStoreError, StoreLockedError } from '../contract/errors.ts';
+import { BadInputError, NoStoreError, StoreLockedError } from '../common/contract/errors.ts';
 import { sentenceOf } from './failure.ts';
 
 const PAUSE_MS = 500;

@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 
 export interface LossFlags {
   readonly acceptLoss?: true;

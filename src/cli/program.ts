@@ -1,5 +1,5 @@
 import { Command, type Option } from 'commander';
-import { VERSION } from '../version.ts';
+import { VERSION } from '../common/version.ts';
 import { addAssignCommand } from './commands/assign.ts';
 import { addBackupCommand } from './commands/backup.ts';
 import { addCompactCommand } from './commands/compact.ts';

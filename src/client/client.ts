@@ -1,10 +1,10 @@
-import type { StreamAddress } from '../contract/decisions-stream.ts';
-import { BadInputError, RefusedError } from '../contract/errors.ts';
-import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../contract/names.ts';
-import { problemWithPattern } from '../contract/patterns.ts';
-import { problemWithRetiredName } from '../contract/retirement.ts';
-import type { Subjects } from '../contract/subjects.ts';
-import { within } from '../timing/timers.ts';
+import type { StreamAddress } from '../common/contract/decisions-stream.ts';
+import { BadInputError, RefusedError } from '../common/contract/errors.ts';
+import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../common/contract/names.ts';
+import { problemWithPattern } from '../common/contract/patterns.ts';
+import { problemWithRetiredName } from '../common/contract/retirement.ts';
+import type { Subjects } from '../common/contract/subjects.ts';
+import { within } from '../common/timing/timers.ts';
 import { type Connection, IS_OUTAGE_LASTING } from './connection.ts';
 import { DecidedCache, mirrorInto } from './decisions/mirror.ts';
 import { type Kept, readDecisions } from './decisions/reader.ts';

@@ -1,4 +1,4 @@
-import { parseJsonBytes } from '../contract/json-bytes.ts';
+import { parseJsonBytes } from '../common/contract/json-bytes.ts';
 
 /**
  * Parses JSON, unless JavaScript would change the value: a number that a double cannot hold (12345678901234567890,

@@ -1,8 +1,8 @@
-import { streamAddressOf } from '../contract/decisions-stream.ts';
-import { BadInputError } from '../contract/errors.ts';
-import { createOpIds } from '../contract/op-ids.ts';
-import { Retirements } from '../contract/retirement.ts';
-import { subjectsOf } from '../contract/subjects.ts';
+import { streamAddressOf } from '../common/contract/decisions-stream.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import { createOpIds } from '../common/contract/op-ids.ts';
+import { Retirements } from '../common/contract/retirement.ts';
+import { subjectsOf } from '../common/contract/subjects.ts';
 import { Client } from './client.ts';
 import type { Connection } from './connection.ts';
 import { DecidedCache } from './decisions/mirror.ts';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { onAbort } from './abort.ts';
 import type { Subscription } from './subscriptions.ts';
 

@@ -1,9 +1,9 @@
-import { AnswerTooLargeError, RetiredError, UnavailableError } from '../contract/errors.ts';
-import type { FrameEntry } from '../contract/frame.ts';
-import { OP_ID_HEADER, readyHeaders } from '../contract/headers.ts';
-import type { Retirements } from '../contract/retirement.ts';
-import { markAt } from '../contract/retirement.ts';
-import type { Subjects } from '../contract/subjects.ts';
+import { AnswerTooLargeError, RetiredError, UnavailableError } from '../common/contract/errors.ts';
+import type { FrameEntry } from '../common/contract/frame.ts';
+import { OP_ID_HEADER, readyHeaders } from '../common/contract/headers.ts';
+import type { Retirements } from '../common/contract/retirement.ts';
+import { markAt } from '../common/contract/retirement.ts';
+import type { Subjects } from '../common/contract/subjects.ts';
 import type { DecidedCache } from './decisions/mirror.ts';
 import { listNames } from './lists/names.ts';
 import type { CallOptions, ListOptions, WriteOptions } from './options.ts';

@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 
 /** The longest duration of a timer. With a longer one it fires at once. */
 export const DURATION_MS_MAX = 2_147_483_647;

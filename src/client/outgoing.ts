@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { type Difference, differencesOf } from './differences.ts';
 import type { Codec } from './options.ts';
 import { lastingOutputOf, outputOf, type StandardSchema } from './schemas.ts';

@@ -1,7 +1,7 @@
-import { RefusedError } from '../contract/errors.ts';
-import { ask, listen } from '../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
-import { respond } from '../nats-libraries/sending.ts';
+import { RefusedError } from '../common/contract/errors.ts';
+import { ask, listen } from '../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
+import { respond } from '../common/nats-libraries/sending.ts';
 import { onAbort } from './abort.ts';
 import type { Connection, Message } from './connection.ts';
 import { ConnectionWatch, closedError } from './decisions/connection-watch.ts';

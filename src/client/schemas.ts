@@ -1,4 +1,4 @@
-import { BadInputError, ValueError, type ValueIssue } from '../contract/errors.ts';
+import { BadInputError, ValueError, type ValueIssue } from '../common/contract/errors.ts';
 import { differencesOf } from './differences.ts';
 import type { Decided } from './outcomes.ts';
 

@@ -1,5 +1,5 @@
-import { BadInputError } from '../contract/errors.ts';
-import { asError } from '../contract/thrown.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import { asError } from '../common/thrown.ts';
 import { parseExactly } from './exact-json.ts';
 import type { Codec } from './options.ts';
 

@@ -1,4 +1,4 @@
-import type { PeerMessage, Transport } from '../ports.ts';
+import type { PeerMessage, Transport } from '../common/ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Hearing } from './context.ts';
 

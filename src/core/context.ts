@@ -1,10 +1,10 @@
-import type { Emit } from '../events.ts';
-import type { Ports } from '../ports.ts';
+import type { Emit } from '../common/events.ts';
+import type { Ports } from '../common/ports.ts';
+import type { Settings } from '../common/settings.ts';
+import { Lifetime } from '../common/timing/lifetime.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Rules } from '../protocol/rules.ts';
-import type { Settings } from '../settings.ts';
-import { Lifetime } from '../timing/lifetime.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { Distance } from './flow/distance.ts';
 import { type Timeouts, timeoutsOf } from './flow/timeouts.ts';

@@ -1,4 +1,4 @@
-import type { Clock, Store } from '../ports.ts';
+import type { Clock, Store } from '../common/ports.ts';
 import { DiskSpeed } from './disk-speed.ts';
 
 /** Saves queue behind saves, and lists behind lists, which says nothing about the disk. */

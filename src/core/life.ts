@@ -1,9 +1,9 @@
 import { type Actor, type AnyActorRef, createActor } from 'xstate';
-import type { Emit, MemberState } from '../events.ts';
-import type { Clock, Ports, Random } from '../ports.ts';
+import type { Emit, MemberState } from '../common/events.ts';
+import type { Clock, Ports, Random } from '../common/ports.ts';
+import type { Settings } from '../common/settings.ts';
 import { SESSION_PREFIX } from '../protocol/capabilities.ts';
 import type { Credentials } from '../protocol/membership.ts';
-import type { Settings } from '../settings.ts';
 import type { Child } from './child.ts';
 import { type MemberInput, type MemberMachineEvent, memberMachine } from './member-machine.ts';
 

@@ -1,5 +1,5 @@
 import { type AnyActorLogic, enqueueActions, setup } from 'xstate';
-import type { Emit, MemberState } from '../events.ts';
+import type { Emit, MemberState } from '../common/events.ts';
 import type { Child } from './child.ts';
 
 export interface MemberInput {

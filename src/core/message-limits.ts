@@ -1,8 +1,8 @@
-import { VALUE_AROUND_BYTES } from '../nats-libraries/sending.ts';
-import type { Transport } from '../ports.ts';
+import { VALUE_AROUND_BYTES } from '../common/nats-libraries/sending.ts';
+import type { Transport } from '../common/ports.ts';
+import type { Settings } from '../common/settings.ts';
 import type { Ballot } from '../protocol/ballot.ts';
 import type { Opened } from '../protocol/messages.ts';
-import type { Settings } from '../settings.ts';
 import type { BatchLimits } from './flow/batch-queue.ts';
 import type { BatchWindow } from './flow/batch-window.ts';
 

@@ -5,8 +5,8 @@ import {
   SLOW_READ,
   SLOW_WRITE,
   type WriteResult,
-} from '../contract/outcomes.ts';
-import { refusedAsRetired } from '../contract/retirement.ts';
+} from '../common/contract/outcomes.ts';
+import { refusedAsRetired } from '../common/contract/retirement.ts';
 import type { Decision, Proposal } from '../protocol/register.ts';
 import type { MemberContext } from './context.ts';
 import type { DecisionCache } from './decision-cache.ts';

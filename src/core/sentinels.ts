@@ -1,8 +1,8 @@
+import { OpenRequests } from '../common/timing/open-requests.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { Query } from '../protocol/messages.ts';
 import { registerOfEpoch } from '../protocol/register.ts';
-import { OpenRequests } from '../timing/open-requests.ts';
 
 /*
  * Tells a lost answer from a late one, which no timeout can.

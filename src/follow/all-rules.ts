@@ -1,4 +1,4 @@
-import type { Store } from '../ports.ts';
+import type { Store } from '../common/ports.ts';
 import { retirementEntryOf } from '../protocol/register.ts';
 import type { QuorumRead } from './copy.ts';
 

@@ -1,10 +1,10 @@
-import type { Follows } from '../ports.ts';
+import type { Follows } from '../common/ports.ts';
+import type { Cancel, Lifetime } from '../common/timing/lifetime.ts';
+import { pauseAfter } from '../common/timing/pauses.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
-import type { Cancel, Lifetime } from '../timing/lifetime.ts';
-import { pauseAfter } from '../timing/pauses.ts';
 import type { Link } from './link.ts';
 import { type FollowerContext, type FollowingStore, PeerJournal } from './peer-journal.ts';
 import { followedBy, followsOf, isSetback, type Source } from './source.ts';

@@ -3,9 +3,9 @@
  * takes those that the journal marks as decided, and the others are read from all members.
  */
 
-import type { ReadResult } from '../contract/outcomes.ts';
-import { isRetired } from '../contract/retirement.ts';
-import type { PulledRegister } from '../formats/journal.ts';
+import type { ReadResult } from '../common/contract/outcomes.ts';
+import { isRetired } from '../common/contract/retirement.ts';
+import type { PulledRegister } from '../common/formats/journal.ts';
 import { decisionIn } from '../protocol/catch-up.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { isOfEpochs } from '../protocol/register.ts';

@@ -1,9 +1,9 @@
-import { JOURNAL_END } from '../formats/journal.ts';
-import type { Store } from '../ports.ts';
+import { JOURNAL_END } from '../common/formats/journal.ts';
+import type { Store } from '../common/ports.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import type { Rules } from '../protocol/rules.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 import type { CatchUpParts } from './catch-up.ts';
 import { countsIn, ignoreSetback } from './source.ts';
 

@@ -1,10 +1,10 @@
-import type { Clock, Follows, Ports, Store } from '../ports.ts';
+import type { Clock, Follows, Ports, Store } from '../common/ports.ts';
+import { pauseAfter } from '../common/timing/pauses.ts';
 import type { Ballot } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { Reserve } from '../protocol/floor.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';
-import { pauseAfter } from '../timing/pauses.ts';
 import { copyFlagged, type Target } from './copy.ts';
 import { unretired } from './retired-source.ts';
 import { followedBy, isSetback, offerAt, type Source } from './source.ts';

@@ -1,4 +1,4 @@
-import { JOURNAL_START, type JournalPosition, type Pulled, type PulledRegister } from '../formats/journal.ts';
+import { JOURNAL_START, type JournalPosition, type Pulled, type PulledRegister } from '../common/formats/journal.ts';
 import type { Rules } from '../protocol/rules.ts';
 import { copyByReads, copyFlagged, offerOf, type QuorumRead, type Target } from './copy.ts';
 import type { ReadWindow } from './read-window.ts';

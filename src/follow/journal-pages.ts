@@ -1,6 +1,6 @@
-import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { runbookOf } from '../contract/runbook.ts';
-import type { Emit } from '../events.ts';
+import { DamagedBlockError } from '../common/contract/damaged-block.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { Emit } from '../common/events.ts';
 import {
   crc32,
   type JournalPosition,
@@ -10,12 +10,12 @@ import {
   type Pulled,
   type PulledRegister,
   pulledBytes,
-} from '../formats/journal.ts';
-import type { Ports, Respond, Store, Transport } from '../ports.ts';
+} from '../common/formats/journal.ts';
+import type { Ports, Respond, Store, Transport } from '../common/ports.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import { NO_EPOCH, type Replica, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { JournalEnd } from '../protocol/learner.ts';
 import type { Credentials } from '../protocol/membership.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 import { PAGE_BYTES_MAX } from './link.ts';
 import type { PageFilter } from './source.ts';
 import { tablePageOf } from './table-page.ts';

@@ -1,6 +1,6 @@
-import type { Clock } from '../ports.ts';
-import { OpenRequests } from '../timing/open-requests.ts';
-import { RecentPeak } from '../timing/recent-peak.ts';
+import type { Clock } from '../common/ports.ts';
+import { OpenRequests } from '../common/timing/open-requests.ts';
+import { RecentPeak } from '../common/timing/recent-peak.ts';
 
 /*
  * Sizes the pages of one peer's journal, and the time to wait for one, by how long its last pages took.

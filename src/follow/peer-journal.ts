@@ -1,5 +1,5 @@
-import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
-import type { Clock, Follows, Ports, Store } from '../ports.ts';
+import { JOURNAL_END, type Pulled } from '../common/formats/journal.ts';
+import type { Clock, Follows, Ports, Store } from '../common/ports.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { Decide } from '../protocol/messages.ts';
 import type { Rules } from '../protocol/rules.ts';

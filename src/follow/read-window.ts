@@ -1,5 +1,5 @@
-import type { Clock } from '../ports.ts';
-import { Window } from '../timing/window.ts';
+import type { Clock } from '../common/ports.ts';
+import { Window } from '../common/timing/window.ts';
 
 /*
  * Limits how many registers a member reads from all members at once in the background: for its copies, its lists and the

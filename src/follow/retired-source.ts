@@ -1,4 +1,4 @@
-import type { Store } from '../ports.ts';
+import type { Store } from '../common/ports.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { entriesAfter } from '../protocol/retirement-log.ts';
 import type { Rules } from '../protocol/rules.ts';

@@ -1,4 +1,4 @@
-import type { Follows, Store } from '../ports.ts';
+import type { Follows, Store } from '../common/ports.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import type { FollowerOptions, JournalFollower } from './follower.ts';
 import { followedBy, followsOf } from './source.ts';

@@ -1,6 +1,6 @@
-import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { JOURNAL_START, type Pull, type Pulled, type PulledRegister, pulledBytes } from '../formats/journal.ts';
-import type { Clock, Follows, PeerMessage, Store, Transport } from '../ports.ts';
+import { DamagedBlockError } from '../common/contract/damaged-block.ts';
+import { JOURNAL_START, type Pull, type Pulled, type PulledRegister, pulledBytes } from '../common/formats/journal.ts';
+import type { Clock, Follows, PeerMessage, Store, Transport } from '../common/ports.ts';
 import { countsForList } from '../protocol/catch-up.ts';
 import type { Held, JournalBefore, Replica } from '../protocol/epochs.ts';
 import type { Credentials } from '../protocol/membership.ts';

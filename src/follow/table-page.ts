@@ -1,4 +1,4 @@
-import { PULLED_AROUND_BYTES, type TablePage } from '../formats/journal.ts';
+import { PULLED_AROUND_BYTES, type TablePage } from '../common/formats/journal.ts';
 import type { Retired, Retirement } from '../protocol/retirement.ts';
 import { encodeEntry } from '../protocol/retirement-log.ts';
 

@@ -1,5 +1,6 @@
-import { RecentNames } from '../contract/recent-names.ts';
-import { runbookOf } from '../contract/runbook.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isTooOld } from '../protocol/capabilities.ts';
@@ -12,7 +13,6 @@ import type {
   PeerRecord,
   Refusal,
 } from '../protocol/membership.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 import type { KnownPeers, Peer } from './known-peers.ts';
 
 /** Undefined if the process is accepted. */

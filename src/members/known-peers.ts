@@ -1,5 +1,5 @@
-import { runbookOf } from '../contract/runbook.ts';
-import type { PeerStatus } from '../contract/status.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { PeerStatus } from '../common/contract/status.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isTooOld } from '../protocol/capabilities.ts';

@@ -1,13 +1,13 @@
-import { NotAdmittedError } from '../contract/errors.ts';
-import { RecentNames } from '../contract/recent-names.ts';
-import { runbookOf } from '../contract/runbook.ts';
+import { NotAdmittedError } from '../common/contract/errors.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { PeerMessage, Presence, Respond, Stage } from '../common/ports.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import type { Cancel, Lifetime } from '../common/timing/lifetime.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, UNKNOWN_STORE } from '../protocol/epochs.ts';
 import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';
 import { majority } from '../protocol/quorum.ts';
-import type { Cancel, Lifetime } from '../timing/lifetime.ts';
 import { Admission } from './admission.ts';
 import { KnownPeers, type Peer } from './known-peers.ts';
 import { describePassedOver, describeRefusal } from './refusals.ts';

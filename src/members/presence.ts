@@ -1,11 +1,11 @@
-import { PrefixTakenError } from '../contract/errors.ts';
-import { RecentNames } from '../contract/recent-names.ts';
-import { runbookOf } from '../contract/runbook.ts';
-import type { LearnerStatus } from '../contract/status.ts';
+import { PrefixTakenError } from '../common/contract/errors.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { LearnerStatus } from '../common/contract/status.ts';
+import type { PeerMessage, Presence, Respond, Stage } from '../common/ports.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { PeerMessage, Presence, Respond, Stage } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 import type { Peers } from './peers.ts';
 import { type Clash, describeClash, describeSources } from './refusals.ts';
 

@@ -1,4 +1,4 @@
-import type { Identity } from '../ports.ts';
+import type { Identity } from '../common/ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch } from '../protocol/epochs.ts';
 import type { Credentials, Foreign, Hello, Refusal } from '../protocol/membership.ts';

@@ -1,8 +1,8 @@
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import { askPeer } from '../core/ask-peers.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 import type { KnownPeers } from './known-peers.ts';
 
 /*

@@ -1,16 +1,16 @@
 import type { Msg, NatsConnection, Subscription } from 'nats';
-import { BadInputError, ConnectionClosedError } from '../contract/errors.ts';
-import { asError } from '../contract/thrown.ts';
-import { followClosed, followStatus } from '../nats-libraries/connection-status.ts';
-import { listen } from '../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import { BadInputError, ConnectionClosedError } from '../common/contract/errors.ts';
+import { followClosed, followStatus } from '../common/nats-libraries/connection-status.ts';
+import { listen } from '../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
 import {
   largestValueBytes,
   PAYLOAD_BYTES_DEFAULT,
   payloadBytesMaxOf,
   VALUE_AROUND_BYTES,
-} from '../nats-libraries/sending.ts';
-import type { OnFailure } from '../timing/timers.ts';
+} from '../common/nats-libraries/sending.ts';
+import { asError } from '../common/thrown.ts';
+import type { OnFailure } from '../common/timing/timers.ts';
 import type { GivenConnection } from './given-connection.ts';
 
 /** The options of a connection. The library keeps them, but its types do not show them. */
@@ -28,7 +28,7 @@ const LASTING = '{ maxReconnectAttempts: -1, ignoreAuthErrorAbort: true }';
 
 /**
  * Checks a connection before anything is opened for it. From here on it has the type of `nats` 2, whichever library
- * made it: `nats-libraries/` handles the differences.
+ * made it: `common/nats-libraries/` handles the differences.
  * @throws BadInputError for a value that is no connection.
  * @throws ConnectionClosedError for a connection that is closed or draining.
  */

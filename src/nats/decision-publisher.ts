@@ -1,10 +1,10 @@
 import type { NatsConnection } from 'nats';
-import { formatStamp, STAMP_HEADER, type Stamp } from '../contract/announcement-stamp.ts';
-import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../contract/headers.ts';
-import { subjectsOf } from '../contract/subjects.ts';
-import type { MemberEvent } from '../events.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
-import { send } from '../nats-libraries/sending.ts';
+import { formatStamp, STAMP_HEADER, type Stamp } from '../common/contract/announcement-stamp.ts';
+import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../common/contract/headers.ts';
+import { subjectsOf } from '../common/contract/subjects.ts';
+import type { MemberEvent } from '../common/events.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
+import { send } from '../common/nats-libraries/sending.ts';
 import { decisionLines } from './service/reply.ts';
 import { traceOf } from './service/trace-context.ts';
 

@@ -5,17 +5,17 @@ import {
   type StreamCheckRequest,
   type StreamErasure,
   streamAddressOf,
-} from '../contract/decisions-stream.ts';
-import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
-import { jsonIn } from '../contract/json-bytes.ts';
-import { copyOf, keepsAll, type StreamInfo, storageOf } from '../contract/stream-storage.ts';
-import { type Subjects, subjectsOf } from '../contract/subjects.ts';
-import { asError } from '../contract/thrown.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
-import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
+} from '../common/contract/decisions-stream.ts';
+import { JETSTREAM_CODES } from '../common/contract/jetstream-codes.ts';
+import { jsonIn } from '../common/contract/json-bytes.ts';
+import { copyOf, keepsAll, type StreamInfo, storageOf } from '../common/contract/stream-storage.ts';
+import { type Subjects, subjectsOf } from '../common/contract/subjects.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf } from '../common/nats-libraries/sending.ts';
+import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../common/stream-ports.ts';
+import { asError } from '../common/thrown.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Decision } from '../protocol/register.ts';
-import type { DecisionsStream, ErasableStream, Sightings, StreamExtent, StreamFault } from '../stream-ports.ts';
 import { receiveOn } from './connection.ts';
 import {
   createDecisionPublisher,

@@ -1,8 +1,8 @@
 import type { NatsConnection } from 'nats';
-import { decisionsStreamOf } from '../contract/decisions-stream.ts';
-import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../contract/subjects.ts';
-import { followStatus } from '../nats-libraries/connection-status.ts';
-import { type Denied, deniedIn, isSubscriptionLimit } from '../nats-libraries/nats-errors.ts';
+import { decisionsStreamOf } from '../common/contract/decisions-stream.ts';
+import { DEFAULT_PREFIX, SERVICE_NAME, subjectsOf } from '../common/contract/subjects.ts';
+import { followStatus } from '../common/nats-libraries/connection-status.ts';
+import { type Denied, deniedIn, isSubscriptionLimit } from '../common/nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 
 /** The subjects that a user may use, in the notation of NATS. */

@@ -1,10 +1,10 @@
 import type { NatsConnection } from 'nats';
-import { subjectsOf } from '../contract/subjects.ts';
-import { listenToEnd } from '../nats-libraries/guarded-callbacks.ts';
-import type { Presence } from '../ports.ts';
+import { subjectsOf } from '../common/contract/subjects.ts';
+import { listenToEnd } from '../common/nats-libraries/guarded-callbacks.ts';
+import type { Presence } from '../common/ports.ts';
+import { after } from '../common/timing/timers.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Replica } from '../protocol/epochs.ts';
-import { after } from '../timing/timers.ts';
 import { PeerCodec } from './peer-codec.ts';
 
 /** The time after which a silent member counts as down. Members announce themselves every second. */

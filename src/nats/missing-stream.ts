@@ -1,5 +1,5 @@
-import { decisionsStreamOf } from '../contract/decisions-stream.ts';
-import type { Clock } from '../ports.ts';
+import { decisionsStreamOf } from '../common/contract/decisions-stream.ts';
+import type { Clock } from '../common/ports.ts';
 
 /** The result of a request for the stream of decisions. */
 export type Finding = 'found' | 'none' | 'no-answer';

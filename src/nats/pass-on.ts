@@ -1,11 +1,17 @@
 import type { Msg, NatsConnection } from 'nats';
-import { BALLOT_HEADER, ERROR_CODE_HEADER, ERROR_HEADER, OP_ID_HEADER, OUTCOME_HEADER } from '../contract/headers.ts';
-import { keptBytes } from '../contract/kept-bytes.ts';
-import type { ReadResult } from '../contract/outcomes.ts';
-import { subjectsOf } from '../contract/subjects.ts';
-import type { PassOn } from '../ports.ts';
+import {
+  BALLOT_HEADER,
+  ERROR_CODE_HEADER,
+  ERROR_HEADER,
+  OP_ID_HEADER,
+  OUTCOME_HEADER,
+} from '../common/contract/headers.ts';
+import type { ReadResult } from '../common/contract/outcomes.ts';
+import { subjectsOf } from '../common/contract/subjects.ts';
+import { keptBytes } from '../common/kept-bytes.ts';
+import type { PassOn } from '../common/ports.ts';
+import { after, type OnFailure } from '../common/timing/timers.ts';
 import { type MemberId, parseBallot } from '../protocol/ballot.ts';
-import { after, type OnFailure } from '../timing/timers.ts';
 import { hasNoResponders, SharedInbox } from './shared-inbox.ts';
 
 /** The pause before the members are asked again, if none serves at present. */

@@ -1,5 +1,5 @@
-import { name, proposal } from '../codec/protocol.ts';
-import { type BinaryCodec, flag } from '../codec/schema.ts';
+import { name, proposal } from '../common/codec/protocol.ts';
+import { type BinaryCodec, flag } from '../common/codec/schema.ts';
 import type { Write } from '../protocol/messages.ts';
 import { setTrace, traceAmong, traceOf } from './service/trace-context.ts';
 

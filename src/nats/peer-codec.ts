@@ -1,4 +1,4 @@
-import { ENTRIES_MAX, Malformed, UnknownKind } from '../codec/malformed.ts';
+import { ENTRIES_MAX, Malformed, UnknownKind } from '../common/codec/malformed.ts';
 import {
   ballot,
   credentials,
@@ -12,15 +12,26 @@ import {
   reply,
   request,
   token,
-} from '../codec/protocol.ts';
-import { Reader } from '../codec/reader.ts';
-import { added, type BinaryCodec, flag, list, maybe, oneOf, rest, struct, tagged, whole } from '../codec/schema.ts';
-import { Writer } from '../codec/writer.ts';
-import { BadInputError } from '../contract/errors.ts';
-import { frameVersionOf } from '../contract/frame.ts';
-import type { HomeLag } from '../contract/status.ts';
-import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../formats/journal.ts';
-import type { Follows, PeerMessage, Received, Stage } from '../ports.ts';
+} from '../common/codec/protocol.ts';
+import { Reader } from '../common/codec/reader.ts';
+import {
+  added,
+  type BinaryCodec,
+  flag,
+  list,
+  maybe,
+  oneOf,
+  rest,
+  struct,
+  tagged,
+  whole,
+} from '../common/codec/schema.ts';
+import { Writer } from '../common/codec/writer.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import { frameVersionOf } from '../common/contract/frame.ts';
+import type { HomeLag } from '../common/contract/status.ts';
+import { decodePull, decodePulled, encodePull, encodePulled, type Pulled } from '../common/formats/journal.ts';
+import type { Follows, PeerMessage, Received, Stage } from '../common/ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Epoch, Replica } from '../protocol/epochs.ts';
 import type { FloorReport } from '../protocol/floor.ts';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import type { Msg, NatsConnection, Subscription } from 'nats';
-import { RecentNames } from '../contract/recent-names.ts';
-import { type Subjects, subjectsOf } from '../contract/subjects.ts';
-import { send } from '../nats-libraries/sending.ts';
+import { type Subjects, subjectsOf } from '../common/contract/subjects.ts';
+import { send } from '../common/nats-libraries/sending.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import type { OnFailure } from '../common/timing/timers.ts';
 import type { MemberId } from '../protocol/ballot.ts';
-import type { OnFailure } from '../timing/timers.ts';
 import { receiveOn } from './connection.ts';
 
 /*

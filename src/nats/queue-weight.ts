@@ -1,8 +1,8 @@
 import type { NatsConnection, Subscription } from 'nats';
-import { followStatus } from '../nats-libraries/connection-status.ts';
-import { isSubscriptionLimit } from '../nats-libraries/nats-errors.ts';
-import { resubscriberOf } from '../nats-libraries/resubscribing.ts';
-import type { OnFailure } from '../timing/timers.ts';
+import { followStatus } from '../common/nats-libraries/connection-status.ts';
+import { isSubscriptionLimit } from '../common/nats-libraries/nats-errors.ts';
+import { resubscriberOf } from '../common/nats-libraries/resubscribing.ts';
+import type { OnFailure } from '../common/timing/timers.ts';
 
 /*
  * Draws requests away from a silent member, whose subscriptions NATS keeps until its pings run out. NATS picks among the

@@ -1,12 +1,12 @@
 import type { Msg } from 'nats';
-import { parseJsonBytes } from '../contract/json-bytes.ts';
+import { parseJsonBytes } from '../common/contract/json-bytes.ts';
 import {
   asSender,
   parseRetirement,
   problemWithRepeats,
   type RetireRequest,
   SENDER_HEADER,
-} from '../contract/retirement.ts';
+} from '../common/contract/retirement.ts';
 
 /** Matches the tokens of a reply subject before its first long one, which a client library has drawn at random. */
 const INBOX_PREFIX = /^(.+?)\.[^.]{16}/;

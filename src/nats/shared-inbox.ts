@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection, Subscription } from 'nats';
-import { resubscriberOf } from '../nats-libraries/resubscribing.ts';
-import { send } from '../nats-libraries/sending.ts';
-import type { OnFailure } from '../timing/timers.ts';
+import { resubscriberOf } from '../common/nats-libraries/resubscribing.ts';
+import { send } from '../common/nats-libraries/sending.ts';
+import type { OnFailure } from '../common/timing/timers.ts';
 import { receiveOn } from './connection.ts';
 
 const NO_RESPONDERS = 503;

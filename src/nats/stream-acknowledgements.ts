@@ -1,6 +1,6 @@
 import type { Msg } from 'nats';
-import { JETSTREAM_CODES } from '../contract/jetstream-codes.ts';
-import { jsonIn } from '../contract/json-bytes.ts';
+import { JETSTREAM_CODES } from '../common/contract/jetstream-codes.ts';
+import { jsonIn } from '../common/contract/json-bytes.ts';
 import { sentenceOfRefusal, sentenceOfStreamElsewhere } from './stream-faults.ts';
 import type { Garbage } from './transport.ts';
 

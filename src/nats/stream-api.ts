@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, NatsConnection } from 'nats';
-import type { StreamAddress } from '../contract/decisions-stream.ts';
-import { jsonIn } from '../contract/json-bytes.ts';
-import type { Subjects } from '../contract/subjects.ts';
-import { ask } from '../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
+import type { StreamAddress } from '../common/contract/decisions-stream.ts';
+import { jsonIn } from '../common/contract/json-bytes.ts';
+import type { Subjects } from '../common/contract/subjects.ts';
+import { ask } from '../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { hasNoResponders, SharedInbox } from './shared-inbox.ts';
 

@@ -1,5 +1,5 @@
-import type { Subjects } from '../contract/subjects.ts';
-import type { Sighting, StreamFault } from '../stream-ports.ts';
+import type { Subjects } from '../common/contract/subjects.ts';
+import type { Sighting, StreamFault } from '../common/stream-ports.ts';
 
 /* The sentences with which a member reports trouble with the stream of decisions. */
 

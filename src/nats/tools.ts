@@ -1,10 +1,10 @@
 import type { Msg } from 'nats';
-import { type Group, problemWithShare } from '../contract/group.ts';
-import { jsonIn } from '../contract/json-bytes.ts';
-import { refused } from '../contract/outcomes.ts';
-import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
-import { CHANGE } from '../formats/epoch.ts';
-import { FORGET } from '../formats/roster.ts';
+import { type Group, problemWithShare } from '../common/contract/group.ts';
+import { jsonIn } from '../common/contract/json-bytes.ts';
+import { refused } from '../common/contract/outcomes.ts';
+import type { RetireRequest, RetireResult } from '../common/contract/retirement.ts';
+import { CHANGE } from '../common/formats/epoch.ts';
+import { FORGET } from '../common/formats/roster.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -12,11 +12,11 @@ import {
   type TraceRequest,
   WATCH,
   WATCH_LEASE_MS,
-} from '../formats/trace.ts';
-import { payloadBytesMaxOf, send } from '../nats-libraries/sending.ts';
+} from '../common/formats/trace.ts';
+import { payloadBytesMaxOf, send } from '../common/nats-libraries/sending.ts';
+import { every } from '../common/timing/timers.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
-import { every } from '../timing/timers.ts';
 import { ADDED_BYTES_MAX, receiveOn } from './connection.ts';
 import { type QueueWeight, WEIGHTS } from './queue-weight.ts';
 import { retireRequestIn } from './retire-request.ts';

@@ -1,16 +1,16 @@
 import { type Actor, createActor } from 'xstate';
-import type { Amount, ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../contract/outcomes.ts';
-import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
-import { runbookOf, type Topic } from '../contract/runbook.ts';
-import type { AbsentStore, LearnerStatus, MemberStatus } from '../contract/status.ts';
-import type { Listener, MemberState } from '../events.ts';
+import type { Amount, ListRequest, ListResult, ReadResult, Refused, WriteResult } from '../common/contract/outcomes.ts';
+import type { RetireRequest, RetireResult } from '../common/contract/retirement.ts';
+import { runbookOf, type Topic } from '../common/contract/runbook.ts';
+import type { AbsentStore, LearnerStatus, MemberStatus } from '../common/contract/status.ts';
+import type { Listener, MemberState } from '../common/events.ts';
+import type { Ports, Transport } from '../common/ports.ts';
+import type { Settings } from '../common/settings.ts';
 import type { Load } from '../observe/health.ts';
 import { Listeners } from '../observe/listeners.ts';
-import type { Ports, Transport } from '../ports.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
 import type { Proposal } from '../protocol/register.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
-import type { Settings } from '../settings.ts';
 import { Member } from './member.ts';
 import { type ProcessEvent, type ProcessWork, processMachine } from './process-machine.ts';
 

@@ -1,32 +1,38 @@
 import { resolve } from 'node:path';
-import { problemWithDomain } from '../contract/decisions-stream.ts';
-import { BadInputError, NatsUnfitError } from '../contract/errors.ts';
-import { parseGroup, problemWithGroup } from '../contract/group.ts';
-import { problemWithPrefix } from '../contract/names.ts';
-import type { OpenProgress } from '../contract/status.ts';
-import { DEFAULT_PREFIX } from '../contract/subjects.ts';
+import { problemWithDomain } from '../common/contract/decisions-stream.ts';
+import { BadInputError, NatsUnfitError } from '../common/contract/errors.ts';
+import { parseGroup, problemWithGroup } from '../common/contract/group.ts';
+import { problemWithPrefix } from '../common/contract/names.ts';
+import type { OpenProgress } from '../common/contract/status.ts';
+import { DEFAULT_PREFIX } from '../common/contract/subjects.ts';
+import { problemWithServer } from '../common/nats-libraries/connection-status.ts';
+import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf } from '../common/nats-libraries/sending.ts';
+import type { Store } from '../common/ports.ts';
+import { parseSettings, type Settings } from '../common/settings.ts';
 import { assertUsable, connectionClosed, problemWithPayloadLimit } from '../nats/connection.ts';
 import type { GivenConnection } from '../nats/given-connection.ts';
-import { problemWithServer } from '../nats-libraries/connection-status.ts';
-import { natsFaultOf } from '../nats-libraries/nats-errors.ts';
-import { payloadBytesMaxOf } from '../nats-libraries/sending.ts';
-import type { Store } from '../ports.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
 import type { RuleReport } from '../retire/rule-reporter.ts';
-import { parseSettings, type Settings } from '../settings.ts';
 import { openStore } from '../store/open.ts';
 import { PlacementCheck } from '../store/placement.ts';
 import { assemble, realMachine } from './assemble.ts';
 import type { SteleNode } from './stele-node.ts';
 import { type Endings, endAll } from './wiring/wiring.ts';
 
-export * from '../contract/errors.ts';
-export type { LearnerStatus, MemberStatus, OpenProgress, PeerStatus, RetirementStatus } from '../contract/status.ts';
-export type { Listener, MemberEvent, MemberState } from '../events.ts';
+export * from '../common/contract/errors.ts';
+export type {
+  LearnerStatus,
+  MemberStatus,
+  OpenProgress,
+  PeerStatus,
+  RetirementStatus,
+} from '../common/contract/status.ts';
+export type { Listener, MemberEvent, MemberState } from '../common/events.ts';
+export type { Settings } from '../common/settings.ts';
 export type { GivenConnection } from '../nats/given-connection.ts';
 export type { Check, Health } from '../observe/health.ts';
 export type { RuleReport } from '../retire/rule-reporter.ts';
-export type { Settings } from '../settings.ts';
 export { type InitStoreOptions, initStore } from '../store/init.ts';
 export type { SteleNode } from './stele-node.ts';
 

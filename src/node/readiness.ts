@@ -1,6 +1,6 @@
-import { runbookOf } from '../contract/runbook.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { MemberState } from '../common/events.ts';
 import type { MemberContext } from '../core/context.ts';
-import type { MemberState } from '../events.ts';
 import type { SlowHome } from '../members/charge/slow-home.ts';
 import type { Peers } from '../members/peers.ts';
 import { type Health, healthOf } from '../observe/health.ts';

@@ -1,4 +1,5 @@
-import { runbookOf } from '../contract/runbook.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { PeerMessage, Received, Respond } from '../common/ports.ts';
 import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { Learner } from '../core/learner.ts';
@@ -13,7 +14,6 @@ import type { Regions } from '../members/charge/regions.ts';
 import type { SlowHome } from '../members/charge/slow-home.ts';
 import type { Peers } from '../members/peers.ts';
 import type { PrefixWatch } from '../members/presence.ts';
-import type { PeerMessage, Received, Respond } from '../ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';

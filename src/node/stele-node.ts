@@ -1,5 +1,5 @@
-import type { MemberStatus } from '../contract/status.ts';
-import type { Listener } from '../events.ts';
+import type { MemberStatus } from '../common/contract/status.ts';
+import type { Listener } from '../common/events.ts';
 import type { Health } from '../observe/health.ts';
 
 // The public declarations import this file, and must not lead to those of a NATS library.

@@ -1,5 +1,5 @@
-import type { Answered } from '../contract/outcomes.ts';
-import type { Listener, MemberEvent } from '../events.ts';
+import type { Answered } from '../common/contract/outcomes.ts';
+import type { Listener, MemberEvent } from '../common/events.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Round } from '../protocol/proposer.ts';
 import { type Histogram, millisecondsHistogram, registersHistogram } from './histogram.ts';

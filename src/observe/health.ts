@@ -1,6 +1,6 @@
-import { DISK_SILENT_MS, type MemberStatus } from '../contract/status.ts';
+import { DISK_SILENT_MS, type MemberStatus } from '../common/contract/status.ts';
+import type { Store } from '../common/ports.ts';
 import type { Behind } from '../follow/catch-up.ts';
-import type { Store } from '../ports.ts';
 
 /** The fields of the status that are not in the store. */
 type Condition = Omit<MemberStatus, keyof Store['identity'] | 'registers' | 'commits'>;

@@ -1,5 +1,5 @@
-import { asError } from '../contract/thrown.ts';
-import type { Emit, Listener, MemberEvent } from '../events.ts';
+import type { Emit, Listener, MemberEvent } from '../common/events.ts';
+import { asError } from '../common/thrown.ts';
 
 /**
  * Calls back in the next turn of the event loop: after all earlier calls, and when all promises are settled.

@@ -1,7 +1,7 @@
-import type { MemberStatus } from '../contract/status.ts';
-import type { Report, Sample } from '../formats/trace.ts';
+import type { MemberStatus } from '../common/contract/status.ts';
+import type { Report, Sample } from '../common/formats/trace.ts';
+import type { Settings } from '../common/settings.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { Settings } from '../settings.ts';
 import { EventCounts, RequestCounts } from './counts.ts';
 import type { Load } from './health.ts';
 import { formatMetrics, type Metric, type MetricSample, metric } from './prometheus.ts';

@@ -1,4 +1,4 @@
-import type { MemberState } from '../events.ts';
+import type { MemberState } from '../common/events.ts';
 import { formatMetrics, type Metric, type MetricSample, metric } from './prometheus.ts';
 
 /* The metrics of health, which exist from the first scrape: an alert cannot fire on a series that is absent. */

@@ -1,6 +1,6 @@
-import { decodeChoice } from '../formats/epoch.ts';
-import type { BallotText, RecordedMessage, RecordedRegister } from '../formats/recording.ts';
-import type { PeerMessage } from '../ports.ts';
+import { decodeChoice } from '../common/formats/epoch.ts';
+import type { BallotText, RecordedMessage, RecordedRegister } from '../common/formats/recording.ts';
+import type { PeerMessage } from '../common/ports.ts';
 import { type Ballot, FIRST_ROUND, formatBallot, NO_BALLOT, sameBallot } from '../protocol/ballot.ts';
 import type { Opened, Opening, Reply, Request, Write } from '../protocol/messages.ts';
 import { type Accepted, type Change, choosesMembers, isFloorRegister, type Proposal } from '../protocol/register.ts';

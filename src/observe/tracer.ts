@@ -1,12 +1,12 @@
-import type { ReadResult, WriteResult } from '../contract/outcomes.ts';
-import { RecentNames } from '../contract/recent-names.ts';
-import type { Listener } from '../events.ts';
-import type { RecordedMessage } from '../formats/recording.ts';
-import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../formats/trace.ts';
-import type { PeerMessage, Store, StoreTracing, Tracing } from '../ports.ts';
+import type { ReadResult, WriteResult } from '../common/contract/outcomes.ts';
+import type { Listener } from '../common/events.ts';
+import type { RecordedMessage } from '../common/formats/recording.ts';
+import { isSampled, type Sample, TRACE_LIMITS, type TraceRequest } from '../common/formats/trace.ts';
+import type { PeerMessage, Store, StoreTracing, Tracing } from '../common/ports.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import { attempt } from '../common/timing/timers.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { Change, Proposal } from '../protocol/register.ts';
-import { attempt } from '../timing/timers.ts';
 import { ballotText, Describer, recordedRegisters, valueText } from './trace-words.ts';
 
 /** The most samples that wait for the next report. Further ones are dropped. */

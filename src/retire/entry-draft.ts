@@ -1,5 +1,5 @@
-import { type Refused, refused } from '../contract/outcomes.ts';
-import type { MarkOutlook } from '../contract/retirement.ts';
+import { type Refused, refused } from '../common/contract/outcomes.ts';
+import type { MarkOutlook } from '../common/contract/retirement.ts';
 import { stepOf } from '../protocol/marks.ts';
 import { KEEPS_MAX, RETIREMENTS_MAX, type Retired, type Retirement } from '../protocol/retirement.ts';
 

@@ -1,10 +1,10 @@
-import { type Refused, refused } from '../contract/outcomes.ts';
-import type { RetireRequest, RetireResult } from '../contract/retirement.ts';
+import { type Refused, refused } from '../common/contract/outcomes.ts';
+import type { RetireRequest, RetireResult } from '../common/contract/retirement.ts';
+import type { Cancel } from '../common/timing/lifetime.ts';
+import { backoffMs } from '../common/timing/pauses.ts';
 import type { MemberContext } from '../core/context.ts';
 import { batchBytesMaxOf } from '../core/message-limits.ts';
 import type { Retirement } from '../protocol/retirement.ts';
-import type { Cancel } from '../timing/lifetime.ts';
-import { backoffMs } from '../timing/pauses.ts';
 import { EntryDraft } from './entry-draft.ts';
 import type { RuleLog } from './rule-log.ts';
 

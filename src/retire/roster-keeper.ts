@@ -1,12 +1,12 @@
-import type { Departure } from '../contract/decisions-stream.ts';
-import type { AbsentStore, LearnerStatus } from '../contract/status.ts';
-import { asError } from '../contract/thrown.ts';
-import { ROSTER_REPORT, type Roster, type RosterReport, type RosterVoter } from '../formats/roster.ts';
-import type { Store } from '../ports.ts';
+import type { Departure } from '../common/contract/decisions-stream.ts';
+import type { AbsentStore, LearnerStatus } from '../common/contract/status.ts';
+import { ROSTER_REPORT, type Roster, type RosterReport, type RosterVoter } from '../common/formats/roster.ts';
+import type { Store } from '../common/ports.ts';
+import { asError } from '../common/thrown.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
+import { serialQueue } from '../common/timing/serial-queue.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
-import { serialQueue } from '../timing/serial-queue.ts';
 import { EMPTY_ROSTER, hasLeftInDoubt, isListed, merged, UNLISTED, withLearner, withoutLearners } from './roster.ts';
 
 const REVIEW_MS = 200;

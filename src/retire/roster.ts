@@ -1,4 +1,4 @@
-import type { Roster, RosterLearner, RosterVoter } from '../formats/roster.ts';
+import type { Roster, RosterLearner, RosterVoter } from '../common/formats/roster.ts';
 
 /*
  * Rosters merge row by row, and each field moves one way only. So reports may be lost, repeated or late, and members that

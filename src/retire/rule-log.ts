@@ -1,9 +1,9 @@
+import { JOURNAL_END, type Pulled } from '../common/formats/journal.ts';
 import type { Acceptor } from '../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../core/context.ts';
 import type { TaskResult } from '../core/proposer/task.ts';
 import type { Tasks } from '../core/proposer/tasks.ts';
 import { countsIn, ignoreSetback, type Source } from '../follow/source.ts';
-import { JOURNAL_END, type Pulled } from '../formats/journal.ts';
 import type { Replica } from '../protocol/epochs.ts';
 import { majority } from '../protocol/quorum.ts';
 import { retirementEntryOf, sameProposal } from '../protocol/register.ts';

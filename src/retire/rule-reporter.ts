@@ -1,8 +1,8 @@
+import type { Store } from '../common/ports.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import { ignoreSetback } from '../follow/source.ts';
-import type { Store } from '../ports.ts';
 import type { Retirement } from '../protocol/retirement.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 
 /** The pause between two looks at the store, while it has rules to erase. */
 const LOOK_MS = 500;

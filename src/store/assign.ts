@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { whileLocked } from './check.ts';
 import { openFailure } from './failures.ts';
 import { requireOwner } from './files.ts';

@@ -1,4 +1,4 @@
-import type { OpenProgress } from '../contract/status.ts';
+import type { OpenProgress } from '../common/contract/status.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { areClean } from './erase/clean-files.ts';
 import { type CommitRange, type Progress, readProgress } from './erase/progress.ts';

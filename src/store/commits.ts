@@ -1,4 +1,4 @@
-import type { Followed } from '../ports.ts';
+import type { Followed } from '../common/ports.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import {

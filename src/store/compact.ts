@@ -1,7 +1,7 @@
 import { rename, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BadInputError, StoreFailedError, StoreLockedError } from '../contract/errors.ts';
+import { BadInputError, StoreFailedError, StoreLockedError } from '../common/contract/errors.ts';
 import { whileLocked } from './check.ts';
 import { removeLeftDrafts } from './drafts.ts';
 import { compactFailure } from './failures.ts';

@@ -1,8 +1,8 @@
 import type { BigIntStats } from 'node:fs';
 import { readdir, readlink, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { NoStoreError, type SteleError } from '../contract/errors.ts';
-import { every } from '../timing/timers.ts';
+import { NoStoreError, type SteleError } from '../common/contract/errors.ts';
+import { every } from '../common/timing/timers.ts';
 import { exists, ifThere, storeFileOf } from './files.ts';
 
 const LOOK_MS = 1_000;

@@ -1,9 +1,9 @@
 import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { SteleError, StoreCorruptError, StoreFailedError } from '../contract/errors.ts';
-import { asError } from '../contract/thrown.ts';
+import { DamagedBlockError } from '../common/contract/damaged-block.ts';
+import { SteleError, StoreCorruptError, StoreFailedError } from '../common/contract/errors.ts';
+import { asError } from '../common/thrown.ts';
 import { filesOf } from './files.ts';
 import { holderOf } from './lock/lock-holder.ts';
 import { locked } from './lock/locked-file.ts';

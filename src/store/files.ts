@@ -2,7 +2,7 @@ import { constants, fsync } from 'node:fs';
 import { access, chmod, type FileHandle, mkdir, open, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { StoreFailedError } from '../contract/errors.ts';
+import { StoreFailedError } from '../common/contract/errors.ts';
 import { isErrno } from './sqlite/codes.ts';
 
 /** The mode of all files of a store, whatever the umask: only its user may access them. */

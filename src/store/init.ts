@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { rmdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { BadInputError, SteleError, StoreExistsError } from '../contract/errors.ts';
-import { problemWithMemberId } from '../contract/names.ts';
+import { BadInputError, SteleError, StoreExistsError } from '../common/contract/errors.ts';
+import { problemWithMemberId } from '../common/contract/names.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';

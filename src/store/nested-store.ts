@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { NoStoreError } from '../contract/errors.ts';
+import { NoStoreError } from '../common/contract/errors.ts';
 import { exists, storeFileOf } from './files.ts';
 import { isErrno } from './sqlite/codes.ts';
 

@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { BadInputError, NoStoreError } from '../contract/errors.ts';
-import type { OpenProgress } from '../contract/status.ts';
+import { BadInputError, NoStoreError } from '../common/contract/errors.ts';
+import type { OpenProgress } from '../common/contract/status.ts';
 import { nextIncarnation } from '../protocol/ballot.ts';
 import { peersIn } from '../protocol/epochs.ts';
 import { type Checked, checkStore } from './check.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asError } from '../contract/thrown.ts';
+import { asError } from '../common/thrown.ts';
 import { replaceJson, syncToDisk } from './files.ts';
 import { isErrno } from './sqlite/codes.ts';
 

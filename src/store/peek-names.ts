@@ -1,4 +1,4 @@
-import type { Identity } from '../ports.ts';
+import type { Identity } from '../common/ports.ts';
 import { storeFileOf } from './files.ts';
 import { Database } from './sqlite/database.ts';
 import { readIdentity } from './sqlite/identity.ts';

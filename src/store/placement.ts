@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BadInputError } from '../contract/errors.ts';
-import { type Group, groupOf, parseGroup, showGroup } from '../contract/group.ts';
-import { jsonIn } from '../contract/json-bytes.ts';
-import { problemWithName } from '../contract/names.ts';
-import { runbookOf } from '../contract/runbook.ts';
-import type { Store } from '../ports.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import { type Group, groupOf, parseGroup, showGroup } from '../common/contract/group.ts';
+import { jsonIn } from '../common/contract/json-bytes.ts';
+import { problemWithName } from '../common/contract/names.ts';
+import { runbookOf } from '../common/contract/runbook.ts';
+import type { Store } from '../common/ports.ts';
 import { ifThere, replaceJson, syncToDisk } from './files.ts';
 
 /** The names that a store answers for. Under another placement, its registers would read as empty, and be won again. */

@@ -1,6 +1,6 @@
 import { link, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { StoreExistsError } from '../contract/errors.ts';
+import { StoreExistsError } from '../common/contract/errors.ts';
 import { exists, syncToDisk } from './files.ts';
 import { lockForJob } from './lock/job-lock.ts';
 import { isErrno } from './sqlite/codes.ts';

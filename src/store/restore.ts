@@ -1,7 +1,7 @@
 import { rmdirSync, rmSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { SteleError, StoreExistsError, StoreFailedError } from '../contract/errors.ts';
+import { SteleError, StoreExistsError, StoreFailedError } from '../common/contract/errors.ts';
 import { emptyRestoreDraft, isDirectory, RESTORE_DRAFT, RESTORE_LOCK, removeRestoreDraft } from './drafts.ts';
 import { findCause, makeFailure } from './failures.ts';
 import { exists, filesOf, ifThere, indexFileOf, makeDirectory, sideFilesOf, storeFileOf } from './files.ts';

@@ -1,5 +1,5 @@
-import { BadInputError } from '../contract/errors.ts';
-import type { Store } from '../ports.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import type { Store } from '../common/ports.ts';
 import { compareBallots } from '../protocol/ballot.ts';
 import {
   type Accepted,

@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
-import { DamagedBlockError } from '../contract/damaged-block.ts';
-import { NoStoreError, type SteleError, StoreCorruptError, StoreFailedError } from '../contract/errors.ts';
-import type { Erasure } from '../contract/status.ts';
-import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
+import { DamagedBlockError } from '../common/contract/damaged-block.ts';
+import { NoStoreError, type SteleError, StoreCorruptError, StoreFailedError } from '../common/contract/errors.ts';
+import type { Erasure } from '../common/contract/status.ts';
+import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../common/ports.ts';
+import { backgroundClockOf } from '../common/timing/timers.ts';
 import { type MemberId, nextIncarnation } from '../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
@@ -15,7 +16,6 @@ import {
 } from '../protocol/register.ts';
 import { applySaved, decidesEntry } from '../protocol/retirement-log.ts';
 import { succession } from '../protocol/succession.ts';
-import { backgroundClockOf } from '../timing/timers.ts';
 import { Pace } from './background/pace.ts';
 import { Commits, type StoreParts } from './commits.ts';
 import type { AppliedRules } from './erase/applied-rules.ts';

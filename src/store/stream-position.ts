@@ -1,7 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { serialQueue } from '../common/timing/serial-queue.ts';
 import type { Retired } from '../protocol/retirement.ts';
-import { serialQueue } from '../timing/serial-queue.ts';
 import { replaceJson, syncToDisk } from './files.ts';
 
 /** The fields of a position that have names of registers. */

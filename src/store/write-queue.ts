@@ -1,4 +1,4 @@
-import type { SteleError } from '../contract/errors.ts';
+import type { SteleError } from '../common/contract/errors.ts';
 import { saveFailure } from './failures.ts';
 import type { FileGuard } from './log/file-guard.ts';
 import type { Scrubber } from './sqlite/scrubber.ts';

@@ -1,5 +1,5 @@
-import type { Clock } from '../ports.ts';
-import type { StreamMessage } from '../stream-ports.ts';
+import type { Clock } from '../common/ports.ts';
+import type { StreamMessage } from '../common/stream-ports.ts';
 import type { Turn } from './removal.ts';
 import { RequestWindow } from './request-window.ts';
 import { blockOf, forgetSequences, type Run, sequencesOf } from './stream-index.ts';

@@ -1,11 +1,11 @@
-import type { StreamErasure } from '../contract/decisions-stream.ts';
-import { asError } from '../contract/thrown.ts';
-import type { Clock, Store } from '../ports.ts';
+import type { StreamErasure } from '../common/contract/decisions-stream.ts';
+import type { Clock, Store } from '../common/ports.ts';
+import type { ErasableStream } from '../common/stream-ports.ts';
+import { asError } from '../common/thrown.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
+import { backoffMs, pauseAfter } from '../common/timing/pauses.ts';
 import { broken } from '../protocol/invariant.ts';
 import { decodeEntry, entriesAfter } from '../protocol/retirement-log.ts';
-import type { ErasableStream } from '../stream-ports.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
-import { backoffMs, pauseAfter } from '../timing/pauses.ts';
 import { Deleter } from './deleter.ts';
 import { OverwriteRecord, type OverwritesFile } from './overwrite-record.ts';
 import type { Turn } from './removal.ts';

@@ -1,11 +1,11 @@
-import type { StreamCheck, StreamCheckRequest } from '../contract/decisions-stream.ts';
-import { RecentNames } from '../contract/recent-names.ts';
+import type { StreamCheck, StreamCheckRequest } from '../common/contract/decisions-stream.ts';
+import type { Clock } from '../common/ports.ts';
+import { RecentNames } from '../common/recent-names.ts';
+import type { StreamExtent } from '../common/stream-ports.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
+import { backoffMs } from '../common/timing/pauses.ts';
 import { hasAllRules } from '../follow/all-rules.ts';
 import { unretired } from '../follow/retired-source.ts';
-import type { Clock } from '../ports.ts';
-import type { StreamExtent } from '../stream-ports.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
-import { backoffMs } from '../timing/pauses.ts';
 import { type Compared, laterOf, PageCheck, type PageCheckParts, type StoredDecision } from './page-check.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
 

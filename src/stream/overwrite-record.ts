@@ -1,4 +1,4 @@
-import { serialQueue } from '../timing/serial-queue.ts';
+import { serialQueue } from '../common/timing/serial-queue.ts';
 
 /*
  * JetStream hides a message before it overwrites it. If the overwrite fails, or the server is killed, no request can tell

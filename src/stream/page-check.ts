@@ -1,14 +1,14 @@
+import type { Store } from '../common/ports.ts';
+import type { DecisionsStream } from '../common/stream-ports.ts';
+import type { Lifetime } from '../common/timing/lifetime.ts';
 import { hasAllRules } from '../follow/all-rules.ts';
 import type { QuorumRead, Target } from '../follow/copy.ts';
 import { JournalFollower } from '../follow/follower.ts';
 import type { ReadWindow } from '../follow/read-window.ts';
 import { unretired } from '../follow/retired-source.ts';
 import type { PageFilter, Source } from '../follow/source.ts';
-import type { Store } from '../ports.ts';
 import type { Decide } from '../protocol/messages.ts';
 import { isOfSystem } from '../protocol/register.ts';
-import type { DecisionsStream } from '../stream-ports.ts';
-import type { Lifetime } from '../timing/lifetime.ts';
 
 /** The registers that are looked up or published at once, and the pause after them: at most 12,800 a second. */
 const AT_ONCE = 256;

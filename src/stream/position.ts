@@ -1,4 +1,4 @@
-import type { Sighting, StreamExtent } from '../stream-ports.ts';
+import type { Sighting, StreamExtent } from '../common/stream-ports.ts';
 import type { StoredDecision } from './page-check.ts';
 
 /** Records that the stream, as described here, had every decision in the journal up to `commit`. */

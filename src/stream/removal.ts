@@ -1,4 +1,4 @@
-import type { ErasableStream } from '../stream-ports.ts';
+import type { ErasableStream } from '../common/stream-ports.ts';
 import type { StreamIndex } from './stream-index.ts';
 
 /** One turn of the eraser's work on a stream. */

@@ -1,4 +1,4 @@
-import type { Sighting, Sightings } from '../stream-ports.ts';
+import type { Sighting, Sightings } from '../common/stream-ports.ts';
 import { NOWHERE, type PositionFile, type StreamPosition } from './position.ts';
 
 /**

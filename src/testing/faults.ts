@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto';
 import type { Connection } from '../client/connection.ts';
 import { type Attempt, inDoubt, notStarted } from '../client/requests/attempt.ts';
 import type { Requester } from '../client/requests/requester.ts';
-import { BadInputError } from '../contract/errors.ts';
-import { matcherOf, problemWithPattern } from '../contract/patterns.ts';
-import { subjectsOf } from '../contract/subjects.ts';
+import { BadInputError } from '../common/contract/errors.ts';
+import { matcherOf, problemWithPattern } from '../common/contract/patterns.ts';
+import { subjectsOf } from '../common/contract/subjects.ts';
 import { PatientRequester } from './patient-requester.ts';
 import { Deadlines } from './time/deadlines.ts';
 

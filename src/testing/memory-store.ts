@@ -1,5 +1,5 @@
-import { matcherOf } from '../contract/patterns.ts';
-import type { Followed, JournalPage, NamePage, NameRange, Store } from '../ports.ts';
+import { matcherOf } from '../common/contract/patterns.ts';
+import type { Followed, JournalPage, NamePage, NameRange, Store } from '../common/ports.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../protocol/epochs.ts';
 import type { PeerRecord } from '../protocol/membership.ts';
 import type { Change, Decision, RegisterState } from '../protocol/register.ts';

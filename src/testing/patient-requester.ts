@@ -1,6 +1,6 @@
 import { type Attempt, NO_ANSWER } from '../client/requests/attempt.ts';
 import { Requester } from '../client/requests/requester.ts';
-import { backoffMs } from '../timing/pauses.ts';
+import { backoffMs } from '../common/timing/pauses.ts';
 import { sleep } from './real-time.ts';
 
 const PAUSE_MS_MIN = 25;

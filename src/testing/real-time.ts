@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import * as timers from 'node:timers';
-import type { Clock } from '../ports.ts';
+import type { Clock } from '../common/ports.ts';
 
 // Taken at the import, so that the fake timers of a test do not stop the member.
 const { setImmediate, setTimeout, clearTimeout } = timers;

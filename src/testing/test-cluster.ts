@@ -1,4 +1,4 @@
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { MEMBERS_MAX } from '../protocol/membership.ts';
 import { RealCluster } from './real-cluster.ts';
 import { createTestRegisters, type TestRegisters, type TestRegistersOptions } from './test-registers.ts';

@@ -2,7 +2,7 @@ import type { Connection } from '../client/connection.ts';
 import { createClient } from '../client/index.ts';
 import type { RegistersOptions } from '../client/options.ts';
 import type { RegisterClient } from '../client/registers.ts';
-import { BadInputError } from '../contract/errors.ts';
+import { BadInputError } from '../common/contract/errors.ts';
 import { FaultyRequester, type WriteFault } from './faults.ts';
 import { MembersTime } from './time/members-time.ts';
 import { ShiftedGlobals } from './time/shifted-globals.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type ChangeKind, mayChange, requireName, requireSense } from '../../src/admin/change/checks.ts';
 import type { Present, Voter } from '../../src/admin/cluster/present.ts';
 import { describe as describePresent } from '../../src/cli/members/present-report.ts';
-import { BadInputError, UnavailableError } from '../../src/contract/errors.ts';
+import { BadInputError, UnavailableError } from '../../src/common/contract/errors.ts';
 
 function present(
   up: readonly string[],

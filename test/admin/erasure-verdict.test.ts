@@ -5,8 +5,8 @@ import {
   NOT_ERASABLE,
   streamProgressIn,
 } from '../../src/admin/stream/erasure-verdict.ts';
-import type { StreamErasure } from '../../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import type { StreamErasure } from '../../src/common/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 
 const CREATED_MS = Date.UTC(2026, 0, 1);
 const ofServer = { refusesFirst: true, created: new Date(CREATED_MS).toISOString() };

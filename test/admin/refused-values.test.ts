@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { remainsOf } from '../../src/admin/stream/remains.ts';
-import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
-import { storageOf } from '../../src/contract/stream-storage.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../../src/common/contract/decisions-stream.ts';
+import { storageOf } from '../../src/common/contract/stream-storage.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 
 const CREATED = '2027-01-01T12:00:00.123456789Z';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writeBackup } from '../../src/admin/backup/backup-file.ts';
 import { restoreMember } from '../../src/admin/recovery/restore.ts';
-import type { Pulled, PulledRegister } from '../../src/formats/journal.ts';
+import type { Pulled, PulledRegister } from '../../src/common/formats/journal.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { retirementEntryOf } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';

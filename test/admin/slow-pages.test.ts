@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memberSource } from '../../src/admin/journal/pull.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
-import { JOURNAL_START } from '../../src/formats/journal.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
+import { JOURNAL_START } from '../../src/common/formats/journal.ts';
 import { Embedding } from '../support/embedding.ts';
 import { settleWrite } from '../support/raw.ts';
 import { undo } from '../support/undo.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { KEPT_MAX, Tally } from '../../src/admin/verify/tally.ts';
 import { type Answer, isKept, outcomeOf, verdictOn } from '../../src/admin/verify/verdict.ts';
-import { digestOf } from '../../src/formats/page-digest.ts';
+import { digestOf } from '../../src/common/formats/page-digest.ts';
 
 const accepted = (value: string, round: number, opId = 'op') => ({
   ballot: { round, member: 'n1', incarnation: 1 },

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { writeWhole } from '../../src/admin/files/whole-file.ts';
-import { StoreFailedError } from '../../src/contract/errors.ts';
+import { StoreFailedError } from '../../src/common/contract/errors.ts';
 import * as files from '../../src/store/files.ts';
 
 const errno = (code: string) => Object.assign(new Error(code), { code, errno: -1, syscall: 'fsync' });

@@ -6,7 +6,7 @@ import { type NatsConnection, nkeys } from 'nats';
 import { describe, expect, test } from 'vitest';
 import { parseAccess } from '../../src/cli/connect/access.ts';
 import { connectClient, connectMember } from '../../src/cli/connect/connection.ts';
-import { BadInputError } from '../../src/contract/errors.ts';
+import { BadInputError } from '../../src/common/contract/errors.ts';
 import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { operatorMode } from '../support/nats-users.ts';
 import { startRecordingServer } from '../support/recording-server.ts';

@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepareStores, rememberMembers, storesIn } from '../../src/cli/dev/stores.ts';
-import { BadInputError } from '../../src/contract/errors.ts';
+import { BadInputError } from '../../src/common/contract/errors.ts';
 import { initStore } from '../../src/store/init.ts';
 import { temporaryDirectory } from '../support/host.ts';
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parseLine } from '../../src/admin/export/parse-line.ts';
 import { formatRule, rulesToWrite } from '../../src/admin/export/rule-lines.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { type Retirement, Retirements } from '../../src/contract/retirement.ts';
+import { type Retirement, Retirements } from '../../src/common/contract/retirement.ts';
 import { startCluster } from '../support/cluster.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { undo } from '../support/undo.ts';

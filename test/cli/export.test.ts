@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { progressLine, stepLine } from '../../src/cli/progress.ts';
 import { createRegisters } from '../../src/client/index.ts';
-import { matcherOf } from '../../src/contract/patterns.ts';
+import { matcherOf } from '../../src/common/contract/patterns.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { run } from './support.ts';

@@ -19,7 +19,7 @@ import {
   StoreVersionError,
   UnavailableError,
   UnknownOutcomeError,
-} from '../../src/contract/errors.ts';
+} from '../../src/common/contract/errors.ts';
 
 test.each([
   [new BadInputError('x'), EXIT.badInput],

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { createLog, logEvents } from '../../src/cli/log.ts';
-import type { MemberEvent } from '../../src/events.ts';
+import type { MemberEvent } from '../../src/common/events.ts';
 
 interface Line {
   readonly level: number;

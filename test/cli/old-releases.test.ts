@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { askCluster } from '../../src/admin/cluster/present.ts';
 import { problemWithReleases } from '../../src/admin/cluster/releases.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { NO_EPOCH } from '../../src/protocol/epochs.ts';
 import { createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';

@@ -4,9 +4,9 @@ import { tableOf } from '../../src/cli/commands/status.ts';
 import { describeOverview, overviewOf } from '../../src/cli/retirement/overview.ts';
 import { listRules, withEarlierMoves } from '../../src/cli/retirement/rule-list.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
-import type { ServiceStatus } from '../../src/contract/status.ts';
+import type { ServiceStatus } from '../../src/common/contract/status.ts';
+import { decodePull, decodePulled, encodePull, encodePulled } from '../../src/common/formats/journal.ts';
 import type { Source } from '../../src/follow/source.ts';
-import { decodePull, decodePulled, encodePull, encodePulled } from '../../src/formats/journal.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { TestStore } from '../support/member/test-store.ts';
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseServers, showServers } from '../../src/cli/connect/servers.ts';
 import { withoutValues } from '../../src/cli/program.ts';
-import { BadInputError } from '../../src/contract/errors.ts';
+import { BadInputError } from '../../src/common/contract/errors.ts';
 
 function problemWith(list: string): string {
   try {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
-import type { ServiceStatus } from '../../src/contract/status.ts';
+import type { ServiceStatus } from '../../src/common/contract/status.ts';
 import { FakeMember } from '../support/fake-member.ts';
 
 /** Reports on members in these regions. `-` is a region without a name, and `?` a member that does not answer. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tableOf } from '../../src/cli/commands/status.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
-import type { PeerStatus, ServiceStatus } from '../../src/contract/status.ts';
+import type { PeerStatus, ServiceStatus } from '../../src/common/contract/status.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];
 

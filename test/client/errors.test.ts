@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { SteleError } from '../../src/contract/errors.ts';
+import { SteleError } from '../../src/common/contract/errors.ts';
 import * as library from '../../src/index.ts';
 
 const {

@@ -1,7 +1,7 @@
 import { connect as connect3 } from '@nats-io/transport-node';
 import { connect as connect2 } from 'nats';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { type ReadResult, refused, type WriteResult } from '../../src/contract/outcomes.ts';
+import { type ReadResult, refused, type WriteResult } from '../../src/common/contract/outcomes.ts';
 import { type Connection, createRegisters } from '../../src/index.ts';
 import { unhurried } from '../support/patient.ts';
 import { ballotOf } from '../support/paxos.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Refused } from '../../src/contract/outcomes.ts';
+import type { Refused } from '../../src/common/contract/outcomes.ts';
 import { createRegisters, RefusedError, UnavailableError, UnknownOutcomeError } from '../../src/index.ts';
 import { PATIENT, unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';

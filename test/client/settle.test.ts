@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Attempt, TryTime } from '../../src/client/requests/attempt.ts';
 import { settle } from '../../src/client/requests/settle.ts';
-import { RefusedError, UnknownOutcomeError } from '../../src/contract/errors.ts';
+import { RefusedError, UnknownOutcomeError } from '../../src/common/contract/errors.ts';
 
 const TIMEOUT_MS = 5_000;
 const TRY_TIMEOUT_MS = 300;

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, type Msg } from 'nats';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Requester } from '../../src/client/requests/requester.ts';
-import { decodeEntries } from '../../src/contract/frame.ts';
+import { decodeEntries } from '../../src/common/contract/frame.ts';
 import { createRegisters, type Registers } from '../../src/index.ts';
 import { PATIENT, unhurried } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';

@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { parseStamp } from '../../src/contract/announcement-stamp.ts';
+import { parseStamp } from '../../src/common/contract/announcement-stamp.ts';
 import {
   BadInputError,
   type Connection,

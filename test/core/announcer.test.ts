@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { REPEATED, type Stamp } from '../../src/contract/announcement-stamp.ts';
+import { REPEATED, type Stamp } from '../../src/common/contract/announcement-stamp.ts';
 import { Announcer, type AnnouncerParts } from '../../src/core/announcer/announcer.ts';
 import type { Decide } from '../../src/protocol/messages.ts';
 import { contextOf } from '../support/member/context.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { askPeer, askPeers } from '../../src/core/ask-peers.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import { NO_BALLOT } from '../../src/protocol/ballot.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import { contextOf } from '../support/member/context.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createActor, SimulatedClock } from 'xstate';
+import type { MemberEvent } from '../../src/common/events.ts';
 import { memberMachine } from '../../src/core/member-machine.ts';
-import type { MemberEvent } from '../../src/events.ts';
 
 function world() {
   const events: MemberEvent[] = [];

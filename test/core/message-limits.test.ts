@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { BatchWindow } from '../../src/core/flow/batch-window.ts';
 import { ENTRY_OVERHEAD_BYTES, fitsMessage, fittingOpened, openingLimits } from '../../src/core/message-limits.ts';
 import type { Opened } from '../../src/protocol/messages.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 

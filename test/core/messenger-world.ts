@@ -1,4 +1,5 @@
-import type { WriteResult } from '../../src/contract/outcomes.ts';
+import type { WriteResult } from '../../src/common/contract/outcomes.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { Acceptor } from '../../src/core/acceptor/acceptor.ts';
 import type { Job } from '../../src/core/acceptor/acceptor-inbox.ts';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
@@ -11,7 +12,6 @@ import { SlowHome } from '../../src/members/charge/slow-home.ts';
 import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
 import { Router, type RouterParts } from '../../src/node/router.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import type { Opening, Reply } from '../../src/protocol/messages.ts';
 import { contextOf } from '../support/member/context.ts';
 import { processOf } from '../support/member/process.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PeerMessage } from '../../src/ports.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { accepted, proposal } from '../support/paxos.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { WriteResult } from '../../src/contract/outcomes.ts';
+import type { WriteResult } from '../../src/common/contract/outcomes.ts';
+import type { Announcing } from '../../src/common/ports.ts';
 import { DecisionCache } from '../../src/core/decision-cache.ts';
 import { Backlog } from '../../src/core/flow/backlog.ts';
 import type { TaskResult } from '../../src/core/proposer/task.ts';
@@ -7,7 +8,6 @@ import type { Tasks } from '../../src/core/proposer/tasks.ts';
 import type { QuorumReader } from '../../src/core/reader/reader.ts';
 import { Requests } from '../../src/core/requests.ts';
 import { problemOf } from '../../src/nats/service/problems.ts';
-import type { Announcing } from '../../src/ports.ts';
 import { recordingAnnouncer } from '../support/member/announcer.ts';
 import { contextOf } from '../support/member/context.ts';
 import { accepted, proposal } from '../support/paxos.ts';

@@ -1,8 +1,8 @@
 import { AckPolicy, type NatsConnection } from 'nats';
 import { expect } from 'vitest';
+import { followStatus } from '../../src/common/nats-libraries/connection-status.ts';
+import { deniedIn } from '../../src/common/nats-libraries/nats-errors.ts';
 import { createRegisters } from '../../src/index.ts';
-import { followStatus } from '../../src/nats-libraries/connection-status.ts';
-import { deniedIn } from '../../src/nats-libraries/nats-errors.ts';
 import { undo } from '../support/undo.ts';
 
 /** The ways into a running deployment. */

@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { deniedIn } from '../../src/nats-libraries/nats-errors.ts';
+import { deniedIn } from '../../src/common/nats-libraries/nats-errors.ts';
 import { SecuredNats } from '../support/secured-nats.ts';
 
 let nats: SecuredNats;

@@ -7,7 +7,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { EXIT } from '../../src/cli/failure.ts';
 import { serveHttp } from '../../src/cli/http.ts';
 import { createProgram } from '../../src/cli/program.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { storeFileOf } from '../../src/store/files.ts';
 import { temporaryDirectory } from '../support/host.ts';
 import { DEPLOYED, makeCertificates } from '../support/secured-nats.ts';

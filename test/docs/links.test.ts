@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
-import { RUNBOOK } from '../../src/contract/runbook.ts';
+import { RUNBOOK } from '../../src/common/contract/runbook.ts';
 import { deadLinksIn, linksOf } from './links.ts';
 import { anchorsOf, ROOT, readPage } from './page.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import * as errors from '../../src/contract/errors.ts';
-import { runbookOfCode } from '../../src/contract/runbook.ts';
+import * as errors from '../../src/common/contract/errors.ts';
+import { runbookOfCode } from '../../src/common/contract/runbook.ts';
 import { readPage } from './page.ts';
 
 const PAGE = 'docs/RUNBOOK.md';

@@ -1,6 +1,6 @@
 import { connect, type NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters, UnknownOutcomeError } from '../../src/index.ts';
 import { type Groups, startGroups } from '../support/groups.ts';
 import { PATIENT } from '../support/patient.ts';

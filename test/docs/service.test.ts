@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { encodeEntries, encodeResults } from '../../src/contract/frame.ts';
+import { encodeEntries, encodeResults } from '../../src/common/contract/frame.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 import { blocksOf, startText } from './page.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { ReadResult } from '../../src/contract/outcomes.ts';
-import { refusedAsRetired } from '../../src/contract/retirement.ts';
+import type { ReadResult } from '../../src/common/contract/outcomes.ts';
+import { refusedAsRetired } from '../../src/common/contract/retirement.ts';
 import { copyByReads, copyFlagged, offerOf, type Target } from '../../src/follow/copy.ts';
 import { GoneError, offerAt } from '../../src/follow/source.ts';
 import type { Decide } from '../../src/protocol/messages.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { DamagedBlockError } from '../../src/contract/damaged-block.ts';
+import { DamagedBlockError } from '../../src/common/contract/damaged-block.ts';
+import { JOURNAL_START, type Pull } from '../../src/common/formats/journal.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
 import { Lister } from '../../src/follow/lists/lister.ts';
 import { ReadWindow } from '../../src/follow/read-window.ts';
-import { JOURNAL_START, type Pull } from '../../src/formats/journal.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { DECIDED, DECISION, TestStore } from '../support/member/test-store.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { Follows } from '../../src/common/ports.ts';
 import { FloorJournals } from '../../src/follow/floor-journals.ts';
 import { GoneError } from '../../src/follow/source.ts';
-import type { Follows } from '../../src/ports.ts';
 import { RULES } from '../../src/protocol/rules.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { DECIDED, TestStore, VOTED } from '../support/member/test-store.ts';

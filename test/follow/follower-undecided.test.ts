@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { ReadResult } from '../../src/contract/outcomes.ts';
+import type { ReadResult } from '../../src/common/contract/outcomes.ts';
 import { JournalFollower } from '../../src/follow/follower.ts';
 import { DECISION, TestStore, VOTED } from '../support/member/test-store.ts';
 

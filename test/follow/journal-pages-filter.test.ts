@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { JOURNAL_START } from '../../src/common/formats/journal.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
-import { JOURNAL_START } from '../../src/formats/journal.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { contextOf } from '../support/member/context.ts';
 import { DECIDED } from '../support/member/test-store.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { JOURNAL_END, JOURNAL_START } from '../../src/formats/journal.ts';
+import { JOURNAL_END, JOURNAL_START } from '../../src/common/formats/journal.ts';
 import { UNKNOWN_STORE } from '../../src/protocol/epochs.ts';
 import { DECIDED, TestStore } from '../support/member/test-store.ts';
 

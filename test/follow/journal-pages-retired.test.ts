@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { JOURNAL_START, type Pull } from '../../src/common/formats/journal.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
-import { JOURNAL_START, type Pull } from '../../src/formats/journal.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';

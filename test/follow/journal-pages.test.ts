@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { encodePulled, JOURNAL_START, type Pulled } from '../../src/common/formats/journal.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
-import { encodePulled, JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { contextOf } from '../support/member/context.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReadResult } from '../../src/contract/outcomes.ts';
+import type { ReadResult } from '../../src/common/contract/outcomes.ts';
 import { PeerJournal } from '../../src/follow/peer-journal.ts';
 import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';

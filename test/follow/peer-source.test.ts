@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { JOURNAL_START, type Pull, type Pulled } from '../../src/common/formats/journal.ts';
+import type { Received } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { GoneError, peerSource } from '../../src/follow/source.ts';
-import { JOURNAL_START, type Pull, type Pulled } from '../../src/formats/journal.ts';
-import type { Received } from '../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from '../support/member/context.ts';
 import { processOf } from '../support/member/process.ts';
 

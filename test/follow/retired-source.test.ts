@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { JOURNAL_END } from '../../src/common/formats/journal.ts';
 import { unretired, withRulesFirst } from '../../src/follow/retired-source.ts';
 import { GoneError, type Source } from '../../src/follow/source.ts';
-import { JOURNAL_END } from '../../src/formats/journal.ts';
 import { RULES } from '../../src/protocol/rules.ts';
 import { TestStore } from '../support/member/test-store.ts';
 

@@ -45,7 +45,7 @@ const NEWEST = 'scripts/with-newest.sh';
 const newest = (script: keyof typeof scripts, flags = '') => `${NEWEST} env ${scripts[script]} ${flags}`.trimEnd();
 
 const LIBRARY_TESTS =
-  'test/client/ test/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{known-faults,simulated}.*"';
+  'test/client/ test/common/nats-libraries/ test/node/embedded/ test/recipes/ --exclude "**/{known-faults,simulated}.*"';
 
 /** These long tests have steps of their own. Most of those count the planted mistakes among them. */
 const APART = {

@@ -1,6 +1,6 @@
-import { NotAdmittedError } from '../../src/contract/errors.ts';
+import { NotAdmittedError } from '../../src/common/contract/errors.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { Peers } from '../../src/members/peers.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import type { Credentials, Hello, PeerRecord, Refusal } from '../../src/protocol/membership.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';

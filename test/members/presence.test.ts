@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import type { Presence as Message, PeerMessage, Stage, Transport } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { Peers } from '../../src/members/peers.ts';
 import { PrefixWatch } from '../../src/members/presence.ts';
-import type { Presence as Message, PeerMessage, Stage, Transport } from '../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';
 

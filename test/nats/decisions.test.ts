@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type Msg } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import type { MemberEvent } from '../../src/events.ts';
+import type { MemberEvent } from '../../src/common/events.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';

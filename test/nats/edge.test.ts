@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { listenToEnd } from '../../src/nats-libraries/guarded-callbacks.ts';
+import { listenToEnd } from '../../src/common/nats-libraries/guarded-callbacks.ts';
 import { natsServer } from '../support/host.ts';
 import { undo } from '../support/undo.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import type { ReadResult, WriteResult } from '../../src/common/contract/outcomes.ts';
 import { type EntryResult, formatEnvelope, leastReplyBytes } from '../../src/nats/service/batch-reply.ts';
 
 const number = fc.constantFrom(0, 999_999_999_999_999);

@@ -1,7 +1,7 @@
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
+import { problemWithServer } from '../../src/common/nats-libraries/connection-status.ts';
 import { createRegisters } from '../../src/index.ts';
-import { problemWithServer } from '../../src/nats-libraries/connection-status.ts';
 import { createNode } from '../../src/node/index.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { refused } from '../../src/contract/outcomes.ts';
+import { refused } from '../../src/common/contract/outcomes.ts';
 import { Intake } from '../../src/nats/service/intake.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { connectTo } from '../support/connect.ts';

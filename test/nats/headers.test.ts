@@ -1,7 +1,7 @@
 import { headers, type Msg, type MsgHdrs } from 'nats';
 import { describe, expect, test } from 'vitest';
-import { problemWithName } from '../../src/contract/names.ts';
-import type { WriteResult } from '../../src/contract/outcomes.ts';
+import { problemWithName } from '../../src/common/contract/names.ts';
+import type { WriteResult } from '../../src/common/contract/outcomes.ts';
 import { replyHeaders } from '../../src/nats/service/reply.ts';
 import { opIdIn } from '../../src/nats/service/request-op-id.ts';
 import type { Ballot } from '../../src/protocol/ballot.ts';

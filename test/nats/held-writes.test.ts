@@ -1,9 +1,9 @@
 import type { Msg } from 'nats';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import type { WriteResult } from '../../src/contract/outcomes.ts';
+import type { WriteResult } from '../../src/common/contract/outcomes.ts';
+import type { Settings } from '../../src/common/settings.ts';
 import { registerIn } from '../../src/nats/service/envelope.ts';
 import { HeldWrites } from '../../src/nats/service/held-writes.ts';
-import type { Settings } from '../../src/settings.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { Message } from '../../src/client/connection.ts';
 import { JetStream } from '../../src/client/decisions/jetstream.ts';
-import { decisionsStreamSettings, streamAddressOf } from '../../src/contract/decisions-stream.ts';
-import { type StreamInfo, storageOf } from '../../src/contract/stream-storage.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decisionsStreamSettings, streamAddressOf } from '../../src/common/contract/decisions-stream.ts';
+import { type StreamInfo, storageOf } from '../../src/common/contract/stream-storage.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { askJetStream } from '../support/decisions-stream.ts';
 import { filesWith } from '../support/files-with.ts';
 import { type JetStreamServers, startJetStream } from '../support/jetstream-servers.ts';

@@ -1,8 +1,8 @@
 import * as core from '@nats-io/transport-node';
 import * as nats from 'nats';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { ask } from '../../src/common/nats-libraries/guarded-callbacks.ts';
 import { createRegisters } from '../../src/index.ts';
-import { ask } from '../../src/nats-libraries/guarded-callbacks.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
@@ -68,7 +68,7 @@ test.each([
 
 test('two copies of the package that take turns on one connection do not pile up their guards', async () => {
   vi.resetModules();
-  const other = await import('../../src/nats-libraries/guarded-callbacks.ts');
+  const other = await import('../../src/common/nats-libraries/guarded-callbacks.ts');
   expect(other.ask).not.toBe(ask);
   const connection = await connectors.nats();
   onTestFinished(() => connection.close());

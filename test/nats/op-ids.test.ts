@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { problemWithOpId } from '../../src/contract/names.ts';
-import { createOpIds } from '../../src/contract/op-ids.ts';
+import { problemWithOpId } from '../../src/common/contract/names.ts';
+import { createOpIds } from '../../src/common/contract/op-ids.ts';
 
 test('no two operation ids are the same, of one session or of two, and all are well-formed', () => {
   const sources = [createOpIds(), createOpIds()];

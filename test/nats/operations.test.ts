@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import type { MemberApi, ReadResult, WriteResult } from '../../src/common/contract/outcomes.ts';
 import { Operations } from '../../src/nats/service/operations.ts';
 import { FakeMember } from '../support/fake-member.ts';
 

@@ -1,7 +1,7 @@
 import { headers, type Msg } from 'nats';
 import { expect, test, vi } from 'vitest';
-import { OUTCOME_HEADER } from '../../src/contract/headers.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createPassOn } from '../../src/nats/pass-on.ts';
 import { connectTo } from '../support/connect.ts';
 import { natsServer } from '../support/host.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { PAYLOAD_BYTES_MIN, problemWithPayloadLimit, VALUE_BYTES_MIN } from '../../src/nats/connection.ts';
-import { payloadOf } from '../codec/support.ts';
+import { payloadOf } from '../common/codec/support.ts';
 import { startServiceWorld } from '../support/service-world.ts';
 
 test('a server that carries the least is taken, and one byte less is refused with what is needed', () => {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { encodeEntries } from '../../src/contract/frame.ts';
-import { refused, type WriteResult } from '../../src/contract/outcomes.ts';
+import { encodeEntries } from '../../src/common/contract/frame.ts';
+import { refused, type WriteResult } from '../../src/common/contract/outcomes.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;

@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { expect, test, vi } from 'vitest';
-import { refused } from '../../src/contract/outcomes.ts';
+import { refused } from '../../src/common/contract/outcomes.ts';
 import { createRegisters } from '../../src/index.ts';
 import { QueueCheck } from '../../src/nats/queue-check.ts';
 import { Intake } from '../../src/nats/service/intake.ts';

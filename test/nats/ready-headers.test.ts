@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { connect, headers, Match, type Msg, type MsgHdrs } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import { headerBytesOf, readyHeaders } from '../../src/contract/headers.ts';
+import { headerBytesOf, readyHeaders } from '../../src/common/contract/headers.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';
 

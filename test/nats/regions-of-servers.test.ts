@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isTooOldForRegions } from '../../src/contract/routing.ts';
+import { isTooOldForRegions } from '../../src/common/contract/routing.ts';
 import { regionOf } from '../../src/nats/connection.ts';
 
 test.each([

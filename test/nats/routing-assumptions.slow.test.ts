@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { connect, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
-import { isTooOldForRegions } from '../../src/contract/routing.ts';
+import { isTooOldForRegions } from '../../src/common/contract/routing.ts';
 import { regionOf } from '../../src/nats/connection.ts';
 import { connectTo } from '../support/connect.ts';
 import { CAN_FIND_DIALER } from '../support/dialer.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { decodeResults, encodeEntries, type FrameEntry, type FrameResult } from '../../src/contract/frame.ts';
+import { decodeResults, encodeEntries, type FrameEntry, type FrameResult } from '../../src/common/contract/frame.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;

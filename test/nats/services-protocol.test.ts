@@ -1,7 +1,7 @@
 import { connect as connectCore } from '@nats-io/transport-node';
 import { connect, type Msg, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { assertUsable } from '../../src/nats/connection.ts';
 import type { GivenConnection } from '../../src/nats/given-connection.ts';
 import { Replies } from '../../src/nats/service/reply.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';

@@ -1,7 +1,7 @@
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { streamAddressOf } from '../../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { streamAddressOf } from '../../src/common/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { OutOfReachError, StreamApi } from '../../src/nats/stream-api.ts';
 import { StreamMessages } from '../../src/nats/stream-messages.ts';
 import { askJetStream, createDecisionsStream, jetStreamConfig } from '../support/decisions-stream.ts';

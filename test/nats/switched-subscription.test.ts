@@ -1,7 +1,7 @@
 import { connect } from 'nats';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { WriteResult } from '../../src/contract/outcomes.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import type { WriteResult } from '../../src/common/contract/outcomes.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { KeptService } from '../../src/nats/service/kept-service.ts';
 import { startRegisterService } from '../../src/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';

@@ -1,7 +1,7 @@
 import { connect } from 'nats';
 import { expect, onTestFinished, test } from 'vitest';
-import { subjectsOf } from '../../src/contract/subjects.ts';
-import { type Report, type Sample, WATCH_LEASE_MS } from '../../src/formats/trace.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
+import { type Report, type Sample, WATCH_LEASE_MS } from '../../src/common/formats/trace.ts';
 import { serveTrace } from '../../src/nats/tools.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 

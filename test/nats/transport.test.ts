@@ -1,10 +1,10 @@
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { BadInputError } from '../../src/contract/errors.ts';
+import { BadInputError } from '../../src/common/contract/errors.ts';
+import type { PeerMessage, Presence, Received, Respond } from '../../src/common/ports.ts';
 import { type Garbage, NatsTransport } from '../../src/nats/transport.ts';
-import type { PeerMessage, Presence, Received, Respond } from '../../src/ports.ts';
 import type { Reply } from '../../src/protocol/messages.ts';
-import { payloadOf } from '../codec/support.ts';
+import { payloadOf } from '../common/codec/support.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';
 import { suspendTracing } from '../support/traced.ts';
 import { openWire } from '../support/wire.ts';

@@ -1,8 +1,8 @@
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
-import { parseRetirement, type RetireResult } from '../../src/contract/retirement.ts';
+import type { ReadResult, WriteResult } from '../../src/common/contract/outcomes.ts';
+import { parseRetirement, type RetireResult } from '../../src/common/contract/retirement.ts';
+import type { PeerMessage, Received, Respond, Transport } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { Member } from '../../src/node/member.ts';
-import type { PeerMessage, Received, Respond, Transport } from '../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { proposal } from '../support/paxos.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NotAdmittedError } from '../../src/contract/errors.ts';
+import { NotAdmittedError } from '../../src/common/contract/errors.ts';
 import { asSteleError } from '../../src/node/member.ts';
 import { broken } from '../../src/protocol/invariant.ts';
 

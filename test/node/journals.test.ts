@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { JOURNAL_END, JOURNAL_START } from '../../src/formats/journal.ts';
+import { JOURNAL_END, JOURNAL_START } from '../../src/common/formats/journal.ts';
 import { Journals, type JournalsParts } from '../../src/node/journals.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import { contextOf } from '../support/member/context.ts';

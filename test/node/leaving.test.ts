@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { StoreFailedError } from '../../src/contract/errors.ts';
+import { StoreFailedError } from '../../src/common/contract/errors.ts';
 import { UNTOUCHED } from '../../src/protocol/register.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { MemberEvent } from '../../src/events.ts';
-import type { Pull } from '../../src/formats/journal.ts';
+import type { MemberEvent } from '../../src/common/events.ts';
+import type { Pull } from '../../src/common/formats/journal.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { Member } from '../../src/node/member.ts';
 import { Listeners } from '../../src/observe/listeners.ts';
-import type { PeerMessage } from '../../src/ports.ts';
 import { RULES } from '../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';

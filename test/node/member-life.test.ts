@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { PeerMessage } from '../../src/ports.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import type { Opening } from '../../src/protocol/messages.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
+import type { ReadResult, WriteResult } from '../../src/common/contract/outcomes.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../src/common/settings.ts';
 import type { Decision } from '../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../src/settings.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';

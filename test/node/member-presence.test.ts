@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { Presence, Stage } from '../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import type { Presence, Stage } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
 import { world } from './member-world.ts';

@@ -1,8 +1,8 @@
-import type { MemberEvent } from '../../src/events.ts';
+import type { MemberEvent } from '../../src/common/events.ts';
+import type { PeerMessage, Respond, Transport } from '../../src/common/ports.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../src/common/settings.ts';
 import { Member } from '../../src/node/member.ts';
-import type { PeerMessage, Respond, Transport } from '../../src/ports.ts';
 import type { Refusal } from '../../src/protocol/membership.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../src/settings.ts';
 import { type Asked, contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PeerMessage } from '../../src/ports.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import type { Epoch } from '../../src/protocol/epochs.ts';
 import { settled } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PeerMessage } from '../../src/ports.ts';
+import type { PeerMessage } from '../../src/common/ports.ts';
 import { acceptedOf, openingOf, world } from '../core/messenger-world.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf } from '../support/paxos.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
+import type { ReadResult, WriteResult } from '../../src/common/contract/outcomes.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { Cluster } from './cluster.ts';
 
 const { chargeSilentMs, newsDelayMs, operationTimeoutMs, probeDelayMs } = DEFAULT_SETTINGS;

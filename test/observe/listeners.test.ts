@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Listener, MemberEvent } from '../../src/events.ts';
+import type { Listener, MemberEvent } from '../../src/common/events.ts';
 import { Listeners } from '../../src/observe/listeners.ts';
 
 const SERVING: MemberEvent = { type: 'state', state: 'serving' };

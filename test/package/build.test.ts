@@ -37,7 +37,7 @@ test('a checkout is built again only if a source has changed, or the last build 
 
   expect(await prepareWith('1;')).toBe('built');
   expect(await prepareWith('1;')).toBe('skipped');
-  expect(await readFile(at('dist/version.js'), 'utf8')).toBe('export const VERSION = "1.2.3";\n');
+  expect(await readFile(at('dist/common/version.js'), 'utf8')).toBe('export const VERSION = "1.2.3";\n');
   expect(await prepareWith('1(')).toBe('failed');
   expect(await prepareWith('1;')).toBe('built');
   await rename(at('src/a.ts'), at('src/b.ts'));

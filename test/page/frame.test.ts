@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { frameAt } from '../../page/drawing/frame.ts';
 import { historyOf } from '../../page/drawing/history.ts';
 import { tellingOf } from '../../page/drawing/telling.ts';
-import type { RecordedEvent, RecordedMessage } from '../../src/formats/recording.ts';
+import type { RecordedEvent, RecordedMessage } from '../../src/common/formats/recording.ts';
 import { duel } from './duel.ts';
 
 const REGISTER = 'seats.14C';

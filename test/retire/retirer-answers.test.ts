@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { RetireRequest, RetireResult } from '../../src/contract/retirement.ts';
+import type { RetireRequest, RetireResult } from '../../src/common/contract/retirement.ts';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { Retirer } from '../../src/retire/retirer.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { world as logWorld } from './rule-log-world.ts';
 
 const { operationTimeoutMs } = DEFAULT_SETTINGS;

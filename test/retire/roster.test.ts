@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Roster, RosterVoter } from '../../src/formats/roster.ts';
+import type { Roster, RosterVoter } from '../../src/common/formats/roster.ts';
 import {
   EMPTY_ROSTER,
   hasLeftInDoubt,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { GoneError } from '../../src/follow/source.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import type { ManualClock } from '../support/member/manual-clock.ts';
 import { VOTED } from '../support/member/test-store.ts';
 import { world } from './rule-log-world.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { Lifetime } from '../../src/common/timing/lifetime.ts';
 import { retirementEntryOf } from '../../src/protocol/register.ts';
 import { RuleReporter } from '../../src/retire/rule-reporter.ts';
-import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { TestStore } from '../support/member/test-store.ts';
 

@@ -1,7 +1,7 @@
 import { cp, mkdir, readdir, readlink, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { OpenProgress } from '../../src/contract/status.ts';
+import type { OpenProgress } from '../../src/common/contract/status.ts';
 import { checkStore } from '../../src/store/check.ts';
 import { initStore } from '../../src/store/init.ts';
 import { StoreLock } from '../../src/store/lock/store-lock.ts';

@@ -1,7 +1,7 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { NoStoreError } from '../../src/contract/errors.ts';
+import type { NoStoreError } from '../../src/common/contract/errors.ts';
 import { watchDeletion } from '../../src/store/deletion.ts';
 import { initStore } from '../../src/store/init.ts';
 import { openStore } from '../../src/store/open.ts';

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { NextToExpire } from '../../src/store/erase/next-to-expire.ts';
 import { IndexFile } from '../../src/store/index/saved-index.ts';
 import { Journal } from '../../src/store/journal/journal.ts';

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, expect, test } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { nextIncarnation } from '../../src/protocol/ballot.ts';
 import { Database } from '../../src/store/sqlite/database.ts';
 import { readIdentity, writeIdentity } from '../../src/store/sqlite/identity.ts';

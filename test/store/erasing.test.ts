@@ -1,9 +1,9 @@
 import { cpSync } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { JOURNAL_START, type JournalPosition } from '../../src/common/formats/journal.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
-import { JOURNAL_START, type JournalPosition } from '../../src/formats/journal.ts';
-import type { Store } from '../../src/ports.ts';
 import { floorRegisterOf, type RegisterState, retirementEntryOf } from '../../src/protocol/register.ts';
 import { Pace } from '../../src/store/background/pace.ts';
 import type { StoreParts } from '../../src/store/commits.ts';

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { cp, open, readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import type { OpenProgress } from '../../src/contract/status.ts';
-import type { Store } from '../../src/ports.ts';
+import type { OpenProgress } from '../../src/common/contract/status.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { lockFileOf } from '../../src/store/files.ts';
 import { openStore } from '../../src/store/open.ts';
 import { codeOf } from './code-of.ts';

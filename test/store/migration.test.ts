@@ -3,7 +3,7 @@ import { cp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { OpenProgress } from '../../src/contract/status.ts';
+import type { OpenProgress } from '../../src/common/contract/status.ts';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf, verifyStore } from '../../src/store/verify.ts';
 import { snapshotOf } from '../support/snapshot.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { accepted, change, freshStore, peek, plain, withStore } from './world.ts';
 
 async function decidedIn(store: Store, names: readonly string[]): Promise<string[]> {

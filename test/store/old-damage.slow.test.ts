@@ -2,7 +2,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { DamagedBlockError } from '../../src/contract/damaged-block.ts';
+import { DamagedBlockError } from '../../src/common/contract/damaged-block.ts';
 import { compactStore } from '../../src/store/compact.ts';
 import { initStore } from '../../src/store/init.ts';
 import type { SqliteStore } from '../../src/store/sqlite-store.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { type Change, retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import type { Retirement } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';

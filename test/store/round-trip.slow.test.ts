@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { type RegisterState, registerOfEpoch, UNTOUCHED } from '../../src/protocol/register.ts';
 import { accepted, change, freshStore, names, peek, plain, states, withStore } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import type { RegisterState } from '../../src/protocol/register.ts';
 import { NameHash } from '../../src/store/index/name-hash.ts';
 import { accepted, change, freshStore, indexOf, openWithParts, plain, withStore } from './world.ts';

@@ -1,7 +1,7 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import type { OpenProgress } from '../../src/contract/status.ts';
+import type { OpenProgress } from '../../src/common/contract/status.ts';
 import type { Change, RegisterState } from '../../src/protocol/register.ts';
 import { SEGMENTS } from '../../src/store/index/keydir.ts';
 import { openStore } from '../../src/store/open.ts';

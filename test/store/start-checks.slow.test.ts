@@ -1,7 +1,7 @@
 import { cp, rm } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { openStore } from '../../src/store/open.ts';
 import { compiledStore, type Edit, editedSource } from '../support/edited-source.ts';
 import { codeOf } from './code-of.ts';

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Store } from '../../src/ports.ts';
+import type { Store } from '../../src/common/ports.ts';
 import { Keydir } from '../../src/store/index/keydir.ts';
 import { Journal } from '../../src/store/journal/journal.ts';
 import { accepted, change, freshStore, indexOf, killedCopyOf, withStore } from './world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { StoreCorruptError, StoreFailedError } from '../../src/contract/errors.ts';
+import { StoreCorruptError, StoreFailedError } from '../../src/common/contract/errors.ts';
 import type { StoreParts } from '../../src/store/commits.ts';
 import { WriteQueue } from '../../src/store/write-queue.ts';
 import { accepted, change, edit, freshStore, openWithParts, peek, withStore } from './world.ts';

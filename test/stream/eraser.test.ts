@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { Lifetime } from '../../src/common/timing/lifetime.ts';
 import { retirementEntryOf, UNTOUCHED } from '../../src/protocol/register.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
 import { StreamEraser } from '../../src/stream/eraser.ts';
 import { overwritesInMemory } from '../../src/stream/overwrite-record.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
-import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { ballotOf } from '../support/paxos.ts';
 import { FakeErasableStream } from './fake-erasable-stream.ts';

@@ -1,5 +1,5 @@
-import { matcherOf } from '../../src/contract/patterns.ts';
-import type { ErasableStream } from '../../src/stream-ports.ts';
+import { matcherOf } from '../../src/common/contract/patterns.ts';
+import type { ErasableStream } from '../../src/common/stream-ports.ts';
 
 /** A stream in memory that can be erased, and whose answers can come from a leader that is behind. */
 export class FakeErasableStream implements ErasableStream {

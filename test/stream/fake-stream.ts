@@ -1,5 +1,5 @@
+import type { DecisionsStream, StreamFault } from '../../src/common/stream-ports.ts';
 import type { Decision } from '../../src/protocol/register.ts';
-import type { DecisionsStream, StreamFault } from '../../src/stream-ports.ts';
 
 /** Stands for a message that JetStream knows to be lost. */
 export const HOLE = '(hole)';

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
+import { Lifetime } from '../../src/common/timing/lifetime.ts';
 import { JournalPages } from '../../src/follow/journal-pages.ts';
 import { ReadWindow } from '../../src/follow/read-window.ts';
 import type { Source } from '../../src/follow/source.ts';
 import type { Decision } from '../../src/protocol/register.ts';
 import { encodeEntry } from '../../src/protocol/retirement-log.ts';
-import { DEFAULT_SETTINGS } from '../../src/settings.ts';
 import { StreamKeeper } from '../../src/stream/keeper.ts';
 import type { StreamPosition } from '../../src/stream/position.ts';
 import { MemoryStore } from '../../src/testing/memory-store.ts';
-import { Lifetime } from '../../src/timing/lifetime.ts';
 import { ManualClock } from '../support/member/manual-clock.ts';
 import { processOf } from '../support/member/process.ts';
 import { FakeStream, HOLE } from './fake-stream.ts';

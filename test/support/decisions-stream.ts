@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../../src/common/contract/decisions-stream.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
 
 /** A directory for the streams of a NATS server, and the configuration that says so. */

@@ -1,7 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ListRequest, ListResult, MemberApi, ReadResult, WriteResult } from '../../src/contract/outcomes.ts';
-import { matcherOf } from '../../src/contract/patterns.ts';
-import type { MemberStatus } from '../../src/contract/status.ts';
+import type {
+  ListRequest,
+  ListResult,
+  MemberApi,
+  ReadResult,
+  WriteResult,
+} from '../../src/common/contract/outcomes.ts';
+import { matcherOf } from '../../src/common/contract/patterns.ts';
+import type { MemberStatus } from '../../src/common/contract/status.ts';
 import { type Decision, type Proposal, sameProposal } from '../../src/protocol/register.ts';
 
 export interface SeenWrite {

@@ -1,9 +1,9 @@
 import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
 import { memberSource } from '../../src/admin/journal/pull.ts';
-import { type Subjects, subjectsOf } from '../../src/contract/subjects.ts';
+import { type Subjects, subjectsOf } from '../../src/common/contract/subjects.ts';
+import { JOURNAL_START, type Pulled } from '../../src/common/formats/journal.ts';
 import { JournalFollower } from '../../src/follow/follower.ts';
-import { JOURNAL_START, type Pulled } from '../../src/formats/journal.ts';
 
 /** Pulls the journal of a member, page by page, up to its last commit at the time of the first page. */
 export function pullJournal(

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { isOlderServer } from '../../src/contract/server-version.ts';
+import { isOlderServer } from '../../src/common/contract/server-version.ts';
 
 /** Returns whether the nats-server of these tests reports that an overwrite in a stream has failed. */
 export function reportsOverwrites(): boolean {

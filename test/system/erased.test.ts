@@ -1,9 +1,9 @@
 import { dirname, join } from 'node:path';
 import { connect, type NatsConnection } from 'nats';
 import { expect, test } from 'vitest';
-import { decisionsStreamSettings } from '../../src/contract/decisions-stream.ts';
-import { isOlderServer } from '../../src/contract/server-version.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../../src/common/contract/decisions-stream.ts';
+import { isOlderServer } from '../../src/common/contract/server-version.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
 import { run } from '../cli/support.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createRegisters } from '../../src/client/index.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';
 import { fill } from '../support/fill.ts';
 import { pullJournal, pullUntil } from '../support/journal.ts';

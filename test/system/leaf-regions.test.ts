@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { gatherStatus } from '../../src/admin/cluster/gather.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
-import { DUPLICATES_WARNING, isTooOldForRegions } from '../../src/contract/routing.ts';
+import { DUPLICATES_WARNING, isTooOldForRegions } from '../../src/common/contract/routing.ts';
 import { createNode, initStore, type MemberEvent } from '../../src/node/index.ts';
 import { connectTo } from '../support/connect.ts';
 import { LASTING, troublesIn } from '../support/embedding.ts';

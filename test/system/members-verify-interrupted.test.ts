@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { verifyMembers } from '../../src/admin/verify/verify.ts';
-import { DIGEST_HEADER } from '../../src/formats/page-digest.ts';
+import { DIGEST_HEADER } from '../../src/common/formats/page-digest.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { MemberStatus } from '../../src/contract/status.ts';
+import type { MemberStatus } from '../../src/common/contract/status.ts';
 import { createRegisters } from '../../src/index.ts';
 import { run } from '../cli/support.ts';
 import { type Cluster, startCluster } from '../support/cluster.ts';

@@ -2,7 +2,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from 'nats';
 import { expect, test } from 'vitest';
-import { groupOf } from '../../src/contract/group.ts';
+import { groupOf } from '../../src/common/contract/group.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore } from '../../src/node/index.ts';
 import { run } from '../cli/support.ts';

@@ -4,7 +4,7 @@ import type { NatsConnection } from 'nats';
 import { expect } from 'vitest';
 import { removeStore } from '../../src/admin/change/forget.ts';
 import { makeLearner } from '../../src/admin/change/learner.ts';
-import { subjectsOf } from '../../src/contract/subjects.ts';
+import { subjectsOf } from '../../src/common/contract/subjects.ts';
 import { createRegisters } from '../../src/index.ts';
 import { createNode, initStore, type MemberEvent, type NodeOptions } from '../../src/node/index.ts';
 import { connectTo } from '../support/connect.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isOlderServer } from '../../src/contract/server-version.ts';
+import { isOlderServer } from '../../src/common/contract/server-version.ts';
 import { run } from '../cli/support.ts';
 import { startCluster } from '../support/cluster.ts';
 import { freePort, temporaryDirectory } from '../support/host.ts';

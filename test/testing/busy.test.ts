@@ -1,5 +1,5 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { OUTCOME_HEADER } from '../../src/contract/headers.ts';
+import { OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
 import { RetiredError, UnknownOutcomeError } from '../../src/index.ts';
 import { RuleLog } from '../../src/retire/rule-log.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { NatsConnection } from 'nats';
 import { gatherStatus } from '../../../src/admin/cluster/gather.ts';
-import { DEFAULT_PREFIX } from '../../../src/contract/subjects.ts';
+import { DEFAULT_PREFIX } from '../../../src/common/contract/subjects.ts';
 import { hostOf } from '../hosts.ts';
 import { endedOf, startServer } from '../servers.ts';
 import { type Site, until } from '../site.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
 import * as z from 'zod';
-import { BadInputError } from '../../contract/errors.ts';
-import { decodePulled, encodePulled, type Pulled } from '../../formats/journal.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { decodePulled, encodePulled, type Pulled } from '../../common/formats/journal.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { Guard } from '../../store/restore.ts';
 import { systemReason } from '../files/system-reason.ts';

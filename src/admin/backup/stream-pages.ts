@@ -1,14 +1,14 @@
 import type { StoredMsg } from 'nats';
-import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
-import { problemWithName, problemWithOpId } from '../../contract/names.ts';
-import type { Subjects } from '../../contract/subjects.ts';
+import { BALLOT_HEADER, OP_ID_HEADER } from '../../common/contract/headers.ts';
+import { problemWithName, problemWithOpId } from '../../common/contract/names.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
 import {
   JOURNAL_START,
   type KnownStream,
   type Pulled,
   type PulledRegister,
   pulledBytes,
-} from '../../formats/journal.ts';
+} from '../../common/formats/journal.ts';
 import { NO_BALLOT, parseBallot } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 

@@ -1,5 +1,5 @@
-import { UnavailableError } from '../../contract/errors.ts';
-import { BEHIND_MS_MAX } from '../../contract/status.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
+import { BEHIND_MS_MAX } from '../../common/contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { hasSilentDisk, type Present, type Voter } from '../cluster/present.ts';
 import { type ChangeKind, canChange, needsLearner } from './checks.ts';

@@ -1,4 +1,4 @@
-import { BadInputError, UnavailableError } from '../../contract/errors.ts';
+import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { hasContinuing, hasEnded } from '../../protocol/epochs.ts';
 import { MEMBERS_MAX } from '../../protocol/membership.ts';

@@ -1,4 +1,4 @@
-import type { AbsentStore, ServiceStatus } from '../../contract/status.ts';
+import type { AbsentStore, ServiceStatus } from '../../common/contract/status.ts';
 
 /**
  * Lists the learners and observers that some member knows of, and that did not answer. Members that have not heard each

@@ -1,5 +1,5 @@
-import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
+import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 
 /** The time for the members to report their status. */

@@ -1,12 +1,12 @@
 import { createInbox, type NatsConnection } from 'nats';
 import * as z from 'zod';
-import { RefusedError, UnavailableError } from '../../contract/errors.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
-import { followStatus } from '../../nats-libraries/connection-status.ts';
-import { listenToEnd } from '../../nats-libraries/guarded-callbacks.ts';
-import { send } from '../../nats-libraries/sending.ts';
-import { after, every } from '../../timing/timers.ts';
+import { RefusedError, UnavailableError } from '../../common/contract/errors.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
+import { followStatus } from '../../common/nats-libraries/connection-status.ts';
+import { listenToEnd } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { send } from '../../common/nats-libraries/sending.ts';
+import { after, every } from '../../common/timing/timers.ts';
 import { STATUS_PATIENCE_MS, STATUS_TIMEOUT_MS } from './answers.ts';
 
 const SUBJECT = '$SRV.STATS.register';

@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
-import { type AbsentStore, DISK_SILENT_MS, type ServiceStatus } from '../../contract/status.ts';
-import type { MemberState } from '../../events.ts';
+import { type AbsentStore, DISK_SILENT_MS, type ServiceStatus } from '../../common/contract/status.ts';
+import type { MemberState } from '../../common/events.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { absentIn } from './absent.ts';

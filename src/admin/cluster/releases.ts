@@ -1,5 +1,5 @@
-import { RefusedError } from '../../contract/errors.ts';
-import { isOlderServer } from '../../contract/server-version.ts';
+import { RefusedError } from '../../common/contract/errors.ts';
+import { isOlderServer } from '../../common/contract/server-version.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { distinct } from './answers.ts';
 

@@ -1,10 +1,10 @@
 import type { RegisterClient } from '../../client/index.ts';
 import { eachOf } from '../../client/many/each.ts';
-import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
-import { problemWithPattern } from '../../contract/patterns.ts';
-import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../contract/retirement.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { BadInputError, RefusedError, UnavailableError } from '../../common/contract/errors.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
+import { asSender, coverOf, markAt, type Retirement, Retirements } from '../../common/contract/retirement.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { askIfPossible } from '../cluster/present.ts';
 import { requireSupported } from '../cluster/releases.ts';
 import { type Cluster, wouldBeStrict } from './mark-forms.ts';

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { BadInputError } from '../../contract/errors.ts';
-import { parseJsonBytes } from '../../contract/json-bytes.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { parseJsonBytes } from '../../common/contract/json-bytes.ts';
 import { byteLines } from '../files/byte-lines.ts';
 import { systemReason } from '../files/system-reason.ts';
 import {

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import { RefusedError, UnavailableError } from '../../contract/errors.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import type { RetireResult } from '../../contract/retirement.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { RefusedError, UnavailableError } from '../../common/contract/errors.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import type { RetireResult } from '../../common/contract/retirement.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
 import type { RuleOfKind } from '../../protocol/retirement.ts';
 import { markOf } from './rule-lines.ts';
 

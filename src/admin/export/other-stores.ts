@@ -1,4 +1,4 @@
-import { bytesOfBase64 } from '../../contract/json-bytes.ts';
+import { bytesOfBase64 } from '../../common/contract/json-bytes.ts';
 
 /*
  * Recognizes the dumps of other stores. Many write their values in base64, in a field such as "value". Whoever only

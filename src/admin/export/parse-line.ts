@@ -1,10 +1,10 @@
-import { firstNotAllowed, nameOfCharacter } from '../../contract/characters.ts';
-import { assertNoMisspelt, isKnownField, shownField } from '../../contract/entry-fields.ts';
-import { bytesOfBase64, type Json } from '../../contract/json-bytes.ts';
-import { memberSlices } from '../../contract/json-slices.ts';
-import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
-import { parseRetirement, problemWithRepeats, type Retirement } from '../../contract/retirement.ts';
-import { asError } from '../../contract/thrown.ts';
+import { firstNotAllowed, nameOfCharacter } from '../../common/contract/characters.ts';
+import { assertNoMisspelt, isKnownField, shownField } from '../../common/contract/entry-fields.ts';
+import { bytesOfBase64, type Json } from '../../common/contract/json-bytes.ts';
+import { memberSlices } from '../../common/contract/json-slices.ts';
+import { problemWithBlanksAround, problemWithName, problemWithOpId } from '../../common/contract/names.ts';
+import { parseRetirement, problemWithRepeats, type Retirement } from '../../common/contract/retirement.ts';
+import { asError } from '../../common/thrown.ts';
 import { problemWithEncoding, problemWithOrigin } from './other-stores.ts';
 
 /** A register in a line of an export. */

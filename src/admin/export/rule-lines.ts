@@ -1,6 +1,6 @@
-import { showKeep } from '../../contract/mark-words.ts';
-import { problemWithName } from '../../contract/names.ts';
-import { type Retirement, Retirements } from '../../contract/retirement.ts';
+import { showKeep } from '../../common/contract/mark-words.ts';
+import { problemWithName } from '../../common/contract/names.ts';
+import { type Retirement, Retirements } from '../../common/contract/retirement.ts';
 
 /*
  * The rules of retirement in an export. A rule is a line with the name and the body of a request to retire it. The line of a

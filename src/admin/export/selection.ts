@@ -1,7 +1,7 @@
-import { BadInputError } from '../../contract/errors.ts';
-import { problemWithName } from '../../contract/names.ts';
-import { matcherOf, problemWithPattern } from '../../contract/patterns.ts';
-import type { Retirements } from '../../contract/retirement.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { problemWithName } from '../../common/contract/names.ts';
+import { matcherOf, problemWithPattern } from '../../common/contract/patterns.ts';
+import type { Retirements } from '../../common/contract/retirement.ts';
 import type { ExportTarget } from './export.ts';
 import { formatLine } from './lines.ts';
 import type { ExportedRegister } from './parse-line.ts';

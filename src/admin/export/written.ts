@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { Retirements } from '../../contract/retirement.ts';
+import { Retirements } from '../../common/contract/retirement.ts';
 import { type ExportedRegister, isRule, type Line } from './parse-line.ts';
 
 /** The registers and rules that earlier exports have written to an output. */

@@ -1,4 +1,4 @@
-import { StoreFailedError } from '../../contract/errors.ts';
+import { StoreFailedError } from '../../common/contract/errors.ts';
 import { causeOf } from '../../store/failures.ts';
 import { isErrno } from '../../store/sqlite/codes.ts';
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { type FileHandle, open, readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { BadInputError, StoreExistsError, StoreFailedError } from '../../contract/errors.ts';
+import { BadInputError, StoreExistsError, StoreFailedError } from '../../common/contract/errors.ts';
 import { exists, sync } from '../../store/files.ts';
 import { type JobLock, lockForJob } from '../../store/lock/job-lock.ts';
 import { publish, syncName } from '../../store/publish.ts';

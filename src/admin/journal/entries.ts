@@ -1,7 +1,7 @@
-import { UnavailableError } from '../../contract/errors.ts';
-import type { Retirement, Retirements } from '../../contract/retirement.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
+import type { Retirement, Retirements } from '../../common/contract/retirement.ts';
+import { JOURNAL_END, JOURNAL_START, type Pulled } from '../../common/formats/journal.ts';
 import type { Source } from '../../follow/source.ts';
-import { JOURNAL_END, JOURNAL_START, type Pulled } from '../../formats/journal.ts';
 import { applyAmong, decodeEntry, entriesAfter } from '../../protocol/retirement-log.ts';
 
 /**

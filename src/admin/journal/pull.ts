@@ -1,11 +1,11 @@
 import { type Msg, type NatsConnection, RequestStrategy } from 'nats';
-import { BadInputError, RefusedError, UnavailableError } from '../../contract/errors.ts';
-import { readyHeaders } from '../../contract/headers.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { decodePulled, encodePull, type Pull, type Pulled } from '../../formats/journal.ts';
-import { DIGEST_HEADER } from '../../formats/page-digest.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { BadInputError, RefusedError, UnavailableError } from '../../common/contract/errors.ts';
+import { readyHeaders } from '../../common/contract/headers.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { decodePulled, encodePull, type Pull, type Pulled } from '../../common/formats/journal.ts';
+import { DIGEST_HEADER } from '../../common/formats/page-digest.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
 

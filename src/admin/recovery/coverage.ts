@@ -1,4 +1,4 @@
-import { showTime } from '../../contract/mark-words.ts';
+import { showTime } from '../../common/contract/mark-words.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';
 import type { Origin } from './kinship.ts';

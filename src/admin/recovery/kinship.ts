@@ -1,4 +1,4 @@
-import type { Pulled } from '../../formats/journal.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
 import { NO_EPOCH, type Replica, UNKNOWN_STORE } from '../../protocol/epochs.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { no, unknown, type Verdict, YES } from '../verdict.ts';

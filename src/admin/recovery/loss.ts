@@ -1,4 +1,4 @@
-import type { Store } from '../../ports.ts';
+import type { Store } from '../../common/ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';

@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
-import { BadInputError } from '../../contract/errors.ts';
-import { counted } from '../../contract/mark-words.ts';
-import type { Pulled } from '../../formats/journal.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { counted } from '../../common/contract/mark-words.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
 import { isRetirementEntry } from '../../protocol/register.ts';
 import type { SavedContents, SavedRegister } from '../../store/restored-registers.ts';
 import { readBackup, type Summary, summaryOf } from '../backup/backup-file.ts';

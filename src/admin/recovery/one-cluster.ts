@@ -1,5 +1,5 @@
-import { BadInputError } from '../../contract/errors.ts';
-import type { Pulled } from '../../formats/journal.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
 import { isRetirementEntry, sameProposal } from '../../protocol/register.ts';
 import { Retirements } from '../../protocol/retirement.ts';
 import { applyAmong } from '../../protocol/retirement-log.ts';

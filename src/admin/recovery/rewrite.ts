@@ -1,9 +1,9 @@
 import { rm } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
-import { StoreCorruptError } from '../../contract/errors.ts';
+import { StoreCorruptError } from '../../common/contract/errors.ts';
+import type { Store } from '../../common/ports.ts';
 import { JournalPages } from '../../follow/journal-pages.ts';
 import type { Source } from '../../follow/source.ts';
-import type { Store } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { entriesAfter } from '../../protocol/retirement-log.ts';
 import { findingOf } from '../../store/failures.ts';

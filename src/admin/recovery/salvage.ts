@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { realpath } from 'node:fs/promises';
-import { StoreCorruptError } from '../../contract/errors.ts';
+import { StoreCorruptError } from '../../common/contract/errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type DamagedStore, identify, openDamagedStore } from '../../store/salvage/damaged-store.ts';
 import { raiseDoubts } from './doubts.ts';

@@ -1,4 +1,4 @@
-import type { Pulled } from '../../formats/journal.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
 import type { SavedRegister } from '../../store/restored-registers.ts';
 

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { StoreExistsError } from '../../contract/errors.ts';
+import { StoreExistsError } from '../../common/contract/errors.ts';
 import { RESTORE_DRAFT } from '../../store/drafts.ts';
 import { exists, lockFileOf, logOf, storeFileOf } from '../../store/files.ts';
 import { requireStoreFile } from '../../store/nested-store.ts';

@@ -1,5 +1,5 @@
-import { showTime } from '../../contract/mark-words.ts';
-import type { Store } from '../../ports.ts';
+import { showTime } from '../../common/contract/mark-words.ts';
+import type { Store } from '../../common/ports.ts';
 import { StreamPositionFile } from '../../store/stream-position.ts';
 import type { Origin } from './kinship.ts';
 import type { Remains } from './merge.ts';

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import type { StreamCheck, StreamCheckRequest } from '../../contract/decisions-stream.ts';
-import { UnavailableError } from '../../contract/errors.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import type { StreamCheck, StreamCheckRequest } from '../../common/contract/decisions-stream.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { votersAmong } from '../cluster/answers.ts';

@@ -1,5 +1,5 @@
-import type { StreamErasure } from '../../contract/decisions-stream.ts';
-import type { Subjects } from '../../contract/subjects.ts';
+import type { StreamErasure } from '../../common/contract/decisions-stream.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import { CREATE_AGAIN } from './advice.ts';

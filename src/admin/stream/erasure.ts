@@ -1,10 +1,10 @@
 import type { NatsConnection } from 'nats';
-import { streamAddressOf } from '../../contract/decisions-stream.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
-import { type StreamInfo, storageOf } from '../../contract/stream-storage.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
+import { streamAddressOf } from '../../common/contract/decisions-stream.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
+import { type StreamInfo, storageOf } from '../../common/contract/stream-storage.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { askForStatus } from '../cluster/gather.ts';
 import {

@@ -1,6 +1,6 @@
-import type { StreamErasure } from '../../contract/decisions-stream.ts';
-import type { StreamCopy, StreamStorage } from '../../contract/stream-storage.ts';
-import type { Subjects } from '../../contract/subjects.ts';
+import type { StreamErasure } from '../../common/contract/decisions-stream.ts';
+import type { StreamCopy, StreamStorage } from '../../common/contract/stream-storage.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import { CREATE_AGAIN } from './advice.ts';
 

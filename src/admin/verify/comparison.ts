@@ -8,11 +8,11 @@
  * A store has one request at a time, and serves it as it serves a backup.
  */
 
-import { RecentNames } from '../../contract/recent-names.ts';
-import { Retirements } from '../../contract/retirement.ts';
-import { sha256 } from '../../formats/page-digest.ts';
+import { Retirements } from '../../common/contract/retirement.ts';
+import { sha256 } from '../../common/formats/page-digest.ts';
+import { RecentNames } from '../../common/recent-names.ts';
+import { sleep } from '../../common/timing/timers.ts';
 import type { Proposal } from '../../protocol/register.ts';
-import { sleep } from '../../timing/timers.ts';
 import type { ComparedStore } from './compared-store.ts';
 import { Tally } from './tally.ts';
 import { type Answer, type Finding, isKept, type Version, verdictOn } from './verdict.ts';

@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
-import { UnavailableError } from '../../contract/errors.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { majority } from '../../protocol/quorum.ts';

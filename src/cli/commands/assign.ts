@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { parseGroup } from '../../contract/group.ts';
-import { problemWithPrefix } from '../../contract/names.ts';
+import { parseGroup } from '../../common/contract/group.ts';
+import { problemWithPrefix } from '../../common/contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { acceptLossOption, checked, groupOption } from '../options.ts';
 import { printLine } from '../output.ts';

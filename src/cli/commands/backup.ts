@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { problemWithMemberId } from '../../contract/names.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import type { Pulled } from '../../formats/journal.ts';
+import { problemWithMemberId } from '../../common/contract/names.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { addServiceFlags, checked, outputFile, type ServiceFlags } from '../options.ts';

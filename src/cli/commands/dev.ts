@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Command } from 'commander';
-import { after } from '../../timing/timers.ts';
+import { after } from '../../common/timing/timers.ts';
 import type { DevOptions } from '../dev/run.ts';
 import { action, EXIT } from '../failure.ts';
 import { listenForShutdown } from '../interruption.ts';

@@ -3,9 +3,9 @@ import type { NatsConnection } from 'nats';
 import { answersOf } from '../../admin/cluster/answers.ts';
 import { problemWithReleases } from '../../admin/cluster/releases.ts';
 import type { Registers } from '../../client/index.ts';
-import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import { problemWithPattern } from '../../contract/patterns.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
+import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
 import { action, EXIT } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import {

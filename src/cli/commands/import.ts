@@ -5,10 +5,10 @@ import type { ExportedRegister, Line, LongLine } from '../../admin/export/parse-
 import { parseExactly } from '../../client/exact-json.ts';
 import type { Registers } from '../../client/index.ts';
 import { eachOf } from '../../client/many/each.ts';
-import { BadInputError, RetiredError, UnavailableError } from '../../contract/errors.ts';
-import type { Retirement } from '../../contract/retirement.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
+import { BadInputError, RetiredError, UnavailableError } from '../../common/contract/errors.ts';
+import type { Retirement } from '../../common/contract/retirement.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
 import { action, EXIT, exitCodeOf, sentenceOf } from '../failure.ts';
 import { interruptible } from '../interruption.ts';
 import { addServiceFlags, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { BadInputError } from '../../contract/errors.ts';
-import { problemWithMemberId } from '../../contract/names.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { problemWithMemberId } from '../../common/contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { sentenceOfHome, warnOfTwo } from '../members/member-notes.ts';
 import { addServiceFlags, checked, type ServiceFlags } from '../options.ts';

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { FailedOutcome, RegisterClient } from '../../client/index.ts';
-import { BadInputError } from '../../contract/errors.ts';
-import { problemWithName } from '../../contract/names.ts';
-import { problemWithPattern } from '../../contract/patterns.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { problemWithName } from '../../common/contract/names.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
 import { action, EXIT, sentenceOf } from '../failure.ts';
 import {
   addServiceFlags,

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { ChangeKind } from '../../admin/change/checks.ts';
 import type { Assessment, NewCluster, RewriteOptions } from '../../admin/recovery/rewrite.ts';
 import type { SalvageAssessment } from '../../admin/recovery/salvage.ts';
-import { problemWithMemberId } from '../../contract/names.ts';
+import { problemWithMemberId } from '../../common/contract/names.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { LevelWithSilent } from 'pino';
-import type { GivenSettings } from '../../settings.ts';
+import type { GivenSettings } from '../../common/settings.ts';
 import { action, EXIT, exitCodeOf, runbookIn, sentenceOf } from '../failure.ts';
 import { parseAddress, problemWithAddress, type Running, serveHttp } from '../http.ts';
 import { listenForShutdown } from '../interruption.ts';
@@ -113,8 +113,8 @@ interface NodeFlags extends ServiceFlags {
  */
 async function runNode(flags: NodeFlags): Promise<number> {
   const { createNode } = await import('../../node/index.ts');
-  const { reserveWholeMessages } = await import('../../nats-libraries/large-messages.ts');
-  const { parseSettings } = await import('../../settings.ts');
+  const { reserveWholeMessages } = await import('../../common/nats-libraries/large-messages.ts');
+  const { parseSettings } = await import('../../common/settings.ts');
   const { requireStore } = await import('../../store/open.ts');
   const { peekNames } = await import('../../store/peek-names.ts');
   const { parseAccess } = await import('../connect/access.ts');

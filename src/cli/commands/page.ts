@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { UnavailableError } from '../../contract/errors.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
 import { action, EXIT } from '../failure.ts';
 import { type Address, parseAddress, problemWithAddress } from '../http.ts';
 import { END_OF_OUTPUT, listenForShutdown } from '../interruption.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { problemWithName } from '../../contract/names.ts';
+import { problemWithName } from '../../common/contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { addServiceFlags, checked, OPERATION_TIMEOUT_MS, type ServiceFlags, timeoutOption } from '../options.ts';
 import { jsonLine, printLine, printValue, say } from '../output.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { showTime } from '../../contract/mark-words.ts';
-import { problemWithMemberId } from '../../contract/names.ts';
+import { showTime } from '../../common/contract/mark-words.ts';
+import { problemWithMemberId } from '../../common/contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import { orNothing } from '../interruption.ts';
 import { warnOfTwo } from '../members/member-notes.ts';

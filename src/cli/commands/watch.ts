@@ -1,9 +1,9 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Decided, RegisterClient, WatchGap } from '../../client/index.ts';
-import { BadInputError, UnavailableError } from '../../contract/errors.ts';
-import { problemWithName } from '../../contract/names.ts';
-import { problemWithPattern } from '../../contract/patterns.ts';
-import { after } from '../../timing/timers.ts';
+import { BadInputError, UnavailableError } from '../../common/contract/errors.ts';
+import { problemWithName } from '../../common/contract/names.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
+import { after } from '../../common/timing/timers.ts';
 import { action, EXIT } from '../failure.ts';
 import { END_OF_OUTPUT, exitCodeOfSignal, listenForShutdown } from '../interruption.ts';
 import { addServiceFlags, checkedName, domainOption, type ServiceFlags, wholeNumber } from '../options.ts';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { BadInputError } from '../../contract/errors.ts';
-import { problemWithName, problemWithOpId } from '../../contract/names.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { problemWithName, problemWithOpId } from '../../common/contract/names.ts';
 import { action, EXIT } from '../failure.ts';
 import {
   addServiceFlags,

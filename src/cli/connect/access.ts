@@ -12,7 +12,7 @@ import {
   usernamePasswordAuthenticator,
 } from 'nats';
 import { systemReason } from '../../admin/files/system-reason.ts';
-import { BadInputError } from '../../contract/errors.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
 import type { NatsFlags } from '../options.ts';
 import { NotReadyError } from '../patience.ts';
 import { isSameLogin, type Login, parseServers, type Server } from './servers.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
 import { createRegisters, type RegisterClient } from '../../client/index.ts';
-import { SteleError } from '../../contract/errors.ts';
-import { Pulse } from '../../nats-libraries/pulse.ts';
+import { SteleError } from '../../common/contract/errors.ts';
+import { Pulse } from '../../common/nats-libraries/pulse.ts';
 import type { NatsFlags, ServiceFlags } from '../options.ts';
 import { type Access, parseAccess } from './access.ts';
 import { diagnose, dial, RECONNECT_PAUSE_MS, showFailures } from './dial.ts';

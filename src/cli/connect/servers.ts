@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net';
-import { nameOfCharacter } from '../../contract/characters.ts';
-import { BadInputError } from '../../contract/errors.ts';
+import { nameOfCharacter } from '../../common/contract/characters.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
 
 /** The credentials in the URL of a server. */
 export type Login = { readonly user: string; readonly pass: string } | { readonly token: string };

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SteleError } from '../../contract/errors.ts';
+import { SteleError } from '../../common/contract/errors.ts';
 import { install, mayInstall, runs } from './apt.ts';
 
 /** Directories with installed servers that the PATH of a user may lack. */

@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import { DEFAULT_PREFIX } from '../../contract/subjects.ts';
+import { DEFAULT_PREFIX } from '../../common/contract/subjects.ts';
 import { DEFAULT_NATS_PORT } from '../options.ts';
 import { steleCommand } from './own-command.ts';
 import type { Supervised } from './supervised.ts';

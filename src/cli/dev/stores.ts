@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { BadInputError, StoreExistsError } from '../../contract/errors.ts';
+import { BadInputError, StoreExistsError } from '../../common/contract/errors.ts';
 import { findCause } from '../../store/failures.ts';
 import { ifThere, storeFileOf } from '../../store/files.ts';
 import { initStore } from '../../store/init.ts';

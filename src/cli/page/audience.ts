@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { TRACE_LIMITS } from '../../formats/trace.ts';
+import { TRACE_LIMITS } from '../../common/formats/trace.ts';
 
 /** The number of successive delays after which a slow browser is dropped. */
 const LATE_MAX = 30;

@@ -1,5 +1,5 @@
-import type { MemberCounts, MemberStage, RecordedEvent } from '../../formats/recording.ts';
-import type { Report, Totals } from '../../formats/trace.ts';
+import type { MemberCounts, MemberStage, RecordedEvent } from '../../common/formats/recording.ts';
+import type { Report, Totals } from '../../common/formats/trace.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { Meeting } from './meeting.ts';
 

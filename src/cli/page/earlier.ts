@@ -1,6 +1,6 @@
 import { createRegisters } from '../../client/index.ts';
-import { asError } from '../../contract/thrown.ts';
-import type { EarlierRegisters } from '../../formats/recording.ts';
+import type { EarlierRegisters } from '../../common/formats/recording.ts';
+import { asError } from '../../common/thrown.ts';
 import { valueText } from '../../observe/trace-words.ts';
 import type { RecorderOptions } from './recorder.ts';
 

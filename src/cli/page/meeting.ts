@@ -1,5 +1,5 @@
-import type { RecordedEvent } from '../../formats/recording.ts';
-import type { Sample } from '../../formats/trace.ts';
+import type { RecordedEvent } from '../../common/formats/recording.ts';
+import type { Sample } from '../../common/formats/trace.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 
 /**

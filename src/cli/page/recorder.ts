@@ -1,8 +1,8 @@
 import { createInbox, type Msg, type NatsConnection } from 'nats';
 import * as z from 'zod';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import { type RecordedEvent, type RecordingHeader, trimmed } from '../../formats/recording.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { type RecordedEvent, type RecordingHeader, trimmed } from '../../common/formats/recording.ts';
 import {
   REPORT_DELAY_MS,
   type Report,
@@ -11,10 +11,10 @@ import {
   TRACE_LIMITS,
   type TraceRequest,
   WATCH_LEASE_MS,
-} from '../../formats/trace.ts';
-import { listen } from '../../nats-libraries/guarded-callbacks.ts';
-import { send } from '../../nats-libraries/sending.ts';
-import { every } from '../../timing/timers.ts';
+} from '../../common/formats/trace.ts';
+import { listen } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { send } from '../../common/nats-libraries/sending.ts';
+import { every } from '../../common/timing/timers.ts';
 import { Chronicle, type StageAfterSilence } from './chronicle.ts';
 
 const COUNT = z.number().nonnegative();

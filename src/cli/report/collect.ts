@@ -2,9 +2,9 @@ import { arch, availableParallelism, freemem, release, totalmem, type } from 'no
 import type { NatsConnection } from 'nats';
 import { answersOf } from '../../admin/cluster/answers.ts';
 import { askForStatus } from '../../admin/cluster/gather.ts';
-import { SteleError } from '../../contract/errors.ts';
+import { SteleError } from '../../common/contract/errors.ts';
+import { VERSION } from '../../common/version.ts';
 import { factsOf } from '../../store/verify.ts';
-import { VERSION } from '../../version.ts';
 import { connectClient } from '../connect/connection.ts';
 import { explained, sentenceOf } from '../failure.ts';
 import type { ServiceFlags } from '../options.ts';

@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { BadInputError } from '../../contract/errors.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
 
 /**
  * Asks the operator whether to retire. Only `yes` confirms; the end of the input declines.

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { showTime, spellKeep } from '../../contract/mark-words.ts';
+import { showTime, spellKeep } from '../../common/contract/mark-words.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
 import type { RuleReport } from '../../retire/rule-reporter.ts';
 import { showMade } from './words.ts';

@@ -1,9 +1,9 @@
 import { absentIn, removalOf } from '../../admin/cluster/absent.ts';
 import { isObserver } from '../../admin/cluster/answers.ts';
 import { erasureVerdict, type StoreState, type StreamProgress } from '../../admin/stream/erasure-verdict.ts';
-import { counted, showKeep, showTime } from '../../contract/mark-words.ts';
-import { runbookOf } from '../../contract/runbook.ts';
-import type { AbsentStore, RetirementStatus, ServiceStatus } from '../../contract/status.ts';
+import { counted, showKeep, showTime } from '../../common/contract/mark-words.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import type { AbsentStore, RetirementStatus, ServiceStatus } from '../../common/contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 import { reportOf } from '../status/report.ts';

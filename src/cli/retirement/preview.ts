@@ -1,5 +1,5 @@
 import type { RetirePreview } from '../../client/index.ts';
-import { counted } from '../../contract/mark-words.ts';
+import { counted } from '../../common/contract/mark-words.ts';
 
 /** Formats the count of the covered registers, and their first names. */
 export function describePreview({ covered, examples }: RetirePreview): string {

@@ -1,5 +1,5 @@
 import { hostname, userInfo } from 'node:os';
-import { asSender } from '../../contract/retirement.ts';
+import { asSender } from '../../common/contract/retirement.ts';
 
 /** Names the user and the machine that run this command, for the record of a rule. */
 export function localSender(): string {

@@ -1,4 +1,4 @@
-import { formOf, showTime, spellKeep } from '../../contract/mark-words.ts';
+import { formOf, showTime, spellKeep } from '../../common/contract/mark-words.ts';
 import type { Origin, Retirement } from '../../protocol/retirement.ts';
 
 const CONSEQUENCE =

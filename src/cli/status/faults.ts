@@ -1,6 +1,6 @@
 import { distinct } from '../../admin/cluster/answers.ts';
-import { runbookOf } from '../../contract/runbook.ts';
-import type { ServiceStatus } from '../../contract/status.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import type { ServiceStatus } from '../../common/contract/status.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 
 /**

@@ -1,5 +1,5 @@
-import { DUPLICATES_WARNING, isTooOldForRegions, oldServerWarning } from '../../contract/routing.ts';
-import type { MemberStatus } from '../../contract/status.ts';
+import { DUPLICATES_WARNING, isTooOldForRegions, oldServerWarning } from '../../common/contract/routing.ts';
+import type { MemberStatus } from '../../common/contract/status.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { columnsOf } from './table.ts';

@@ -1,7 +1,7 @@
 import type { StoredMsg } from 'nats';
 import { raiseDoubts } from '../../admin/recovery/doubts.ts';
-import type { Pulled } from '../../formats/journal.ts';
-import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
+import type { Pulled } from '../../common/formats/journal.ts';
+import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
 import { orNothing } from '../interruption.ts';
 import { say } from '../output.ts';
 import { refuseLoss } from '../possible-loss.ts';

@@ -1,10 +1,10 @@
 import type { JetStreamManager, NatsConnection, NatsError, StreamInfo } from 'nats';
 import type { Registers } from '../../client/index.ts';
-import { decisionsStreamOf } from '../../contract/decisions-stream.ts';
-import { BadInputError, NatsUnfitError, UnavailableError } from '../../contract/errors.ts';
-import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
-import { type Subjects, subjectsOf } from '../../contract/subjects.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { decisionsStreamOf } from '../../common/contract/decisions-stream.ts';
+import { BadInputError, NatsUnfitError, UnavailableError } from '../../common/contract/errors.ts';
+import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
+import { type Subjects, subjectsOf } from '../../common/contract/subjects.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { ServiceFlags } from '../options.ts';
 import type { LossFlags } from '../possible-loss.ts';
 

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { StreamConfig, StreamInfo } from 'nats';
 import { CREATE_AGAIN } from '../../admin/stream/advice.ts';
-import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
-import { BadInputError, NatsUnfitError, RefusedError } from '../../contract/errors.ts';
-import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
-import { isOlderServer } from '../../contract/server-version.ts';
+import { decisionsStreamSettings } from '../../common/contract/decisions-stream.ts';
+import { BadInputError, NatsUnfitError, RefusedError } from '../../common/contract/errors.ts';
+import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
+import { isOlderServer } from '../../common/contract/server-version.ts';
 import { apiErrorOf, type CommandResult, findStream, requireStream, type StreamContext } from './context.ts';
 
 /** The number of replicas that survives the loss of any one NATS server. */

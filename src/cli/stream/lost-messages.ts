@@ -1,8 +1,8 @@
 import type { StreamInfo } from 'nats';
 import { answersOf, votersAmong } from '../../admin/cluster/answers.ts';
 import { compareJournals } from '../../admin/stream/compare.ts';
-import { counted } from '../../contract/mark-words.ts';
-import { type StreamInfo as Described, keepsAll } from '../../contract/stream-storage.ts';
+import { counted } from '../../common/contract/mark-words.ts';
+import { type StreamInfo as Described, keepsAll } from '../../common/contract/stream-storage.ts';
 import { majority } from '../../protocol/quorum.ts';
 import { sentenceOf } from '../failure.ts';
 import type { StreamContext } from './context.ts';

@@ -1,7 +1,7 @@
 import type { MsgRequest, StoredMsg } from 'nats';
-import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
+import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
+import { Window } from '../../common/timing/window.ts';
 import { walk } from '../../stream/walk.ts';
-import { Window } from '../../timing/window.ts';
 import { apiErrorOf, type StreamContext } from './context.ts';
 import { untilAnswered } from './patience.ts';
 

@@ -1,6 +1,6 @@
-import { UnavailableError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { sleep } from '../../timing/timers.ts';
+import { UnavailableError } from '../../common/contract/errors.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import { sleep } from '../../common/timing/timers.ts';
 import { apiErrorOf } from './context.ts';
 
 /** Enough for JetStream to elect another leader, and for a slow link to deliver the answers that were given up. */

@@ -1,8 +1,8 @@
 import type { StoredMsg } from 'nats';
 import { requireSupported } from '../../admin/cluster/releases.ts';
 import { compareJournals, NAMES_SHOWN } from '../../admin/stream/compare.ts';
-import { BadInputError, RetiredError } from '../../contract/errors.ts';
-import { OP_ID_HEADER } from '../../contract/headers.ts';
+import { BadInputError, RetiredError } from '../../common/contract/errors.ts';
+import { OP_ID_HEADER } from '../../common/contract/headers.ts';
 import { EXIT } from '../failure.ts';
 import { say } from '../output.ts';
 import { type CommandResult, requireStream, type StreamContext } from './context.ts';

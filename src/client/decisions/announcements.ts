@@ -1,8 +1,8 @@
-import { parseStamp, STAMP_HEADER, type Stamp } from '../../contract/announcement-stamp.ts';
-import { RefusedError } from '../../contract/errors.ts';
-import { BALLOT_HEADER, OP_ID_HEADER } from '../../contract/headers.ts';
-import { listen } from '../../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { parseStamp, STAMP_HEADER, type Stamp } from '../../common/contract/announcement-stamp.ts';
+import { RefusedError } from '../../common/contract/errors.ts';
+import { BALLOT_HEADER, OP_ID_HEADER } from '../../common/contract/headers.ts';
+import { listen } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { Connection, Message } from '../connection.ts';
 import type { Decided } from '../outcomes.ts';
 import { closedError } from './connection-watch.ts';

@@ -1,6 +1,6 @@
-import { RefusedError } from '../../contract/errors.ts';
-import { isError } from '../../contract/thrown.ts';
-import { Pulse } from '../../nats-libraries/pulse.ts';
+import { RefusedError } from '../../common/contract/errors.ts';
+import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { isError } from '../../common/thrown.ts';
 import type { Connection } from '../connection.ts';
 
 /** Callbacks for changes of a connection. */

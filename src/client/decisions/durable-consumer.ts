@@ -1,5 +1,5 @@
-import { BadInputError } from '../../contract/errors.ts';
-import { respond } from '../../nats-libraries/sending.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { respond } from '../../common/nats-libraries/sending.ts';
 import type { Message } from '../connection.ts';
 import { warn } from '../warning.ts';
 import { startAfter, withinStream } from './consumer-start.ts';

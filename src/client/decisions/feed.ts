@@ -1,4 +1,4 @@
-import { attempt } from '../../timing/timers.ts';
+import { attempt } from '../../common/timing/timers.ts';
 import type { Message } from '../connection.ts';
 import { ACK_WAIT_MS, type Consumer, nakAfter, placeOf } from './consumers.ts';
 import { Fetcher } from './fetcher.ts';

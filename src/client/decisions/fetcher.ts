@@ -1,5 +1,5 @@
-import { SteleError } from '../../contract/errors.ts';
-import { sleep } from '../../timing/timers.ts';
+import { SteleError } from '../../common/contract/errors.ts';
+import { sleep } from '../../common/timing/timers.ts';
 import type { Message } from '../connection.ts';
 import { type Consumer, placeOf } from './consumers.ts';
 import { ENDING_TIMEOUT_MS, isOffline, type JetStream, type PullEnd } from './jetstream.ts';

@@ -1,10 +1,10 @@
-import type { StreamAddress } from '../../contract/decisions-stream.ts';
-import { RefusedError } from '../../contract/errors.ts';
-import { JETSTREAM_CODES } from '../../contract/jetstream-codes.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { withPromptStop } from '../../nats-libraries/prompt-stop.ts';
-import { within } from '../../timing/timers.ts';
+import type { StreamAddress } from '../../common/contract/decisions-stream.ts';
+import { RefusedError } from '../../common/contract/errors.ts';
+import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import { withPromptStop } from '../../common/nats-libraries/prompt-stop.ts';
+import { within } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection, Message } from '../connection.ts';
 import { type ConnectionListener, ConnectionWatch, closedError } from './connection-watch.ts';

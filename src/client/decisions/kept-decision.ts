@@ -1,4 +1,4 @@
-import { BadInputError } from '../../contract/errors.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
 import type { Message } from '../connection.ts';
 import { DURATION_MS_MAX, type NakOptions } from '../options.ts';
 import type { Decided, KeptDecision } from '../outcomes.ts';

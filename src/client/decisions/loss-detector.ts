@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { coversFamilies, familyOf, REPEATED, type Stamp } from '../../contract/announcement-stamp.ts';
+import { coversFamilies, familyOf, REPEATED, type Stamp } from '../../common/contract/announcement-stamp.ts';
 
 const REMEMBERED_MAX = 1_024;
 

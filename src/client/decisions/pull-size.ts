@@ -1,4 +1,4 @@
-import { Window } from '../../timing/window.ts';
+import { Window } from '../../common/timing/window.ts';
 
 /*
  * Large pulls save round trips. The size doubles while a pull and the work on it take under a second, and halves

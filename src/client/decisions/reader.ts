@@ -1,5 +1,5 @@
-import type { StreamAddress } from '../../contract/decisions-stream.ts';
-import { BadInputError, ValueError } from '../../contract/errors.ts';
+import type { StreamAddress } from '../../common/contract/decisions-stream.ts';
+import { BadInputError, ValueError } from '../../common/contract/errors.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';

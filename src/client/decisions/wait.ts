@@ -1,6 +1,6 @@
-import { RefusedError, UnavailableError, WaitTimeoutError } from '../../contract/errors.ts';
-import { backoffMs } from '../../timing/pauses.ts';
-import { attempt } from '../../timing/timers.ts';
+import { RefusedError, UnavailableError, WaitTimeoutError } from '../../common/contract/errors.ts';
+import { backoffMs } from '../../common/timing/pauses.ts';
+import { attempt } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import type { WaitOptions } from '../options.ts';

@@ -1,6 +1,6 @@
-import { REPEATED } from '../../contract/announcement-stamp.ts';
-import { RecentNames } from '../../contract/recent-names.ts';
-import { after, attempt } from '../../timing/timers.ts';
+import { REPEATED } from '../../common/contract/announcement-stamp.ts';
+import { RecentNames } from '../../common/recent-names.ts';
+import { after, attempt } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 import { subscriptionOver } from '../loops.ts';

@@ -1,4 +1,4 @@
-import { RetiredError } from '../../contract/errors.ts';
+import { RetiredError } from '../../common/contract/errors.ts';
 import { Loop } from '../loops.ts';
 import type { ListOptions } from '../options.ts';
 import type { FailedOutcome, ListedOutcome, Listing, ReadOutcome } from '../outcomes.ts';

@@ -1,6 +1,6 @@
-import { BadInputError } from '../../contract/errors.ts';
-import { cursorOf } from '../../contract/list-cursor.ts';
-import { problemWithName } from '../../contract/names.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { cursorOf } from '../../common/contract/list-cursor.ts';
+import { problemWithName } from '../../common/contract/names.ts';
 import type { ListOptions } from '../options.ts';
 import { type Page, Pages, type PagesOptions } from './pages.ts';
 

@@ -1,8 +1,8 @@
-import { RefusedError, UnavailableError } from '../../contract/errors.ts';
-import { isWithin } from '../../contract/names.ts';
-import { literalIn } from '../../contract/patterns.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { RefusedError, UnavailableError } from '../../common/contract/errors.ts';
+import { isWithin } from '../../common/contract/names.ts';
+import { literalIn } from '../../common/contract/patterns.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { untilAborted } from '../abort.ts';
 import type { CallOptions } from '../options.ts';
 import type { TryTime } from '../requests/attempt.ts';

@@ -1,5 +1,5 @@
-import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../common/contract/errors.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { Connection } from '../connection.ts';
 
 /*

@@ -1,4 +1,4 @@
-import { Pulse } from '../../nats-libraries/pulse.ts';
+import { Pulse } from '../../common/nats-libraries/pulse.ts';
 import { onAbort } from '../abort.ts';
 import type { Connection } from '../connection.ts';
 

@@ -1,5 +1,5 @@
-import { RefusedError } from '../../contract/errors.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { RefusedError } from '../../common/contract/errors.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import type { Connection } from '../connection.ts';
 import type { FailedOutcome } from '../outcomes.ts';
 import type { Many } from '../registers.ts';

@@ -1,4 +1,4 @@
-import type { FrameEntry } from '../../contract/frame.ts';
+import type { FrameEntry } from '../../common/contract/frame.ts';
 
 /** The result of one attempt. */
 export type Attempt = Answer | Unanswered<Answer>;

@@ -1,4 +1,4 @@
-import { within } from '../../timing/timers.ts';
+import { within } from '../../common/timing/timers.ts';
 import { onAbort } from '../abort.ts';
 import { type Answer, type Attempt, type Failure, type Interest, NO_ANSWER, type Unanswered } from './attempt.ts';
 

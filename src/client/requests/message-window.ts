@@ -1,4 +1,4 @@
-import { Window } from '../../timing/window.ts';
+import { Window } from '../../common/timing/window.ts';
 
 /*
  * Decides how many messages of one scope are in flight. Near members get two, so that load makes the messages larger.

@@ -1,6 +1,12 @@
-import { encodeEntries, entryBytes, type FrameEntry, type FrameResult, frameEntriesMax } from '../../contract/frame.ts';
-import { isWithin } from '../../contract/names.ts';
-import { attempt } from '../../timing/timers.ts';
+import {
+  encodeEntries,
+  entryBytes,
+  type FrameEntry,
+  type FrameResult,
+  frameEntriesMax,
+} from '../../common/contract/frame.ts';
+import { isWithin } from '../../common/contract/names.ts';
+import { attempt } from '../../common/timing/timers.ts';
 import { untilAborted } from '../abort.ts';
 import type { TryTime } from './attempt.ts';
 import { type Answer, type Attempt, Call, Interest, inDoubt, notStarted, refusedWith } from './attempt.ts';

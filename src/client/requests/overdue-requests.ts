@@ -1,4 +1,4 @@
-import { after } from '../../timing/timers.ts';
+import { after } from '../../common/timing/timers.ts';
 
 /*
  * Limits the memory that overdue requests take during an outage. Each takes several kilobytes in the NATS library, and a

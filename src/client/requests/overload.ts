@@ -1,4 +1,4 @@
-import { RecentPeak } from '../../timing/recent-peak.ts';
+import { RecentPeak } from '../../common/timing/recent-peak.ts';
 import type { Attempt, Call } from './attempt.ts';
 import type { BatchAttempt } from './requester.ts';
 

@@ -1,4 +1,4 @@
-import { RecentPeak } from '../../timing/recent-peak.ts';
+import { RecentPeak } from '../../common/timing/recent-peak.ts';
 
 /*
  * Notices a lost request when a later one overtakes it, as TCP's RACK does (RFC 8985). Only an answer that needed a

@@ -1,20 +1,20 @@
-import { decodeResults, type FrameResult, isFrame } from '../../contract/frame.ts';
+import { decodeResults, type FrameResult, isFrame } from '../../common/contract/frame.ts';
 import {
   BALLOT_HEADER,
   ERROR_CODE_HEADER,
   ERROR_HEADER,
   OP_ID_HEADER,
   OUTCOME_HEADER,
-} from '../../contract/headers.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import { asError } from '../../contract/thrown.ts';
-import { problemWithServer } from '../../nats-libraries/connection-status.ts';
-import { ask } from '../../nats-libraries/guarded-callbacks.ts';
-import { deniedBy, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { type PendingRequest, track } from '../../nats-libraries/pending-request.ts';
-import { Pulse } from '../../nats-libraries/pulse.ts';
-import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
-import { after, attempt } from '../../timing/timers.ts';
+} from '../../common/contract/headers.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import { problemWithServer } from '../../common/nats-libraries/connection-status.ts';
+import { ask } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { deniedBy, natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import { type PendingRequest, track } from '../../common/nats-libraries/pending-request.ts';
+import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
+import { asError } from '../../common/thrown.ts';
+import { after, attempt } from '../../common/timing/timers.ts';
 import type { Connection, Message, MessageHeaders } from '../connection.ts';
 import {
   type Answer,

@@ -1,7 +1,7 @@
-import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../contract/errors.ts';
-import type { FrameEntry } from '../../contract/frame.ts';
-import { RecentNames } from '../../contract/recent-names.ts';
-import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
+import { type RetiredError, type SteleError, UnknownOutcomeError } from '../../common/contract/errors.ts';
+import type { FrameEntry } from '../../common/contract/frame.ts';
+import { RecentNames } from '../../common/recent-names.ts';
+import { SeldomSearchedNames } from '../../common/seldom-searched.ts';
 import type { Answer, Attempt, TryTime } from './attempt.ts';
 import { type SettleOptions, settle } from './settle.ts';
 

@@ -1,6 +1,6 @@
-import { RefusedError, type SteleError } from '../../contract/errors.ts';
-import { RETIRED_CODE } from '../../contract/retirement.ts';
-import { backoffMs } from '../../timing/pauses.ts';
+import { RefusedError, type SteleError } from '../../common/contract/errors.ts';
+import { RETIRED_CODE } from '../../common/contract/retirement.ts';
+import { backoffMs } from '../../common/timing/pauses.ts';
 import { type Answer, type Attempt, type Failure, Interest, type TryTime } from './attempt.ts';
 import { EarlierAttempts } from './earlier-attempts.ts';
 import type { FirstTry } from './first-try.ts';

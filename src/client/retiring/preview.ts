@@ -1,5 +1,5 @@
-import { problemWithPattern } from '../../contract/patterns.ts';
-import type { Retirement } from '../../contract/retirement.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
+import type { Retirement } from '../../common/contract/retirement.ts';
 import type { RetirePreview } from '../outcomes.ts';
 import type { Outlook } from './request.ts';
 import { Survey } from './survey.ts';

@@ -1,9 +1,9 @@
-import { UnknownOutcomeError } from '../../contract/errors.ts';
-import { readyHeaders } from '../../contract/headers.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import { type MarkOutlook, type RetireResult, SENDER_HEADER } from '../../contract/retirement.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
+import { UnknownOutcomeError } from '../../common/contract/errors.ts';
+import { readyHeaders } from '../../common/contract/headers.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import { type MarkOutlook, type RetireResult, SENDER_HEADER } from '../../common/contract/retirement.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
 import { untilAborted } from '../abort.ts';
 import type { Message } from '../connection.ts';
 import type { RetireOutcome } from '../outcomes.ts';

@@ -1,6 +1,6 @@
-import { BadInputError } from '../../contract/errors.ts';
-import type { Retirement } from '../../contract/retirement.ts';
-import { asSender, parseRetirement, SENDER_LENGTH_MAX } from '../../contract/retirement.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import type { Retirement } from '../../common/contract/retirement.ts';
+import { asSender, parseRetirement, SENDER_LENGTH_MAX } from '../../common/contract/retirement.ts';
 import type { RetireOptions } from '../options.ts';
 
 /** A rule of retirement, and the body of the request for it. */

@@ -6,7 +6,7 @@ import {
   periodIn,
   type Retirement,
   timeIn,
-} from '../../contract/retirement.ts';
+} from '../../common/contract/retirement.ts';
 
 const EXAMPLES_MAX = 10;
 const DAY_MS = 86_400_000;

@@ -1,5 +1,5 @@
-import { describeLag, formOf, showTime, spellKeep } from '../../contract/mark-words.ts';
-import { parseRetirement, type Retirement } from '../../contract/retirement.ts';
+import { describeLag, formOf, showTime, spellKeep } from '../../common/contract/mark-words.ts';
+import { parseRetirement, type Retirement } from '../../common/contract/retirement.ts';
 import type { Outlook } from './request.ts';
 import type { Survey } from './survey.ts';
 

@@ -1,5 +1,5 @@
-import type { MemberStatus } from '../../contract/status.ts';
-import type { Clock } from '../../ports.ts';
+import type { MemberStatus } from '../../common/contract/status.ts';
+import type { Clock } from '../../common/ports.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
 
 export type Whereabouts = Pick<MemberStatus, 'epoch' | 'notReady' | 'behindMs' | 'region'>;

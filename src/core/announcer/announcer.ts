@@ -1,11 +1,11 @@
-import type { Stamp } from '../../contract/announcement-stamp.ts';
-import { RecentNames } from '../../contract/recent-names.ts';
-import { SeldomSearchedNames } from '../../contract/seldom-searched.ts';
-import type { MemberStatus } from '../../contract/status.ts';
-import type { Announcing, Clock, Random, Store } from '../../ports.ts';
+import type { Stamp } from '../../common/contract/announcement-stamp.ts';
+import type { MemberStatus } from '../../common/contract/status.ts';
+import type { Announcing, Clock, Random, Store } from '../../common/ports.ts';
+import { RecentNames } from '../../common/recent-names.ts';
+import { SeldomSearchedNames } from '../../common/seldom-searched.ts';
+import type { Lifetime } from '../../common/timing/lifetime.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import { type Decision, isOfSystem } from '../../protocol/register.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
 import { ENTRY_OVERHEAD_BYTES } from '../message-limits.ts';
 import { Absence, type Whereabouts } from './absence.ts';
 import { Samples } from './samples.ts';

@@ -1,5 +1,5 @@
-import { familyOf, REPEATED, type Stamp } from '../../contract/announcement-stamp.ts';
-import type { Clock, Random } from '../../ports.ts';
+import { familyOf, REPEATED, type Stamp } from '../../common/contract/announcement-stamp.ts';
+import type { Clock, Random } from '../../common/ports.ts';
 
 /** The most families of names that are numbered. Beyond it the numbers restart, which watchers take for no loss. */
 const FAMILIES_MAX = 4_096;

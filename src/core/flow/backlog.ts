@@ -1,4 +1,4 @@
-import type { Clock } from '../../ports.ts';
+import type { Clock } from '../../common/ports.ts';
 
 /*
  * Admission control. It measures the rate at which operations finish, in windows of about a second. By Little's law, a

@@ -1,6 +1,6 @@
-import type { Clock } from '../../ports.ts';
-import type { Settings } from '../../settings.ts';
-import { Window } from '../../timing/window.ts';
+import type { Clock } from '../../common/ports.ts';
+import type { Settings } from '../../common/settings.ts';
+import { Window } from '../../common/timing/window.ts';
 import type { Timeouts } from './timeouts.ts';
 
 /*

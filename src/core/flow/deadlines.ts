@@ -1,4 +1,4 @@
-import type { Clock } from '../../ports.ts';
+import type { Clock } from '../../common/ports.ts';
 
 /** The longest that an item may expire late. One timer serves all items that are due within this time. */
 const RESOLUTION_MS = 10;

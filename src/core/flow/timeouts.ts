@@ -1,5 +1,5 @@
-import { DISK_SILENT_MS } from '../../contract/status.ts';
-import type { Settings } from '../../settings.ts';
+import { DISK_SILENT_MS } from '../../common/contract/status.ts';
+import type { Settings } from '../../common/settings.ts';
 import type { DiskWatch } from '../disk-watch.ts';
 import type { Distance } from './distance.ts';
 

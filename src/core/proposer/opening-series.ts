@@ -1,6 +1,6 @@
+import type { Cancel, Lifetime } from '../../common/timing/lifetime.ts';
 import type { Ballot, MemberId } from '../../protocol/ballot.ts';
 import type { Opening, Write } from '../../protocol/messages.ts';
-import type { Cancel, Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import type { Messenger } from '../messenger.ts';
 

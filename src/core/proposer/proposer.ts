@@ -1,9 +1,9 @@
+import type { Lifetime } from '../../common/timing/lifetime.ts';
 import { type Ballot, type BallotSource, higherBallot, NO_BALLOT } from '../../protocol/ballot.ts';
 import type { Decide, Write } from '../../protocol/messages.ts';
 import type { Round } from '../../protocol/proposer.ts';
 import { isOfEpochs, isOfSystem, type RegisterState } from '../../protocol/register.ts';
 import { OpenedNames } from '../../protocol/round-zero.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
 import type { MemberContext } from '../context.ts';
 import { BatchQueue } from '../flow/batch-queue.ts';
 import { BatchWindow } from '../flow/batch-window.ts';

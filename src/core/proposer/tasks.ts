@@ -1,6 +1,6 @@
+import { backoffMs } from '../../common/timing/pauses.ts';
 import { higherBallot } from '../../protocol/ballot.ts';
 import type { Decision, Proposal } from '../../protocol/register.ts';
-import { backoffMs } from '../../timing/pauses.ts';
 import type { MemberContext } from '../context.ts';
 import { Deadlines } from '../flow/deadlines.ts';
 import { Task, type TaskOwner, type TaskResult, type Undecided, type Waiter } from './task.ts';

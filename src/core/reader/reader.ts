@@ -1,6 +1,6 @@
-import type { ReadResult } from '../../contract/outcomes.ts';
-import { refusedAsRetired } from '../../contract/retirement.ts';
-import type { PassOn } from '../../ports.ts';
+import type { ReadResult } from '../../common/contract/outcomes.ts';
+import { refusedAsRetired } from '../../common/contract/retirement.ts';
+import type { PassOn } from '../../common/ports.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import type { Finding } from '../../protocol/reader.ts';
 import { type Decision, isOfSystem, type RegisterState } from '../../protocol/register.ts';

@@ -1,9 +1,9 @@
-import type { Follows } from '../../ports.ts';
+import type { Follows } from '../../common/ports.ts';
+import type { Lifetime } from '../../common/timing/lifetime.ts';
+import { RecentPeak } from '../../common/timing/recent-peak.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { registerOfEpoch } from '../../protocol/register.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
-import { RecentPeak } from '../../timing/recent-peak.ts';
 import type { CatchUpParts } from '../catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import type { FollowerContext } from '../peer-journal.ts';

@@ -1,6 +1,6 @@
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
-import { cursorOf, nameInCursor } from '../../contract/list-cursor.ts';
-import { problemWithName } from '../../contract/names.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
+import { cursorOf, nameInCursor } from '../../common/contract/list-cursor.ts';
+import { problemWithName } from '../../common/contract/names.ts';
 import {
   type Listed,
   type ListRequest,
@@ -8,10 +8,10 @@ import {
   type ReadResult,
   type Refused,
   refused,
-} from '../../contract/outcomes.ts';
-import { matcherOf } from '../../contract/patterns.ts';
-import { isRetired } from '../../contract/retirement.ts';
-import type { Clock, NamePage, NameRange, Store } from '../../ports.ts';
+} from '../../common/contract/outcomes.ts';
+import { matcherOf } from '../../common/contract/patterns.ts';
+import { isRetired } from '../../common/contract/retirement.ts';
+import type { Clock, NamePage, NameRange, Store } from '../../common/ports.ts';
 import { isOfSystem } from '../../protocol/register.ts';
 import type { QuorumRead } from '../copy.ts';
 import type { ReadWindow } from '../read-window.ts';

@@ -1,5 +1,5 @@
-import { JOURNAL_START, type JournalPosition } from '../../formats/journal.ts';
-import type { Follows } from '../../ports.ts';
+import { JOURNAL_START, type JournalPosition } from '../../common/formats/journal.ts';
+import type { Follows } from '../../common/ports.ts';
 import { hasReadJournal } from '../../protocol/catch-up.ts';
 import type { QuorumRead, Target } from '../copy.ts';
 import { JournalFollower } from '../follower.ts';

@@ -1,7 +1,7 @@
-import type { Presence, Store } from '../../ports.ts';
+import type { Presence, Store } from '../../common/ports.ts';
+import type { Lifetime } from '../../common/timing/lifetime.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Replica } from '../../protocol/epochs.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
 
 interface ServingContext {
   readonly store: Pick<Store, 'peers' | 'savePeer'>;

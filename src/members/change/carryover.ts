@@ -1,7 +1,7 @@
+import { type PulledRegister, pulledBytes } from '../../common/formats/journal.ts';
 import type { MemberContext } from '../../core/context.ts';
 import { JournalFollower } from '../../follow/follower.ts';
 import { answersAt, heldAt, type Source, since } from '../../follow/source.ts';
-import { type PulledRegister, pulledBytes } from '../../formats/journal.ts';
 import { followedOf, type Held, type Replica } from '../../protocol/epochs.ts';
 import { isOfEpochs } from '../../protocol/register.ts';
 import type { Sealed } from './seals.ts';

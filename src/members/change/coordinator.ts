@@ -1,10 +1,10 @@
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
+import { encodeChoice } from '../../common/formats/epoch.ts';
+import type { PulledRegister } from '../../common/formats/journal.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
-import { encodeChoice } from '../../formats/epoch.ts';
-import type { PulledRegister } from '../../formats/journal.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { followedOf, type Replica, UNKNOWN_STORE } from '../../protocol/epochs.ts';
 import { type Decision, epochOfCarryover, registerOfEpoch } from '../../protocol/register.ts';

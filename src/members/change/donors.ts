@@ -1,9 +1,9 @@
+import { backoffMs } from '../../common/timing/pauses.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { Link } from '../../follow/link.ts';
 import { followsOf, GoneError, type Source } from '../../follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Epoch, JournalBefore } from '../../protocol/epochs.ts';
-import { backoffMs } from '../../timing/pauses.ts';
 
 /** A member that votes in a later epoch which names this store, with the end of its journal when it said so. */
 export interface Donor extends JournalBefore {

@@ -1,14 +1,20 @@
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
+import {
+  decodePulled,
+  encodePulled,
+  JOURNAL_START,
+  type PulledRegister,
+  pulledBytes,
+} from '../../common/formats/journal.ts';
+import { Window } from '../../common/timing/window.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
 import { batchBytesMaxOf } from '../../core/message-limits.ts';
 import type { Tasks } from '../../core/proposer/tasks.ts';
 import type { QuorumReader } from '../../core/reader/reader.ts';
-import { decodePulled, encodePulled, JOURNAL_START, type PulledRegister, pulledBytes } from '../../formats/journal.ts';
 import type { Choice } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import { type Accepted, type Decision, registerOfEpoch } from '../../protocol/register.ts';
-import { Window } from '../../timing/window.ts';
 import type { Step } from './step.ts';
 
 export interface EpochRegistersParts {

@@ -1,4 +1,4 @@
-import { NotAdmittedError } from '../../contract/errors.ts';
+import { NotAdmittedError } from '../../common/contract/errors.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, type Replica, UNKNOWN_STORE } from '../../protocol/epochs.ts';

@@ -1,5 +1,8 @@
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
-import { DISK_SILENT_MS } from '../../contract/status.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
+import { DISK_SILENT_MS } from '../../common/contract/status.ts';
+import { decodeChoice } from '../../common/formats/epoch.ts';
+import type { PeerMessage, Respond } from '../../common/ports.ts';
+import type { Lifetime } from '../../common/timing/lifetime.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { Child } from '../../core/child.ts';
 import type { MemberContext } from '../../core/context.ts';
@@ -9,8 +12,6 @@ import type { QuorumReader } from '../../core/reader/reader.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import type { Link } from '../../follow/link.ts';
 import { isSetback, type Source } from '../../follow/source.ts';
-import { decodeChoice } from '../../formats/epoch.ts';
-import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import {
   type Choice,
@@ -23,7 +24,6 @@ import {
 } from '../../protocol/epochs.ts';
 import { type Credentials, MEMBERS_MAX } from '../../protocol/membership.ts';
 import { type Decision, registerOfEpoch } from '../../protocol/register.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
 import type { InCharge } from '../charge/in-charge.ts';
 import type { Peers } from '../peers.ts';
 import type { PrefixWatch } from '../presence.ts';

@@ -1,12 +1,12 @@
+import type { Follows } from '../../common/ports.ts';
+import { OpenRequests } from '../../common/timing/open-requests.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { askPeers } from '../../core/ask-peers.ts';
 import type { MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
-import type { Follows } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { JournalBefore } from '../../protocol/epochs.ts';
 import type { Credentials } from '../../protocol/membership.ts';
-import { OpenRequests } from '../../timing/open-requests.ts';
 import type { Peers } from '../peers.ts';
 
 /** A member that has sealed its store, and how far it had followed the others. */

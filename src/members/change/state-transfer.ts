@@ -1,10 +1,10 @@
+import { decodeChoice } from '../../common/formats/epoch.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import type { MemberContext } from '../../core/context.ts';
 import { JournalFollower } from '../../follow/follower.ts';
 import { unretired } from '../../follow/retired-source.ts';
 import { SavedPosition } from '../../follow/saved-position.ts';
 import { heldAt, type Source, since } from '../../follow/source.ts';
-import { decodeChoice } from '../../formats/epoch.ts';
 import type { Adopt, Choice } from '../../protocol/epochs.ts';
 import type { Decide } from '../../protocol/messages.ts';
 import { isOfEpochs, registerOfEpoch } from '../../protocol/register.ts';

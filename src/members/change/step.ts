@@ -1,6 +1,6 @@
 import { fromPromise } from 'xstate';
+import { Lifetime } from '../../common/timing/lifetime.ts';
 import type { MemberContext } from '../../core/context.ts';
-import { Lifetime } from '../../timing/lifetime.ts';
 import type { WaitLog } from './wait-log.ts';
 
 /** The pause before a step is repeated, and between the hellos of a sealed member. */

@@ -1,4 +1,4 @@
-import { runbookOf } from '../../contract/runbook.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
 import type { MemberContext } from '../../core/context.ts';
 
 /** A change that takes this long is logged, and again at the interval. */

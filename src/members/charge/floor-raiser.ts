@@ -1,3 +1,5 @@
+import type { Cancel } from '../../common/timing/lifetime.ts';
+import { OpenRequests } from '../../common/timing/open-requests.ts';
 import type { Acceptor } from '../../core/acceptor/acceptor.ts';
 import { askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
@@ -8,8 +10,6 @@ import { type Ballot, type MemberId, NO_BALLOT } from '../../protocol/ballot.ts'
 import { type FloorReport, isFloor } from '../../protocol/floor.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
-import type { Cancel } from '../../timing/lifetime.ts';
-import { OpenRequests } from '../../timing/open-requests.ts';
 import { type FloorRaiserEvent, type FloorRaiserWork, floorRaiserMachine } from './floor-raiser-machine.ts';
 
 const REQUESTS_MAX = 16;

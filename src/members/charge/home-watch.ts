@@ -1,10 +1,10 @@
-import type { HomeLag } from '../../contract/status.ts';
+import type { HomeLag } from '../../common/contract/status.ts';
+import { OpenRequests } from '../../common/timing/open-requests.ts';
 import { askPeers } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Credentials } from '../../protocol/membership.ts';
 import { majority } from '../../protocol/quorum.ts';
-import { OpenRequests } from '../../timing/open-requests.ts';
 
 /*
  * Lets the member that is next in line find out that the home is much slower than the others. A slow home cannot see

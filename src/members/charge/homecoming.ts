@@ -1,13 +1,13 @@
+import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../common/formats/journal.ts';
+import type { Lifetime } from '../../common/timing/lifetime.ts';
+import { OpenRequests } from '../../common/timing/open-requests.ts';
+import { pauseAfter } from '../../common/timing/pauses.ts';
 import { askPeer, askPeers } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { CatchUp } from '../../follow/catch-up.ts';
 import { GoneError, type Source } from '../../follow/source.ts';
-import { JOURNAL_END, JOURNAL_START, pulledBytes } from '../../formats/journal.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
-import type { Lifetime } from '../../timing/lifetime.ts';
-import { OpenRequests } from '../../timing/open-requests.ts';
-import { pauseAfter } from '../../timing/pauses.ts';
 import type { InCharge } from './in-charge.ts';
 
 /*

@@ -1,12 +1,12 @@
+import type { PeerMessage, Respond } from '../../common/ports.ts';
+import type { Cancel } from '../../common/timing/lifetime.ts';
+import { OpenRequests } from '../../common/timing/open-requests.ts';
+import { RecentPeak } from '../../common/timing/recent-peak.ts';
 import { askPeer, askPeers } from '../../core/ask-peers.ts';
 import { Child } from '../../core/child.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
-import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Credentials } from '../../protocol/membership.ts';
-import type { Cancel } from '../../timing/lifetime.ts';
-import { OpenRequests } from '../../timing/open-requests.ts';
-import { RecentPeak } from '../../timing/recent-peak.ts';
 import { type InChargeEvent, type InChargeState, inChargeMachine, TAKING_WRITES } from './in-charge-machine.ts';
 
 interface Peers extends Hearing {

@@ -1,10 +1,10 @@
-import { isTooOldForRegions, oldServerWarning } from '../../contract/routing.ts';
-import { runbookOf } from '../../contract/runbook.ts';
+import { isTooOldForRegions, oldServerWarning } from '../../common/contract/routing.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import type { PeerMessage, Respond } from '../../common/ports.ts';
 import { askPeer } from '../../core/ask-peers.ts';
 import type { Hearing, MemberContext } from '../../core/context.ts';
 import type { Openers } from '../../core/proposer/forwarder.ts';
 import type { Proposer } from '../../core/proposer/proposer.ts';
-import type { PeerMessage, Respond } from '../../ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { isSpread, type RegionReport } from '../../protocol/passing.ts';
 import type { InCharge } from './in-charge.ts';

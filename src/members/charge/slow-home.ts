@@ -1,5 +1,5 @@
-import { runbookOf } from '../../contract/runbook.ts';
-import type { HomeLag } from '../../contract/status.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import type { HomeLag } from '../../common/contract/status.ts';
 import type { MemberContext } from '../../core/context.ts';
 
 /*

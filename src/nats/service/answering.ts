@@ -1,6 +1,6 @@
 import type { Msg, MsgHdrs } from 'nats';
-import { copyOf } from '../../contract/headers.ts';
-import { type Answered, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
+import { copyOf } from '../../common/contract/headers.ts';
+import { type Answered, type ReadResult, refused, type WriteResult } from '../../common/contract/outcomes.ts';
 import type { Handler, Intake } from './intake.ts';
 import type { LostWrites } from './lost-writes.ts';
 import type { PublishedWrites } from './published-writes.ts';

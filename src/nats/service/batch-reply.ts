@@ -1,7 +1,7 @@
-import { encodeResults, type FrameResult, resultsBytes } from '../../contract/frame.ts';
-import { base64Of, parseJsonBytes } from '../../contract/json-bytes.ts';
-import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import { type ListResult, type ReadResult, refused, type WriteResult } from '../../contract/outcomes.ts';
+import { encodeResults, type FrameResult, resultsBytes } from '../../common/contract/frame.ts';
+import { base64Of, parseJsonBytes } from '../../common/contract/json-bytes.ts';
+import { NAME_BYTES_MAX, OP_ID_LENGTH_MAX } from '../../common/contract/names.ts';
+import { type ListResult, type ReadResult, refused, type WriteResult } from '../../common/contract/outcomes.ts';
 import { type Ballot, formatBallot } from '../../protocol/ballot.ts';
 import { ADDED_BYTES_MAX } from '../connection.ts';
 import { type Problem, problemOf, problemWithoutValue } from './problems.ts';

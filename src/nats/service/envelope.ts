@@ -1,7 +1,7 @@
-import { assertNoMisspelt, isKnownField, shownField, type Verb } from '../../contract/entry-fields.ts';
-import { BadInputError } from '../../contract/errors.ts';
-import { bytesOfBase64, decodeUtf8 } from '../../contract/json-bytes.ts';
-import { memberSlices } from '../../contract/json-slices.ts';
+import { assertNoMisspelt, isKnownField, shownField, type Verb } from '../../common/contract/entry-fields.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { bytesOfBase64, decodeUtf8 } from '../../common/contract/json-bytes.ts';
+import { memberSlices } from '../../common/contract/json-slices.ts';
 import type { WriteRequest } from './operations.ts';
 
 /** The most registers in one request. */

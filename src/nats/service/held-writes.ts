@@ -1,7 +1,7 @@
 import type { Msg } from 'nats';
-import type { Amount, MemberApi, WriteResult } from '../../contract/outcomes.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../settings.ts';
-import { after, attempt, type OnFailure } from '../../timing/timers.ts';
+import type { Amount, MemberApi, WriteResult } from '../../common/contract/outcomes.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../common/settings.ts';
+import { after, attempt, type OnFailure } from '../../common/timing/timers.ts';
 import { type Handler, WAIT_MAX_MS } from './intake.ts';
 
 /*

@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import type { OnFailure } from '../../timing/timers.ts';
+import type { OnFailure } from '../../common/timing/timers.ts';
 import { type Item, Portions } from './portions.ts';
 
 const REQUESTS = { portionMs: 10, itemsMax: 65_536, bytesMax: 33_554_432 };

@@ -1,10 +1,10 @@
-import { ServiceStoppedError, type SteleError } from '../../contract/errors.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import { asError } from '../../contract/thrown.ts';
-import { followStatus } from '../../nats-libraries/connection-status.ts';
-import { deniedIn, natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import type { Clock } from '../../ports.ts';
-import { type Cancel, Lifetime } from '../../timing/lifetime.ts';
+import { ServiceStoppedError, type SteleError } from '../../common/contract/errors.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { followStatus } from '../../common/nats-libraries/connection-status.ts';
+import { deniedIn, natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import type { Clock } from '../../common/ports.ts';
+import { asError } from '../../common/thrown.ts';
+import { type Cancel, Lifetime } from '../../common/timing/lifetime.ts';
 import { describeNeeds } from '../denials.ts';
 import { type RegisterService, type RegisterServiceOptions, startRegisterService } from './service.ts';
 

@@ -1,5 +1,5 @@
-import type { Answered } from '../../contract/outcomes.ts';
-import { after, type OnFailure } from '../../timing/timers.ts';
+import type { Answered } from '../../common/contract/outcomes.ts';
+import { after, type OnFailure } from '../../common/timing/timers.ts';
 
 /** The time for which losses are gathered in one line of the log. */
 const GATHER_MS = 1_000;

@@ -1,6 +1,6 @@
-import type { FrameEntry } from '../../contract/frame.ts';
-import { type Group, problemWithShare } from '../../contract/group.ts';
-import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../../contract/names.ts';
+import type { FrameEntry } from '../../common/contract/frame.ts';
+import { type Group, problemWithShare } from '../../common/contract/group.ts';
+import { isWithin, problemWithBlanksAround, problemWithName, problemWithOpId } from '../../common/contract/names.ts';
 import {
   type ListRequest,
   type ListResult,
@@ -9,10 +9,10 @@ import {
   type Refused,
   refused,
   type WriteResult,
-} from '../../contract/outcomes.ts';
-import { problemWithPattern } from '../../contract/patterns.ts';
-import { largestValueBytes } from '../../nats-libraries/sending.ts';
-import type { Tracing } from '../../ports.ts';
+} from '../../common/contract/outcomes.ts';
+import { problemWithPattern } from '../../common/contract/patterns.ts';
+import { largestValueBytes } from '../../common/nats-libraries/sending.ts';
+import type { Tracing } from '../../common/ports.ts';
 import type { Proposal } from '../../protocol/register.ts';
 import { doubtingRefusals } from './refusal-in-doubt.ts';
 import { setTrace } from './trace-context.ts';

@@ -1,4 +1,4 @@
-import { attempt, type OnFailure } from '../../timing/timers.ts';
+import { attempt, type OnFailure } from '../../common/timing/timers.ts';
 
 export interface Item {
   /** The memory that it holds while it waits. */

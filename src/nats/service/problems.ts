@@ -1,4 +1,4 @@
-import { type ReadResult, SLOW_READ, SLOW_WRITE, type WriteResult } from '../../contract/outcomes.ts';
+import { type ReadResult, SLOW_READ, SLOW_WRITE, type WriteResult } from '../../common/contract/outcomes.ts';
 import { REFUSAL_IN_DOUBT } from './refusal-in-doubt.ts';
 
 /** A problem: a code as in HTTP, and a sentence that says what happened and what to do. */

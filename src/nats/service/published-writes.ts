@@ -1,8 +1,8 @@
 import type { Msg } from 'nats';
-import { type MemberApi, type Refused, refused, type WriteResult } from '../../contract/outcomes.ts';
+import { type MemberApi, type Refused, refused, type WriteResult } from '../../common/contract/outcomes.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../common/settings.ts';
+import { after, attempt, type OnFailure } from '../../common/timing/timers.ts';
 import { outcomeOf, type Proposal } from '../../protocol/register.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../settings.ts';
-import { after, attempt, type OnFailure } from '../../timing/timers.ts';
 import type { Handler, Intake } from './intake.ts';
 import type { LostWrites } from './lost-writes.ts';
 

@@ -1,4 +1,4 @@
-import type { Refused } from '../../contract/outcomes.ts';
+import type { Refused } from '../../common/contract/outcomes.ts';
 
 /** The outcome of a request that this member has not started, while another one may have a copy: see `QueueCheck`. */
 export const REFUSAL_IN_DOUBT = { outcome: 'unknown' } as const;

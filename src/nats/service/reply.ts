@@ -1,5 +1,5 @@
 import type { Msg, MsgHdrs, NatsConnection } from 'nats';
-import { inAscii } from '../../contract/characters.ts';
+import { inAscii } from '../../common/contract/characters.ts';
 import {
   BALLOT_HEADER,
   ERROR_CODE_HEADER,
@@ -7,12 +7,12 @@ import {
   OP_ID_HEADER,
   OUTCOME_HEADER,
   readyHeaders,
-} from '../../contract/headers.ts';
-import type { Answered, Known, ReadResult, WriteResult } from '../../contract/outcomes.ts';
-import type { MemberStatus } from '../../contract/status.ts';
-import type { Subjects } from '../../contract/subjects.ts';
-import { natsFaultOf } from '../../nats-libraries/nats-errors.ts';
-import { payloadBytesMaxOf, respond } from '../../nats-libraries/sending.ts';
+} from '../../common/contract/headers.ts';
+import type { Answered, Known, ReadResult, WriteResult } from '../../common/contract/outcomes.ts';
+import type { MemberStatus } from '../../common/contract/status.ts';
+import type { Subjects } from '../../common/contract/subjects.ts';
+import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
+import { payloadBytesMaxOf, respond } from '../../common/nats-libraries/sending.ts';
 import { type Ballot, formatBallot, sameBallot } from '../../protocol/ballot.ts';
 import type { Decision } from '../../protocol/register.ts';
 import { type Problem, problemOf, problemWithoutValue } from './problems.ts';

@@ -1,14 +1,14 @@
-import { BadInputError, RefusedError } from '../../contract/errors.ts';
+import { BadInputError, RefusedError } from '../../common/contract/errors.ts';
 import {
   decodeEntries,
   type FrameEntry,
   type FrameResult,
   frameEntriesMax,
   frameVersionOf,
-} from '../../contract/frame.ts';
-import { keptBytes } from '../../contract/kept-bytes.ts';
-import { OP_ID_LENGTH_MAX } from '../../contract/names.ts';
-import { refused } from '../../contract/outcomes.ts';
+} from '../../common/contract/frame.ts';
+import { OP_ID_LENGTH_MAX } from '../../common/contract/names.ts';
+import { refused } from '../../common/contract/outcomes.ts';
+import { keptBytes } from '../../common/kept-bytes.ts';
 import {
   BallotTexts,
   type BytesMax,

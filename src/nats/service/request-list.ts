@@ -1,7 +1,7 @@
-import { assertNoMisspelt, shownField } from '../../contract/entry-fields.ts';
-import { BadInputError } from '../../contract/errors.ts';
-import { memberSlices } from '../../contract/json-slices.ts';
-import { type ListRequest, type ListResult, refused } from '../../contract/outcomes.ts';
+import { assertNoMisspelt, shownField } from '../../common/contract/entry-fields.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { memberSlices } from '../../common/contract/json-slices.ts';
+import { type ListRequest, type ListResult, refused } from '../../common/contract/outcomes.ts';
 import { type BytesMax, PAGE_AROUND_BYTES, pageReply, wholeReply } from './batch-reply.ts';
 import type { Operations } from './operations.ts';
 import type { SendReply } from './reply.ts';

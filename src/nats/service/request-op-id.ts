@@ -1,6 +1,6 @@
 import type { Msg, MsgHdrs } from 'nats';
-import { BadInputError } from '../../contract/errors.ts';
-import { headerBytesOf, OP_ID_HEADER } from '../../contract/headers.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { headerBytesOf, OP_ID_HEADER } from '../../common/contract/headers.ts';
 
 /**
  * Returns the operation id in the headers of a request, unchecked, or undefined if there is none. The case of

@@ -1,7 +1,7 @@
 import type { Msg } from 'nats';
-import { BadInputError } from '../../contract/errors.ts';
-import { keptBytes } from '../../contract/kept-bytes.ts';
-import { refused } from '../../contract/outcomes.ts';
+import { BadInputError } from '../../common/contract/errors.ts';
+import { refused } from '../../common/contract/outcomes.ts';
+import { keptBytes } from '../../common/kept-bytes.ts';
 import type { Operations } from './operations.ts';
 import { bareReply, type SendReply, valueReply } from './reply.ts';
 import { opIdIn } from './request-op-id.ts';

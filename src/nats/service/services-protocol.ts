@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Msg, MsgHdrs, NatsConnection, Subscription } from 'nats';
-import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../contract/headers.ts';
-import { asError } from '../../contract/thrown.ts';
-import { followClosed } from '../../nats-libraries/connection-status.ts';
-import { listen } from '../../nats-libraries/guarded-callbacks.ts';
-import { payloadBytesMaxOf } from '../../nats-libraries/sending.ts';
-import type { OnFailure } from '../../timing/timers.ts';
+import { ERROR_CODE_HEADER, ERROR_HEADER, readyHeaders } from '../../common/contract/headers.ts';
+import { followClosed } from '../../common/nats-libraries/connection-status.ts';
+import { listen } from '../../common/nats-libraries/guarded-callbacks.ts';
+import { payloadBytesMaxOf } from '../../common/nats-libraries/sending.ts';
+import { asError } from '../../common/thrown.ts';
+import type { OnFailure } from '../../common/timing/timers.ts';
 import type { QueueWeight } from '../queue-weight.ts';
 import { problemLines, type Replies, type ServiceReply } from './reply.ts';
 

@@ -1,5 +1,5 @@
 import type { Msg } from 'nats';
-import { headerBytesOf } from '../../contract/headers.ts';
+import { headerBytesOf } from '../../common/contract/headers.ts';
 import type { Proposal } from '../../protocol/register.ts';
 
 /*

@@ -1,5 +1,5 @@
-import { ServiceStoppedError } from '../../contract/errors.ts';
-import { within } from '../../timing/timers.ts';
+import { ServiceStoppedError } from '../../common/contract/errors.ts';
+import { within } from '../../common/timing/timers.ts';
 import type { WiredService } from './service.ts';
 import { END_MS, type Wiring } from './wiring.ts';
 

@@ -1,11 +1,11 @@
-import { runbookOf } from '../../contract/runbook.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import { followClosed, followStatus } from '../../common/nats-libraries/connection-status.ts';
+import { Pulse } from '../../common/nats-libraries/pulse.ts';
+import { within } from '../../common/timing/timers.ts';
+import { VERSION } from '../../common/version.ts';
 import { DEAF_CONNECTION, deadConnection, silentServer } from '../../nats/connection.ts';
-import { followClosed, followStatus } from '../../nats-libraries/connection-status.ts';
-import { Pulse } from '../../nats-libraries/pulse.ts';
 import { MemberMetrics } from '../../observe/metrics.ts';
 import { diskUsageOf } from '../../store/files.ts';
-import { within } from '../../timing/timers.ts';
-import { VERSION } from '../../version.ts';
 import type { Wiring } from './wiring.ts';
 
 /** The longest that a scrape waits for the store. */

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { DUPLICATES_WARNING } from '../../contract/routing.ts';
-import { runbookOf } from '../../contract/runbook.ts';
+import { DUPLICATES_WARNING } from '../../common/contract/routing.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
 import { Denials } from '../../nats/denials.ts';
 import { QueueCheck } from '../../nats/queue-check.ts';
 import { QueueWeight } from '../../nats/queue-weight.ts';

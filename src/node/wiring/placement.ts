@@ -1,4 +1,4 @@
-import { asError } from '../../contract/thrown.ts';
+import { asError } from '../../common/thrown.ts';
 import type { Wiring } from './wiring.ts';
 
 /**

@@ -1,13 +1,13 @@
 import type { Msg } from 'nats';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import { runbookOf } from '../../contract/runbook.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import { ROSTER_REPORT } from '../../formats/roster.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { ROSTER_REPORT } from '../../common/formats/roster.ts';
+import { send } from '../../common/nats-libraries/sending.ts';
+import { Lifetime } from '../../common/timing/lifetime.ts';
 import { receiveOn } from '../../nats/connection.ts';
-import { send } from '../../nats-libraries/sending.ts';
 import { RosterKeeper, type RosterParts } from '../../retire/roster-keeper.ts';
 import type { OverwritesFile } from '../../stream/overwrite-record.ts';
-import { Lifetime } from '../../timing/lifetime.ts';
 import type { Wiring } from './wiring.ts';
 
 interface Surroundings extends Pick<RosterParts, 'erasedInStream'> {

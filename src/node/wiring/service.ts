@@ -1,8 +1,9 @@
-import type { Group } from '../../contract/group.ts';
-import { createOpIds } from '../../contract/op-ids.ts';
-import type { RetireResult } from '../../contract/retirement.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
-import { sharedNow } from '../../formats/trace.ts';
+import type { Group } from '../../common/contract/group.ts';
+import { createOpIds } from '../../common/contract/op-ids.ts';
+import type { RetireResult } from '../../common/contract/retirement.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { sharedNow } from '../../common/formats/trace.ts';
+import { VERSION } from '../../common/version.ts';
 import type { QueueCheck } from '../../nats/queue-check.ts';
 import type { QueueWeight } from '../../nats/queue-weight.ts';
 import type { HeldWrites } from '../../nats/service/held-writes.ts';
@@ -12,7 +13,6 @@ import { serveChanges, serveRetiring, serveTrace } from '../../nats/tools.ts';
 import type { MemberMetrics } from '../../observe/metrics.ts';
 import type { Tracer } from '../../observe/tracer.ts';
 import type { RosterKeeper } from '../../retire/roster-keeper.ts';
-import { VERSION } from '../../version.ts';
 import { Subscriptions } from '../subscriptions.ts';
 import type { Wiring } from './wiring.ts';
 

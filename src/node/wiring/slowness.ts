@@ -1,6 +1,6 @@
-import { runbookOf } from '../../contract/runbook.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
+import { every } from '../../common/timing/timers.ts';
 import type { RequestCounts } from '../../observe/counts.ts';
-import { every } from '../../timing/timers.ts';
 import type { Wiring } from './wiring.ts';
 
 const LOOK_MS = 1_000;

@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
-import type { Clock, Store } from '../../ports.ts';
-import type { Settings } from '../../settings.ts';
-import { within } from '../../timing/timers.ts';
+import type { Clock, Store } from '../../common/ports.ts';
+import type { Settings } from '../../common/settings.ts';
+import { within } from '../../common/timing/timers.ts';
 import type { Epochs } from '../epochs.ts';
 
 /** How long to wait for a part that stops at once, unless NATS is away. */

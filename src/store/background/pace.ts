@@ -1,5 +1,5 @@
-import type { Clock } from '../../ports.ts';
-import { Lifetime } from '../../timing/lifetime.ts';
+import type { Clock } from '../../common/ports.ts';
+import { Lifetime } from '../../common/timing/lifetime.ts';
 import type { Extent } from '../journal/block.ts';
 import type { Job, Work } from './job.ts';
 import { type Effort, pauseMsOf } from './policy.ts';

@@ -1,4 +1,4 @@
-import { pauseAfter } from '../../timing/pauses.ts';
+import { pauseAfter } from '../../common/timing/pauses.ts';
 import type { Claim, Writes } from './job.ts';
 
 /*

@@ -1,4 +1,4 @@
-import type { Clock } from '../../ports.ts';
+import type { Clock } from '../../common/ports.ts';
 import type { Extent } from '../journal/block.ts';
 import type { Writes } from './job.ts';
 

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
 import { costing, type Job, type Work, type Writes } from '../background/job.ts';
 import type { Commits, StoreParts } from '../commits.ts';
 import { eraseFailure } from '../failures.ts';

@@ -1,4 +1,4 @@
-import type { Erasure } from '../../contract/status.ts';
+import type { Erasure } from '../../common/contract/status.ts';
 import { damaged } from '../failures.ts';
 import { type Database, ERASING_PRAGMAS, prepare } from '../sqlite/database.ts';
 import { isRetiring, SET_RETIRING_VERSION } from '../sqlite/schema.ts';

@@ -1,4 +1,4 @@
-import type { OpenProgress } from '../../contract/status.ts';
+import type { OpenProgress } from '../../common/contract/status.ts';
 import type { Checked } from '../check.ts';
 import type { StoreParts } from '../commits.ts';
 import type { Block } from '../journal/block.ts';

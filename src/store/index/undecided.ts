@@ -1,4 +1,4 @@
-import type { Store } from '../../ports.ts';
+import type { Store } from '../../common/ports.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { Keydir } from './keydir.ts';
 

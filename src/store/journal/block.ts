@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib';
-import { member, proposal } from '../../codec/protocol.ts';
-import { Reader } from '../../codec/reader.ts';
-import { list, struct, whole } from '../../codec/schema.ts';
-import { LINE_FEED, Writer } from '../../codec/writer.ts';
+import { member, proposal } from '../../common/codec/protocol.ts';
+import { Reader } from '../../common/codec/reader.ts';
+import { list, struct, whole } from '../../common/codec/schema.ts';
+import { LINE_FEED, Writer } from '../../common/codec/writer.ts';
 import { type Ballot, type MemberId, NO_BALLOT, sameBallot } from '../../protocol/ballot.ts';
 import { broken } from '../../protocol/invariant.ts';
 import { type Change, isOfSystem, type Proposal } from '../../protocol/register.ts';

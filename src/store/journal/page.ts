@@ -1,4 +1,4 @@
-import type { JournalPage } from '../../ports.ts';
+import type { JournalPage } from '../../common/ports.ts';
 import type { Journal } from './journal.ts';
 
 /** The most blocks in one page of the journal; a hole counts as one. A page also ends at this many names, or bytes. */

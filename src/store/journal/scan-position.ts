@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { serialQueue } from '../../timing/serial-queue.ts';
+import { serialQueue } from '../../common/timing/serial-queue.ts';
 import { replaceJson } from '../files.ts';
 
 /**

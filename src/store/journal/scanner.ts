@@ -1,5 +1,5 @@
-import { DamagedBlockError } from '../../contract/damaged-block.ts';
-import type { Clock } from '../../ports.ts';
+import { DamagedBlockError } from '../../common/contract/damaged-block.ts';
+import type { Clock } from '../../common/ports.ts';
 import type { Job, Work } from '../background/job.ts';
 import type { Block, Extent } from './block.ts';
 import { type Journal, limitAfter } from './journal.ts';

@@ -1,4 +1,4 @@
-import { StoreLockedError } from '../../contract/errors.ts';
+import { StoreLockedError } from '../../common/contract/errors.ts';
 import { LockedFile } from './locked-file.ts';
 
 export interface JobLock {

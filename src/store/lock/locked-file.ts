@@ -1,7 +1,7 @@
 import { close, fchmod, fstat, fsync, ftruncate, open, write } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { StoreFailedError, StoreLockedError } from '../../contract/errors.ts';
+import { StoreFailedError, StoreLockedError } from '../../common/contract/errors.ts';
 import { PRIVATE_FILE } from '../files.ts';
 import { systemCode } from '../sqlite/codes.ts';
 import { fileLocks } from '../sqlite/driver.ts';

@@ -1,7 +1,7 @@
 import { type BigIntStats, constants, lstatSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type SteleError, StoreCorruptError, StoreFailedError } from '../../contract/errors.ts';
+import { type SteleError, StoreCorruptError, StoreFailedError } from '../../common/contract/errors.ts';
 import { isSameFile, lossOfFile } from '../deletion.ts';
 import { causeOf, damaged } from '../failures.ts';
 import { logOf, PRIVATE_FILE, syncToDisk } from '../files.ts';

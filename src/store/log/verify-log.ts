@@ -1,5 +1,5 @@
 import { type FileHandle, open } from 'node:fs/promises';
-import { StoreFailedError } from '../../contract/errors.ts';
+import { StoreFailedError } from '../../common/contract/errors.ts';
 import { damaged } from '../failures.ts';
 import { exists, ifThere, logOf, syncToDisk } from '../files.ts';
 import type { Database } from '../sqlite/database.ts';

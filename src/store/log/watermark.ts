@@ -1,6 +1,6 @@
 import { closeSync, constants, openSync, readSync } from 'node:fs';
-import { StoreCorruptError } from '../../contract/errors.ts';
-import { runbookOf } from '../../contract/runbook.ts';
+import { StoreCorruptError } from '../../common/contract/errors.ts';
+import { runbookOf } from '../../common/contract/runbook.ts';
 import { damaged } from '../failures.ts';
 import { exists, lockFileOf, logOf } from '../files.ts';
 import { readNote, type StoreLock } from '../lock/store-lock.ts';

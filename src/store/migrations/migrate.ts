@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
-import { StoreFailedError } from '../../contract/errors.ts';
-import type { OpenProgress } from '../../contract/status.ts';
+import { StoreFailedError } from '../../common/contract/errors.ts';
+import type { OpenProgress } from '../../common/contract/status.ts';
 import type { Checked } from '../check.ts';
 import { diskUsageOf } from '../files.ts';
 import { Journal } from '../journal/journal.ts';

@@ -1,4 +1,4 @@
-import { matcherOf } from '../../contract/patterns.ts';
+import { matcherOf } from '../../common/contract/patterns.ts';
 import { END, justAfter, nameOf, type Run, type Slice, sortedOnce } from './run.ts';
 import { seek } from './seek.ts';
 

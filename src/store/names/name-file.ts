@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { rm, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { asError } from '../../contract/thrown.ts';
+import { asError } from '../../common/thrown.ts';
 import { createPrivate, exists, logOf, sideFilesOf } from '../files.ts';
 import type { Watermark } from '../index/saved-index.ts';
 import { Database, ERASING_PRAGMAS, INDEX_PRAGMAS, type Parameter, prepare, type Row } from '../sqlite/database.ts';

@@ -1,5 +1,5 @@
-import type { NamePage, NameRange } from '../../ports.ts';
-import { serialQueue } from '../../timing/serial-queue.ts';
+import type { NamePage, NameRange } from '../../common/ports.ts';
+import { serialQueue } from '../../common/timing/serial-queue.ts';
 import type { AppliedRules } from '../erase/applied-rules.ts';
 import type { Keydir } from '../index/keydir.ts';
 import type { Extent } from '../journal/block.ts';

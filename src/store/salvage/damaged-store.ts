@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { Store } from '../../ports.ts';
+import type { Store } from '../../common/ports.ts';
 import { peersIn } from '../../protocol/epochs.ts';
 import { succession } from '../../protocol/succession.ts';
 import { openFailure } from '../failures.ts';

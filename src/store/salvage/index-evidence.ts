@@ -1,4 +1,4 @@
-import type { Followed } from '../../ports.ts';
+import type { Followed } from '../../common/ports.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { indexFileOf } from '../files.ts';
 import { Keydir, SEGMENTS } from '../index/keydir.ts';

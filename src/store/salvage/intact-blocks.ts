@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { LRUCache } from 'lru-cache';
-import { StoreFailedError } from '../../contract/errors.ts';
+import { StoreFailedError } from '../../common/contract/errors.ts';
 import type { CommitRange } from '../erase/progress.ts';
 import { Block } from '../journal/block.ts';
 import { Marks, parseBlock } from '../migrations/schema-2.ts';

@@ -1,5 +1,5 @@
 import { constants } from 'node:os';
-import { isError } from '../../contract/thrown.ts';
+import { isError } from '../../common/thrown.ts';
 
 /** SQLite's primary result codes (https://sqlite.org/rescode.html). */
 export const RESULT = Object.freeze({

@@ -1,4 +1,4 @@
-import { StoreFailedError } from '../../contract/errors.ts';
+import { StoreFailedError } from '../../common/contract/errors.ts';
 import { closingOnFailure, logOf } from '../files.ts';
 import { holdsCommit } from '../log/log-frames.ts';
 import type { Connection, Parameter, Row, Statement } from './connection.ts';

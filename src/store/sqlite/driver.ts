@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import type sqlite3 from 'sqlite3';
-import { DriverMissingError } from '../../contract/errors.ts';
-import { asError } from '../../contract/thrown.ts';
+import { DriverMissingError } from '../../common/contract/errors.ts';
+import { asError } from '../../common/thrown.ts';
 import { openWithBuiltin } from './builtin-connection.ts';
 import type { Connection, Target } from './connection.ts';
 import { openWithSqlite3 } from './sqlite3-connection.ts';

@@ -1,4 +1,4 @@
-import type { Identity } from '../../ports.ts';
+import type { Identity } from '../../common/ports.ts';
 import type { Replica } from '../../protocol/epochs.ts';
 import { damaged } from '../failures.ts';
 import type { Database, Row } from './database.ts';

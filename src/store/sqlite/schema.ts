@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { StoreCorruptError, StoreVersionError } from '../../contract/errors.ts';
+import { StoreCorruptError, StoreVersionError } from '../../common/contract/errors.ts';
 import type { Database } from './database.ts';
 
 /**

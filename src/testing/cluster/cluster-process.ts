@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { NatsUnfitError } from '../../contract/errors.ts';
+import { NatsUnfitError } from '../../common/contract/errors.ts';
 import { errorFrom, type Order, type Reply } from './messages.ts';
 
 /** The process that runs a test cluster (`main.ts`), as the test sees it. */

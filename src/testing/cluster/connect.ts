@@ -1,5 +1,5 @@
 import type { ConnectionOptions, NatsConnection } from 'nats';
-import { NatsUnfitError } from '../../contract/errors.ts';
+import { NatsUnfitError } from '../../common/contract/errors.ts';
 
 /** The libraries that a project may have. Members and clients work with both. */
 const LIBRARIES = ['nats', '@nats-io/transport-node'];

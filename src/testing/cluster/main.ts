@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { within } from '../../timing/timers.ts';
+import { within } from '../../common/timing/timers.ts';
 import { Members } from './members.ts';
 import { type Order, type Reply, toldError } from './messages.ts';
 

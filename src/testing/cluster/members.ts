@@ -1,11 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
-import { decisionsStreamSettings } from '../../contract/decisions-stream.ts';
-import { NatsUnfitError } from '../../contract/errors.ts';
-import { subjectsOf } from '../../contract/subjects.ts';
+import { decisionsStreamSettings } from '../../common/contract/decisions-stream.ts';
+import { NatsUnfitError } from '../../common/contract/errors.ts';
+import { subjectsOf } from '../../common/contract/subjects.ts';
+import { serialQueue } from '../../common/timing/serial-queue.ts';
 import { createNode, initStore, type SteleNode } from '../../node/index.ts';
-import { serialQueue } from '../../timing/serial-queue.ts';
 import { shiftWithMarks } from '../time/members-time.ts';
 import { ShiftedGlobals } from '../time/shifted-globals.ts';
 import { connectTo } from './connect.ts';

@@ -1,5 +1,5 @@
-import * as errors from '../../contract/errors.ts';
-import { asError } from '../../contract/thrown.ts';
+import * as errors from '../../common/contract/errors.ts';
+import { asError } from '../../common/thrown.ts';
 
 /** An order of a test to the process of its cluster. */
 export type Order =

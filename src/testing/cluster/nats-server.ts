@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NatsUnfitError } from '../../contract/errors.ts';
+import { NatsUnfitError } from '../../common/contract/errors.ts';
 
 /** Directories with installed servers that the PATH of a user may lack. */
 const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];

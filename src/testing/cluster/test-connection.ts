@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import type { Connection } from '../../client/connection.ts';
-import { withPromptStop } from '../../nats-libraries/prompt-stop.ts';
+import { withPromptStop } from '../../common/nats-libraries/prompt-stop.ts';
 
 /** Members that the types of the NATS libraries lack. */
 interface Internals {

@@ -1,7 +1,7 @@
 import { EventEmitter, on } from 'node:events';
 import type { Connection, Message, MessageHeaders } from '../../client/connection.ts';
-import { PAYLOAD_BYTES_DEFAULT } from '../../nats-libraries/sending.ts';
-import type { Clock } from '../../ports.ts';
+import { PAYLOAD_BYTES_DEFAULT } from '../../common/nats-libraries/sending.ts';
+import type { Clock } from '../../common/ports.ts';
 import { type Broker, NO_RESPONDERS, type Published } from './broker.ts';
 
 type Payload = Uint8Array | string | undefined;

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ConsumerConfig, type ConsumerInfo, NANOSECONDS_PER_MS } from '../../client/decisions/jetstream.ts';
-import type { Clock } from '../../ports.ts';
+import type { Clock } from '../../common/ports.ts';
 import { type Broker, expressionOf, type Published, statusMessage } from './broker.ts';
 
 export interface StoredMessage extends Published {

@@ -1,6 +1,6 @@
 import type { ConsumerConfig } from '../../client/decisions/jetstream.ts';
-import { jsonIn } from '../../contract/json-bytes.ts';
-import type { Clock } from '../../ports.ts';
+import { jsonIn } from '../../common/contract/json-bytes.ts';
+import type { Clock } from '../../common/ports.ts';
 import { type Broker, expressionOf, type Published } from './broker.ts';
 import { MemoryConsumer, type PullRequest, type StoredMessage } from './consumer.ts';
 

@@ -1,6 +1,6 @@
 import { type Attempt, inDoubt, NO_ANSWER } from '../../client/requests/attempt.ts';
 import { OVERDUE } from '../../client/requests/requester.ts';
-import { after } from '../../timing/timers.ts';
+import { after } from '../../common/timing/timers.ts';
 
 /** The client does not retry it, and so begins no wait on a fake timer that nobody advances any more. */
 const TIME_UP = inDoubt(NO_ANSWER, false, OVERDUE);

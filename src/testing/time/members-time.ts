@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../../contract/status.ts';
+import type { MemberStatus } from '../../common/contract/status.ts';
 import { realTimeMs, StoppableClock, sleep } from '../real-time.ts';
 
 /** The difference between the clocks that is left alone. */

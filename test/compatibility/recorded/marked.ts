@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Store } from '../../../src/ports.ts';
+import type { Store } from '../../../src/common/ports.ts';
 import { type Change, floorRegisterOf, type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
 import { initStore } from '../../../src/store/init.ts';
 import { openStore } from '../../../src/store/open.ts';

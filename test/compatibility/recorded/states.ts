@@ -1,4 +1,4 @@
-import type { Store } from '../../../src/ports.ts';
+import type { Store } from '../../../src/common/ports.ts';
 import { formatBallot } from '../../../src/protocol/ballot.ts';
 
 interface ShownState {

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { Acceptor } from '../../../src/core/acceptor/acceptor.ts';
 import { DecisionCache } from '../../../src/core/decision-cache.ts';
 import { Learner } from '../../../src/core/learner.ts';
 import { encodeEntry } from '../../../src/protocol/retirement-log.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf, live } from '../../support/member/context.ts';
 import { DECISION } from '../../support/member/test-store.ts';
 import { accept, prepare, settle, world } from './acceptor-world.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { DiskSpeed } from '../../../src/core/disk-speed.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
 import { timeoutsOf } from '../../../src/core/flow/timeouts.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 
 /** The distance of members that answer in these times. */
 function distanceOf(members: number, ...answersMs: number[]): Distance {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS, type Settings } from '../../../src/common/settings.ts';
 import { Forwarder } from '../../../src/core/proposer/forwarder.ts';
 import type { TaskResult } from '../../../src/core/proposer/task.ts';
 import { Tasks } from '../../../src/core/proposer/tasks.ts';
 import type { Decide, Reply } from '../../../src/protocol/messages.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { accepted, proposal } from '../../support/paxos.ts';

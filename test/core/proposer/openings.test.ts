@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { Task } from '../../../src/core/proposer/task.ts';
 import { type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 import { world } from './proposer-world.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { Task } from '../../../src/core/proposer/task.ts';
 import type { Reply } from '../../../src/protocol/messages.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 import { world } from './proposer-world.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import type { Proposer } from '../../../src/core/proposer/proposer.ts';
 import type { Task, TaskResult, Undecided } from '../../../src/core/proposer/task.ts';
 import { Tasks } from '../../../src/core/proposer/tasks.ts';
 import type { Ballot } from '../../../src/protocol/ballot.ts';
 import { startRound } from '../../../src/protocol/proposer.ts';
 import type { Decision } from '../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { ballotOf, proposal } from '../../support/paxos.ts';
 

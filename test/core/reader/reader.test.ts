@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import type { ReadResult } from '../../../src/contract/outcomes.ts';
+import type { ReadResult } from '../../../src/common/contract/outcomes.ts';
+import type { PassOn } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import type { Learner } from '../../../src/core/learner.ts';
 import type { Messenger } from '../../../src/core/messenger.ts';
 import type { TaskResult } from '../../../src/core/proposer/task.ts';
 import type { Tasks } from '../../../src/core/proposer/tasks.ts';
 import { QuorumReader } from '../../../src/core/reader/reader.ts';
-import type { PassOn } from '../../../src/ports.ts';
 import type { Decide, Reply, Request } from '../../../src/protocol/messages.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { answeredSentinels } from '../../support/member/sentinels.ts';

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Argument, Command, InvalidArgumentError, Option } from 'commander';
-import { asError } from '../../../src/contract/thrown.ts';
+import { asError } from '../../../src/common/thrown.ts';
 import { Undo } from '../../support/undo.ts';
 import { deployWithCompose } from './compose.ts';
 import { findDocker, startDocker } from './docker.ts';

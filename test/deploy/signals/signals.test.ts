@@ -3,7 +3,7 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, expect, test } from 'vitest';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { LAST_VERSION } from '../../compatibility/releases/last-release.ts';
 import { builtRelease } from '../../compatibility/upgrade/releases.ts';
 import { anchorsOf, ROOT, readPage } from '../../docs/page.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { writeBackup } from '../../../src/admin/backup/backup-file.ts';
 import type { openOutput } from '../../../src/cli/export-output.ts';
-import type { Pulled } from '../../../src/formats/journal.ts';
+import type { Pulled } from '../../../src/common/formats/journal.ts';
 import { ballotOf } from '../../support/paxos.ts';
 import type { Said } from './operations.ts';
 

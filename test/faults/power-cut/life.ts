@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Store } from '../../../src/ports.ts';
+import type { Store } from '../../../src/common/ports.ts';
 import { type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
 import type { InitStoreOptions } from '../../../src/store/init.ts';
 import type { OpenStoreOptions } from '../../../src/store/open.ts';

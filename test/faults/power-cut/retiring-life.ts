@@ -1,4 +1,4 @@
-import type { Store } from '../../../src/ports.ts';
+import type { Store } from '../../../src/common/ports.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
 import { below, entryOf, erased, listOf } from '../../store/retiring.ts';
 import { filesWith } from '../../support/files-with.ts';

@@ -1,4 +1,4 @@
-import { BRANCHES, STEPS } from '../../../src/points.ts';
+import { BRANCHES, STEPS } from '../../../src/common/points.ts';
 import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
 import type { Host } from './host.ts';

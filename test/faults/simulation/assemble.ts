@@ -1,4 +1,4 @@
-import type { Received } from '../../../src/ports.ts';
+import type { Received } from '../../../src/common/ports.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
 import type { AnyPoint } from './aim.ts';
 import { Beside } from './beside.ts';

@@ -1,4 +1,4 @@
-import type { Presence } from '../../../src/ports.ts';
+import type { Presence } from '../../../src/common/ports.ts';
 import type { Violation } from './history/history.ts';
 import type { Life } from './life.ts';
 

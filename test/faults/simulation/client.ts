@@ -1,6 +1,6 @@
-import type { ReadResult, WriteResult } from '../../../src/contract/outcomes.ts';
-import { isRetired } from '../../../src/contract/retirement.ts';
-import type { MemberState } from '../../../src/events.ts';
+import type { ReadResult, WriteResult } from '../../../src/common/contract/outcomes.ts';
+import { isRetired } from '../../../src/common/contract/retirement.ts';
+import type { MemberState } from '../../../src/common/events.ts';
 import type { Epochs } from '../../../src/node/epochs.ts';
 import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
 import type { Decision } from '../../../src/protocol/register.ts';

@@ -1,4 +1,4 @@
-import type { PeerMessage, Received } from '../../../src/ports.ts';
+import type { PeerMessage, Received } from '../../../src/common/ports.ts';
 import type { Credentials, PeerRecord } from '../../../src/protocol/membership.ts';
 import type { Opening, Reply } from '../../../src/protocol/messages.ts';
 import type { Disk } from './disk.ts';

@@ -1,4 +1,4 @@
-import type { Followed } from '../../../src/ports.ts';
+import type { Followed } from '../../../src/common/ports.ts';
 import type { MemberId } from '../../../src/protocol/ballot.ts';
 import type { PeerRecord } from '../../../src/protocol/membership.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';

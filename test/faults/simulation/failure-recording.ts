@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RunRecorder } from '../../../page/simulated/recorder.ts';
 import { buildPage } from '../../../scripts/build-page.ts';
-import { type RecordedEvent, type RecordingHeader, trimmed } from '../../../src/formats/recording.ts';
+import { type RecordedEvent, type RecordingHeader, trimmed } from '../../../src/common/formats/recording.ts';
 import type { Violation } from './history/history.ts';
 import { type Run, simulate } from './simulate.ts';
 import type { Mistake } from './world.ts';

@@ -1,6 +1,6 @@
-import type { MemberEvent, MemberState } from '../../../src/events.ts';
+import type { MemberEvent, MemberState } from '../../../src/common/events.ts';
+import type { PassOn } from '../../../src/common/ports.ts';
 import { Epochs } from '../../../src/node/epochs.ts';
-import type { PassOn } from '../../../src/ports.ts';
 import { NO_EPOCH, peersIn } from '../../../src/protocol/epochs.ts';
 import type { Dice } from './dice.ts';
 import { copyOf, type Disk, emptyDisk, type Owner } from './disk.ts';

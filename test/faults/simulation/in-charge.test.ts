@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { explain } from './report.ts';
 import { play, type Scene } from './scene.ts';
 

@@ -1,4 +1,4 @@
-import type { Received } from '../../../src/ports.ts';
+import type { Received } from '../../../src/common/ports.ts';
 import type { Reply, Request } from '../../../src/protocol/messages.ts';
 
 /** The type of a message, or of a request or reply in it. */

@@ -1,4 +1,4 @@
-import type { PeerMessage, Received } from '../../../src/ports.ts';
+import type { PeerMessage, Received } from '../../../src/common/ports.ts';
 import type { Disk } from './disk.ts';
 import type { Violation } from './history/history.ts';
 import type { Life } from './life.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/ports.ts';
+import type { Clock } from '../../../src/common/ports.ts';
 import type { AnyPoint } from './aim.ts';
 import type { Disk } from './disk.ts';
 import type { Moment } from './timeline.ts';

@@ -1,4 +1,4 @@
-import type { ListResult } from '../../../src/contract/outcomes.ts';
+import type { ListResult } from '../../../src/common/contract/outcomes.ts';
 import type { Dice } from './dice.ts';
 import type { Listing } from './history/history.ts';
 import type { Host } from './host.ts';

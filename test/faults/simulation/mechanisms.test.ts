@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MemberEvent } from '../../../src/events.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import type { MemberEvent } from '../../../src/common/events.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import {
   changeWithOneBehindOnASlowLink,
   linkThatSlowsDuringAChange,

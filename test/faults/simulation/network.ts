@@ -1,4 +1,4 @@
-import type { PeerMessage, Received, Respond, Transport } from '../../../src/ports.ts';
+import type { PeerMessage, Received, Respond, Transport } from '../../../src/common/ports.ts';
 import type { MemberId } from '../../../src/protocol/ballot.ts';
 import type { Dice } from './dice.ts';
 import type { Host } from './host.ts';

@@ -1,4 +1,4 @@
-import type { PassOn } from '../../../src/ports.ts';
+import type { PassOn } from '../../../src/common/ports.ts';
 import type { Assembled } from './assemble.ts';
 import { Client } from './client.ts';
 import type { Dice } from './dice.ts';

@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS, type Settings } from '../../../src/settings.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../../src/common/settings.ts';
 import { Dice } from './dice.ts';
 
 /** How often each kind of fault strikes. Shares are of 1; a mean of 0 ms is never. */

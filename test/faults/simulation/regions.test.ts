@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import type { WriteCall } from './history/history.ts';
 import { drawOptions, inRegions, type Options } from './options.ts';
 import { explain } from './report.ts';

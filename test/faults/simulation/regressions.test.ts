@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { WAY_CHANGES_MS } from './options.ts';
 import type { Scene } from './scene.ts';
 import { measure } from './stage.ts';

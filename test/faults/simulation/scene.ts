@@ -1,6 +1,6 @@
 import { SteadyDice } from '../../../page/simulated/steady-dice.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import type { MembershipChange } from '../../../src/protocol/epochs.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { audit, expectNoLag, expectRecovery } from './aftermath.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { Charges } from './charges.ts';

@@ -1,4 +1,4 @@
-import type { Received } from '../../../src/ports.ts';
+import type { Received } from '../../../src/common/ports.ts';
 import type { Decision } from '../../../src/protocol/register.ts';
 
 /** What a message has around its writes, at most. */

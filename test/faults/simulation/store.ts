@@ -1,7 +1,7 @@
-import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
-import { StoreCorruptError } from '../../../src/contract/errors.ts';
-import { matcherOf } from '../../../src/contract/patterns.ts';
-import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../../../src/ports.ts';
+import { DamagedBlockError } from '../../../src/common/contract/damaged-block.ts';
+import { StoreCorruptError } from '../../../src/common/contract/errors.ts';
+import { matcherOf } from '../../../src/common/contract/patterns.ts';
+import type { Followed, Identity, JournalPage, NamePage, NameRange, Store } from '../../../src/common/ports.ts';
 import type { MemberId } from '../../../src/protocol/ballot.ts';
 import { type Epoch, NO_EPOCH, peersIn } from '../../../src/protocol/epochs.ts';
 import type { PeerRecord } from '../../../src/protocol/membership.ts';

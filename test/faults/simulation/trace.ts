@@ -1,4 +1,4 @@
-import type { Received } from '../../../src/ports.ts';
+import type { Received } from '../../../src/common/ports.ts';
 import { type Ballot, formatBallot } from '../../../src/protocol/ballot.ts';
 import type { Reply, Request, Write } from '../../../src/protocol/messages.ts';
 import type { Accepted, Change, RegisterState } from '../../../src/protocol/register.ts';

@@ -1,4 +1,4 @@
-import type { Followed, JournalPage } from '../../../src/ports.ts';
+import type { Followed, JournalPage } from '../../../src/common/ports.ts';
 import type { MemberId } from '../../../src/protocol/ballot.ts';
 import { type Epoch, NO_EPOCH } from '../../../src/protocol/epochs.ts';
 import type { RegisterState } from '../../../src/protocol/register.ts';

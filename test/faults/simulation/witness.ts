@@ -1,5 +1,5 @@
-import type { MemberState } from '../../../src/events.ts';
-import type { Received } from '../../../src/ports.ts';
+import type { MemberState } from '../../../src/common/events.ts';
+import type { Received } from '../../../src/common/ports.ts';
 import type { Change } from '../../../src/protocol/register.ts';
 import type { Call, Violation } from './history/history.ts';
 import type { World } from './world.ts';

@@ -1,5 +1,5 @@
-import type { ReadResult, WriteResult } from '../../../src/contract/outcomes.ts';
-import type { PeerMessage, Received } from '../../../src/ports.ts';
+import type { ReadResult, WriteResult } from '../../../src/common/contract/outcomes.ts';
+import type { PeerMessage, Received } from '../../../src/common/ports.ts';
 import type { PeerRecord } from '../../../src/protocol/membership.ts';
 import type { Change } from '../../../src/protocol/register.ts';
 import type { Rules } from '../../../src/protocol/rules.ts';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { isTooOldForRegions } from '../../../src/contract/routing.ts';
+import { isTooOldForRegions } from '../../../src/common/contract/routing.ts';
 import { CAN_FIND_DIALER } from '../../support/dialer.ts';
 import { findCapabilities } from './capabilities.ts';
 import { runEpisode } from './episode.ts';

@@ -1,4 +1,4 @@
-import type { MemberStatus } from '../../../src/contract/status.ts';
+import type { MemberStatus } from '../../../src/common/contract/status.ts';
 import { REGIONS, type Region } from '../../support/gateways.ts';
 
 export const REGIONAL_WRITES =

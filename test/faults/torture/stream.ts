@@ -1,6 +1,6 @@
 import { NatsError, type StreamConfig } from 'nats';
-import { decisionsStreamSettings } from '../../../src/contract/decisions-stream.ts';
-import { subjectsOf } from '../../../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../../../src/common/contract/decisions-stream.ts';
+import { subjectsOf } from '../../../src/common/contract/subjects.ts';
 import type { Seen } from '../simulation/history/history.ts';
 import { mayBeRetired } from '../simulation/history/retirement.ts';
 import { seenIn } from '../simulation/service/clients/proposals.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import type { Follows } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { ListBarrier } from '../../../src/follow/lists/list-barrier.ts';
 import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import type { Follows } from '../../../src/ports.ts';
 import { NO_EPOCH } from '../../../src/protocol/epochs.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { TestStore, VOTED } from '../../support/member/test-store.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ReadResult } from '../../../src/contract/outcomes.ts';
+import type { ReadResult } from '../../../src/common/contract/outcomes.ts';
 import { Lister } from '../../../src/follow/lists/lister.ts';
 import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { contextOf } from '../../support/member/context.ts';

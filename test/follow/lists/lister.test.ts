@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
-import type { ListRequest } from '../../../src/contract/outcomes.ts';
+import type { ListRequest } from '../../../src/common/contract/outcomes.ts';
+import type { Follows } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
+import { Lifetime } from '../../../src/common/timing/lifetime.ts';
 import type { QuorumRead } from '../../../src/follow/copy.ts';
 import { JournalPages } from '../../../src/follow/journal-pages.ts';
 import { ListBarrier } from '../../../src/follow/lists/list-barrier.ts';
 import { Lister } from '../../../src/follow/lists/lister.ts';
 import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../../src/follow/source.ts';
-import type { Follows } from '../../../src/ports.ts';
 import type { Decide } from '../../../src/protocol/messages.ts';
 import { type RegisterState, UNTOUCHED } from '../../../src/protocol/register.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
-import { Lifetime } from '../../../src/timing/lifetime.ts';
 import { ManualClock } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { Follows } from '../../../src/common/ports.ts';
 import type { QuorumRead } from '../../../src/follow/copy.ts';
 import { PeerNames } from '../../../src/follow/lists/peer-names.ts';
 import { ReadWindow } from '../../../src/follow/read-window.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import type { Follows } from '../../../src/ports.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { DECIDED, PROMISED, TestStore, VOTED } from '../../support/member/test-store.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Presence } from '../../../src/common/ports.ts';
 import { ServingPeers } from '../../../src/follow/lists/serving-peers.ts';
-import type { Presence } from '../../../src/ports.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf, sessionOf } from '../../support/member/process.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { ReadResult } from '../../../src/contract/outcomes.ts';
+import type { ReadResult } from '../../../src/common/contract/outcomes.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { UNTOUCHED } from '../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { Changes } from './changes-world.ts';
 
 /** 1 Mbit/s. */

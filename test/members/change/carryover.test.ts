@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import type { Follows } from '../../../src/common/ports.ts';
 import { CarryoverSearch } from '../../../src/members/change/carryover.ts';
 import type { Sealed } from '../../../src/members/change/seals.ts';
 import type { Step } from '../../../src/members/change/step.ts';
-import type { Follows } from '../../../src/ports.ts';
 import { UNTOUCHED } from '../../../src/protocol/register.ts';
 import { RULES } from '../../../src/protocol/rules.ts';
 import { settled } from '../../support/member/manual-clock.ts';

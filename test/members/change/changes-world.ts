@@ -1,11 +1,11 @@
-import { StoreFailedError } from '../../../src/contract/errors.ts';
-import type { WriteResult } from '../../../src/contract/outcomes.ts';
-import type { MemberEvent } from '../../../src/events.ts';
-import { type Pull, type Pulled, pulledBytes } from '../../../src/formats/journal.ts';
+import { StoreFailedError } from '../../../src/common/contract/errors.ts';
+import type { WriteResult } from '../../../src/common/contract/outcomes.ts';
+import type { MemberEvent } from '../../../src/common/events.ts';
+import { type Pull, type Pulled, pulledBytes } from '../../../src/common/formats/journal.ts';
+import type { PeerMessage, ReadRouting, Received, Respond, Transport } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../../src/common/settings.ts';
 import { Epochs } from '../../../src/node/epochs.ts';
-import type { PeerMessage, ReadRouting, Received, Respond, Transport } from '../../../src/ports.ts';
 import { type MembershipChange, NO_EPOCH } from '../../../src/protocol/epochs.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../../src/settings.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
 import { ManualClock } from '../../support/member/manual-clock.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { decodeChoice } from '../../../src/formats/epoch.ts';
+import { decodeChoice } from '../../../src/common/formats/epoch.ts';
 import { registerOfEpoch } from '../../../src/protocol/register.ts';
 import { Changes } from './changes-world.ts';
 

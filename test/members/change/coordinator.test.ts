@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { decodeChoice } from '../../../src/common/formats/epoch.ts';
+import type { PulledRegister } from '../../../src/common/formats/journal.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import { decodeChoice } from '../../../src/formats/epoch.ts';
-import type { PulledRegister } from '../../../src/formats/journal.ts';
 import { Coordinator, type CoordinatorParts } from '../../../src/members/change/coordinator.ts';
 import type { Replica } from '../../../src/protocol/epochs.ts';
 import { contextOf } from '../../support/member/context.ts';

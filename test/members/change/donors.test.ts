@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
+import { JOURNAL_START } from '../../../src/common/formats/journal.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import { JOURNAL_START } from '../../../src/formats/journal.ts';
 import { type Donor, Donors } from '../../../src/members/change/donors.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 
 const { peerSilentMs } = DEFAULT_SETTINGS;

@@ -1,10 +1,10 @@
 import { describe, expect, test, vi } from 'vitest';
-import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
+import { DamagedBlockError } from '../../../src/common/contract/damaged-block.ts';
+import { encodeChoice } from '../../../src/common/formats/epoch.ts';
+import { encodePulled, JOURNAL_START } from '../../../src/common/formats/journal.ts';
+import type { PeerMessage } from '../../../src/common/ports.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import { encodeChoice } from '../../../src/formats/epoch.ts';
-import { encodePulled, JOURNAL_START } from '../../../src/formats/journal.ts';
 import { Reconfiguration, type ReconfigurationParts } from '../../../src/members/change/reconfiguration.ts';
-import type { PeerMessage } from '../../../src/ports.ts';
 import { type Choice, NO_EPOCH } from '../../../src/protocol/epochs.ts';
 import { contextOf, live } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { DamagedBlockError } from '../../../src/contract/damaged-block.ts';
+import { DamagedBlockError } from '../../../src/common/contract/damaged-block.ts';
+import { encodeChoice } from '../../../src/common/formats/epoch.ts';
 import { GoneError } from '../../../src/follow/source.ts';
-import { encodeChoice } from '../../../src/formats/epoch.ts';
 import { StateTransfer } from '../../../src/members/change/state-transfer.ts';
 import type { Choice } from '../../../src/protocol/epochs.ts';
 import { RULES } from '../../../src/protocol/rules.ts';

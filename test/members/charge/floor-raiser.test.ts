@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { FloorRaiser } from '../../../src/members/charge/floor-raiser.ts';
 import { type Ballot, higherBallot, NO_BALLOT } from '../../../src/protocol/ballot.ts';
 import type { FloorReport } from '../../../src/protocol/floor.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf, live } from '../../support/member/context.ts';
 import { settled } from '../../support/member/manual-clock.ts';
 import { processOf } from '../../support/member/process.ts';

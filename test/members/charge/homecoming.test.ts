@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { JOURNAL_START } from '../../../src/common/formats/journal.ts';
+import type { PeerMessage } from '../../../src/common/ports.ts';
 import type { Source } from '../../../src/follow/source.ts';
-import { JOURNAL_START } from '../../../src/formats/journal.ts';
 import { Homecoming } from '../../../src/members/charge/homecoming.ts';
-import type { PeerMessage } from '../../../src/ports.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import type { PeerMessage, Received, Transport } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { InCharge } from '../../../src/members/charge/in-charge.ts';
-import type { PeerMessage, Received, Transport } from '../../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { type Asked, contextOf, live } from '../../support/member/context.ts';
 import { ManualClock, settled } from '../../support/member/manual-clock.ts';
 

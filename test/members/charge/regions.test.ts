@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { PeerMessage } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../src/common/settings.ts';
 import { Regions } from '../../../src/members/charge/regions.ts';
-import type { PeerMessage } from '../../../src/ports.ts';
-import { DEFAULT_SETTINGS } from '../../../src/settings.ts';
 import { contextOf } from '../../support/member/context.ts';
 import { processOf } from '../../support/member/process.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { expect, test, vi } from 'vitest';
-import type { MemberEvent } from '../../../src/events.ts';
+import type { MemberEvent } from '../../../src/common/events.ts';
 import { PAYLOAD_BYTES_MIN, VALUE_BYTES_MIN } from '../../../src/nats/connection.ts';
 import { createNode, initStore, type SteleNode } from '../../../src/node/index.ts';
 import { connectTo } from '../../support/connect.ts';

@@ -5,7 +5,7 @@ import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { knownPhrasesOf } from '../../../src/cli/report/phrases.ts';
 import { createNode, initStore, type SteleNode } from '../../../src/node/index.ts';
-import { decode, payloadOf } from '../../codec/support.ts';
+import { decode, payloadOf } from '../../common/codec/support.ts';
 import { type NatsServer, startNatsServer } from '../../support/nats-server.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3'];

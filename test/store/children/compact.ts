@@ -1,4 +1,4 @@
-import type { SteleError } from '../../../src/contract/errors.ts';
+import type { SteleError } from '../../../src/common/contract/errors.ts';
 import { compactStore } from '../../../src/store/compact.ts';
 
 /** Compacts a store, and prints why that failed. */

@@ -1,5 +1,5 @@
 import { vi } from 'vitest';
-import type { Announcing } from '../../../src/ports.ts';
+import type { Announcing } from '../../../src/common/ports.ts';
 
 /** An announcer that only records its calls. */
 export const recordingAnnouncer = () => ({

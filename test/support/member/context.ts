@@ -1,16 +1,16 @@
 import { createActor } from 'xstate';
+import type { MemberEvent, MemberState } from '../../../src/common/events.ts';
+import type { Clock, PeerMessage, Store, Transport } from '../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../../src/common/settings.ts';
+import { Lifetime } from '../../../src/common/timing/lifetime.ts';
 import type { Child } from '../../../src/core/child.ts';
 import type { MemberContext } from '../../../src/core/context.ts';
 import { DiskSpeed } from '../../../src/core/disk-speed.ts';
 import { Distance } from '../../../src/core/flow/distance.ts';
 import { timeoutsOf } from '../../../src/core/flow/timeouts.ts';
 import { type MemberMachineEvent, memberMachine } from '../../../src/core/member-machine.ts';
-import type { MemberEvent, MemberState } from '../../../src/events.ts';
-import type { Clock, PeerMessage, Store, Transport } from '../../../src/ports.ts';
 import { RULES, type Rules } from '../../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../../src/settings.ts';
 import { MemoryStore } from '../../../src/testing/memory-store.ts';
-import { Lifetime } from '../../../src/timing/lifetime.ts';
 import { ManualClock } from './manual-clock.ts';
 import { processOf } from './process.ts';
 

@@ -1,7 +1,7 @@
 import { headers, type Msg, type NatsConnection, type Subscription } from 'nats';
-import { readyHeaders } from '../../../../src/contract/headers.ts';
-import { natsFaultOf } from '../../../../src/nats-libraries/nats-errors.ts';
-import { PAYLOAD_BYTES_DEFAULT } from '../../../../src/nats-libraries/sending.ts';
+import { readyHeaders } from '../../../../src/common/contract/headers.ts';
+import { natsFaultOf } from '../../../../src/common/nats-libraries/nats-errors.ts';
+import { PAYLOAD_BYTES_DEFAULT } from '../../../../src/common/nats-libraries/sending.ts';
 import { Dice } from '../../simulation/dice.ts';
 import type { Connect } from './networks.ts';
 

@@ -1,9 +1,9 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { DecisionsStream, ErasableStream } from '../../../../src/common/stream-ports.ts';
 import { NatsDecisionsStream } from '../../../../src/nats/decisions-stream.ts';
 import type { Decision } from '../../../../src/protocol/register.ts';
 import { StreamMemory } from '../../../../src/stream/stream-memory.ts';
-import type { DecisionsStream, ErasableStream } from '../../../../src/stream-ports.ts';
 import { Broker } from '../../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../../src/testing/real-time.ts';

@@ -1,5 +1,5 @@
 import { connect, type NatsConnection } from 'nats';
-import { PAYLOAD_BYTES_DEFAULT } from '../../../../src/nats-libraries/sending.ts';
+import { PAYLOAD_BYTES_DEFAULT } from '../../../../src/common/nats-libraries/sending.ts';
 import { Broker } from '../../../../src/testing/nats/broker.ts';
 import { MemoryConnection } from '../../../../src/testing/nats/connection.ts';
 import { inLaterTurn, StoppableClock } from '../../../../src/testing/real-time.ts';

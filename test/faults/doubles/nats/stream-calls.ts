@@ -1,5 +1,5 @@
 import { type ConsumerInfo, NANOSECONDS_PER_MS } from '../../../../src/client/decisions/jetstream.ts';
-import { matcherOf } from '../../../../src/contract/patterns.ts';
+import { matcherOf } from '../../../../src/common/contract/patterns.ts';
 import { Dice } from '../../simulation/dice.ts';
 import type { Pair } from '../pair.ts';
 import { type StreamSide, SUBJECTS } from './stream-side.ts';

@@ -2,10 +2,10 @@ import type { NatsConnection } from 'nats';
 import type { Message } from '../../../../src/client/connection.ts';
 import { placeOf } from '../../../../src/client/decisions/consumers.ts';
 import { type ConsumerConfig, type ConsumerInfo, JetStream } from '../../../../src/client/decisions/jetstream.ts';
-import { streamAddressOf } from '../../../../src/contract/decisions-stream.ts';
-import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../../../../src/contract/headers.ts';
-import { subjectsOf } from '../../../../src/contract/subjects.ts';
-import { natsFaultOf } from '../../../../src/nats-libraries/nats-errors.ts';
+import { streamAddressOf } from '../../../../src/common/contract/decisions-stream.ts';
+import { EXPECTED_SEQUENCE_HEADER, MESSAGE_ID_HEADER, readyHeaders } from '../../../../src/common/contract/headers.ts';
+import { subjectsOf } from '../../../../src/common/contract/subjects.ts';
+import { natsFaultOf } from '../../../../src/common/nats-libraries/nats-errors.ts';
 
 export const SUBJECTS = subjectsOf();
 export const STREAM = streamAddressOf(SUBJECTS, undefined);

@@ -1,6 +1,6 @@
 import { connect, type NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { PeerMessage, Transport } from '../../../../src/ports.ts';
+import type { PeerMessage, Transport } from '../../../../src/common/ports.ts';
 import { processOf } from '../../../support/member/process.ts';
 import { startNatsServer } from '../../../support/nats-server.ts';
 import { undoAfterFile } from '../../../support/undo.ts';

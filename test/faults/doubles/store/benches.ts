@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Store } from '../../../../src/ports.ts';
+import type { Store } from '../../../../src/common/ports.ts';
 import { initStore } from '../../../../src/store/init.ts';
 import { openStore } from '../../../../src/store/open.ts';
 import { MemoryStore } from '../../../../src/testing/memory-store.ts';

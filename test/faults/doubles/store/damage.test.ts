@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { DamagedBlockError } from '../../../../src/contract/damaged-block.ts';
-import { StoreCorruptError } from '../../../../src/contract/errors.ts';
-import type { Store } from '../../../../src/ports.ts';
+import { DamagedBlockError } from '../../../../src/common/contract/damaged-block.ts';
+import { StoreCorruptError } from '../../../../src/common/contract/errors.ts';
+import type { Store } from '../../../../src/common/ports.ts';
 import { accepted, change, freshStore, openWithParts } from '../../../store/world.ts';
 import { type Bench, simulatedBench } from './benches.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Identity } from '../../../../src/ports.ts';
+import type { Identity } from '../../../../src/common/ports.ts';
 import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
 import type { PeerRecord } from '../../../../src/protocol/membership.ts';
 import { drawChanges, save } from './saves.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
-import type { Followed, Store } from '../../../../src/ports.ts';
+import type { Followed, Store } from '../../../../src/common/ports.ts';
 import { isRetirementEntry } from '../../../../src/protocol/register.ts';
 import { drawChanges, save } from './saves.ts';
 import type { Ending, Trial } from './trial.ts';

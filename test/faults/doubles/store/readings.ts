@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { matcherOf } from '../../../../src/contract/patterns.ts';
+import { matcherOf } from '../../../../src/common/contract/patterns.ts';
 import { type Accepted, isOfSystem, type RegisterState } from '../../../../src/protocol/register.ts';
 import type { Trial } from './trial.ts';
 

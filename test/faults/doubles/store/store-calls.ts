@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Store } from '../../../../src/ports.ts';
+import type { Store } from '../../../../src/common/ports.ts';
 import { Dice } from '../../simulation/dice.ts';
 import type { Bench } from './benches.ts';
 import { Membership } from './membership.ts';

@@ -1,4 +1,4 @@
-import type { Store } from '../../../../src/ports.ts';
+import type { Store } from '../../../../src/common/ports.ts';
 import type { Change, RegisterState } from '../../../../src/protocol/register.ts';
 import { Retirements } from '../../../../src/protocol/retirement.ts';
 import { applyAmong } from '../../../../src/protocol/retirement-log.ts';

@@ -1,13 +1,13 @@
+import type { Followed, Follows } from '../../../../src/common/ports.ts';
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { JournalPages } from '../../../../src/follow/journal-pages.ts';
 import { followsOf, type Source } from '../../../../src/follow/source.ts';
-import type { Followed, Follows } from '../../../../src/ports.ts';
 import { onBatch } from '../../../../src/protocol/acceptor.ts';
 import type { MemberId } from '../../../../src/protocol/ballot.ts';
 import type { Adopt, Epoch } from '../../../../src/protocol/epochs.ts';
 import type { Reserve } from '../../../../src/protocol/floor.ts';
 import type { Request } from '../../../../src/protocol/messages.ts';
 import { type Change, type RegisterState, UNTOUCHED } from '../../../../src/protocol/register.ts';
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
 import { MemoryStore } from '../../../../src/testing/memory-store.ts';
 import { ManualClock } from '../../../support/member/manual-clock.ts';
 import { processOf } from '../../../support/member/process.ts';

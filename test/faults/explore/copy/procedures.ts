@@ -1,9 +1,9 @@
+import type { Pull, Pulled } from '../../../../src/common/formats/journal.ts';
 import { FloorJournals } from '../../../../src/follow/floor-journals.ts';
 import { PeerNames } from '../../../../src/follow/lists/peer-names.ts';
 import { PeerJournal } from '../../../../src/follow/peer-journal.ts';
 import { ReadWindow } from '../../../../src/follow/read-window.ts';
 import { GoneError, type Source } from '../../../../src/follow/source.ts';
-import type { Pull, Pulled } from '../../../../src/formats/journal.ts';
 import { CarryoverSearch } from '../../../../src/members/change/carryover.ts';
 import { enterEpoch } from '../../../../src/members/change/entering.ts';
 import { StateTransfer } from '../../../../src/members/change/state-transfer.ts';

@@ -1,4 +1,4 @@
-import type { Followed } from '../../../../src/ports.ts';
+import type { Followed } from '../../../../src/common/ports.ts';
 import type { MemberId } from '../../../../src/protocol/ballot.ts';
 import { type Choice, type Epoch, NO_EPOCH, type Replica } from '../../../../src/protocol/epochs.ts';
 import { type Accepted, type RegisterState, UNTOUCHED } from '../../../../src/protocol/register.ts';

@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import {
   homeBelowItsOwnFloor,
   lateOpeningBelowTheFloor,

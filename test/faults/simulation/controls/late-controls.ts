@@ -1,5 +1,5 @@
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { RULES } from '../../../../src/protocol/rules.ts';
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
 import {
   lostVotesOnAnOpening,
   reportAcrossAFloor,

@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { listAfterAMissedOpening, missedOpening } from '../scenarios/openings.ts';
 import { restartBesideASlowDisk } from '../scenarios/peers.ts';
 import { catchUpAfterAnOverruledVote, readDuringARead, readDuringARound } from '../scenarios/rounds.ts';

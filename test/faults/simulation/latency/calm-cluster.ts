@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { assemble, type Machine } from '../../../../src/node/assemble.ts';
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
 import { Dice } from '../dice.ts';
 import { emptyDisk } from '../disk.ts';
 import { sleep } from '../service/clients/sleep.ts';

@@ -4,8 +4,8 @@ import { type Attempt, Interest, inDoubt, refusedWith } from '../../../../src/cl
 import { Outbox } from '../../../../src/client/requests/outbox.ts';
 import type { Requester } from '../../../../src/client/requests/requester.ts';
 import { settle } from '../../../../src/client/requests/settle.ts';
-import { UnavailableError } from '../../../../src/contract/errors.ts';
-import { decodeEntries } from '../../../../src/contract/frame.ts';
+import { UnavailableError } from '../../../../src/common/contract/errors.ts';
+import { decodeEntries } from '../../../../src/common/contract/frame.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { onVirtualTime } from './calm-cluster.ts';
 

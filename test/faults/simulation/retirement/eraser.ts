@@ -1,4 +1,4 @@
-import type { Erasure } from '../../../../src/contract/status.ts';
+import type { Erasure } from '../../../../src/common/contract/status.ts';
 import type { Retired } from '../../../../src/protocol/retirement.ts';
 import type { Dice } from '../dice.ts';
 import { type Disk, erase } from '../disk.ts';

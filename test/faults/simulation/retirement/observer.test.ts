@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isRetired } from '../../../../src/contract/retirement.ts';
+import { isRetired } from '../../../../src/common/contract/retirement.ts';
 import { explain } from '../report.ts';
 import { play } from '../scene.ts';
 

@@ -1,4 +1,4 @@
-import type { RetireResult } from '../../../../src/contract/retirement.ts';
+import type { RetireResult } from '../../../../src/common/contract/retirement.ts';
 import type { Dice } from '../dice.ts';
 import type { RetireCall, Rule } from '../history/history.ts';
 import { timeOf, ulidOf } from '../history/retirement.ts';

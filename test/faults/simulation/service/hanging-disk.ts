@@ -1,4 +1,4 @@
-import type { Store } from '../../../../src/ports.ts';
+import type { Store } from '../../../../src/common/ports.ts';
 import type { VirtualProcess } from './virtual-process.ts';
 
 /** The calls of a store that wait for its disk. */

@@ -1,5 +1,5 @@
 import { createRegisters } from '../../../../src/client/index.ts';
-import { subjectsOf } from '../../../../src/contract/subjects.ts';
+import { subjectsOf } from '../../../../src/common/contract/subjects.ts';
 import { writeBySubject, writeOutcome } from './clients/plain-requests.ts';
 import { propose } from './clients/proposals.ts';
 import { sleep, until } from './clients/sleep.ts';

@@ -1,8 +1,8 @@
+import type { Store } from '../../../../src/common/ports.ts';
+import type { Settings } from '../../../../src/common/settings.ts';
 import { assemble, type Machine } from '../../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../../src/node/index.ts';
-import type { Store } from '../../../../src/ports.ts';
 import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
-import type { Settings } from '../../../../src/settings.ts';
 import { type Disk, emptyDisk, loseIndex } from '../disk.ts';
 import { HangingDisk } from './hanging-disk.ts';
 import type { ServiceWorld } from './service-world.ts';

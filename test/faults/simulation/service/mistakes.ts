@@ -1,5 +1,5 @@
-import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../../../src/contract/errors.ts';
-import { natsFaultOf } from '../../../../src/nats-libraries/nats-errors.ts';
+import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../../../src/common/contract/errors.ts';
+import { natsFaultOf } from '../../../../src/common/nats-libraries/nats-errors.ts';
 import type { Library } from './clients/application.ts';
 import { GETS_ALL, GETS_ONCE } from './clients/readers.ts';
 import { sleep } from './clients/sleep.ts';

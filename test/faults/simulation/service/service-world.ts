@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { createRegisters } from '../../../../src/client/index.ts';
-import { DEFAULT_SETTINGS, type Settings } from '../../../../src/settings.ts';
+import { DEFAULT_SETTINGS, type Settings } from '../../../../src/common/settings.ts';
 import { Dice } from '../dice.ts';
 import { Timeline } from '../timeline.ts';
 import { Application, type Library } from './clients/application.ts';

@@ -1,6 +1,6 @@
 import { offer } from '../../../../bench/arrivals.ts';
+import type { Settings } from '../../../../src/common/settings.ts';
 import { createRegisters, RefusedError, UnknownOutcomeError } from '../../../../src/index.ts';
-import type { Settings } from '../../../../src/settings.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';
 import type { VirtualProcess } from '../service/virtual-process.ts';

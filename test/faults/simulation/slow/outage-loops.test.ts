@@ -1,6 +1,6 @@
 import { headers } from 'nats';
 import { describe, expect, test } from 'vitest';
-import { OUTCOME_HEADER } from '../../../../src/contract/headers.ts';
+import { OUTCOME_HEADER } from '../../../../src/common/contract/headers.ts';
 import { createRegisters, type Registers } from '../../../../src/index.ts';
 import { IS_LONG } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';

@@ -1,5 +1,5 @@
 import { headers, type NatsConnection } from 'nats';
-import { OUTCOME_HEADER } from '../../../../src/contract/headers.ts';
+import { OUTCOME_HEADER } from '../../../../src/common/contract/headers.ts';
 import { onVirtualTime } from '../latency/calm-cluster.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import { SimulatedNats } from '../service/nats/simulated-nats.ts';

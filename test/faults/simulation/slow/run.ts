@@ -1,4 +1,4 @@
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { Dice } from '../dice.ts';
 import { play, type Scenario } from '../scene.ts';
 import type { Run } from '../simulate.ts';

@@ -1,5 +1,5 @@
+import { sleep } from '../../../../src/common/timing/timers.ts';
 import { majority } from '../../../../src/protocol/quorum.ts';
-import { sleep } from '../../../../src/timing/timers.ts';
 import { copyOf, type Disk, erase } from '../disk.ts';
 import { Machine } from './machine.ts';
 import { type OperatedCluster, REST_MS } from './operated-cluster.ts';

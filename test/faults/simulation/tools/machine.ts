@@ -1,6 +1,6 @@
+import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
 import { assemble } from '../../../../src/node/assemble.ts';
 import type { SteleNode } from '../../../../src/node/index.ts';
-import { DEFAULT_SETTINGS } from '../../../../src/settings.ts';
 import type { Disk } from '../disk.ts';
 import { openUnjudged } from '../service/unjudged-store.ts';
 import type { VirtualProcess } from '../service/virtual-process.ts';

@@ -1,9 +1,9 @@
 import { changeMembers } from '../../../../src/admin/change/change.ts';
 import { type ChangeKind, needsLearner } from '../../../../src/admin/change/checks.ts';
 import { createRegisters, type RegisterClient } from '../../../../src/client/index.ts';
-import { subjectsOf } from '../../../../src/contract/subjects.ts';
+import { subjectsOf } from '../../../../src/common/contract/subjects.ts';
+import { sleep } from '../../../../src/common/timing/timers.ts';
 import { NO_EPOCH, peersIn } from '../../../../src/protocol/epochs.ts';
-import { sleep } from '../../../../src/timing/timers.ts';
 import { copyOf, type Disk, emptyDisk } from '../disk.ts';
 import type { Rule } from '../history/history.ts';
 import { covers, ulidOf } from '../history/retirement.ts';

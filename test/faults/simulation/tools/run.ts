@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { sleep } from '../../../../src/timing/timers.ts';
+import { sleep } from '../../../../src/common/timing/timers.ts';
 import type { Dice } from '../dice.ts';
 import { withVirtualGlobals } from '../service/virtual-process.ts';
 import { type Condition, DAMAGES } from './damage.ts';

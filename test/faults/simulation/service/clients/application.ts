@@ -5,7 +5,7 @@ import {
   RetiredError,
   UnavailableError,
   UnknownOutcomeError,
-} from '../../../../../src/contract/errors.ts';
+} from '../../../../../src/common/contract/errors.ts';
 import type { Dice } from '../../dice.ts';
 import type { WriteCall } from '../../history/history.ts';
 import { LIBRARY_ID, type Proposed, propose, seenIn } from './proposals.ts';

@@ -1,5 +1,5 @@
 import type { RegisterClient, RetireOptions } from '../../../../../src/client/index.ts';
-import { RefusedError, UnknownOutcomeError } from '../../../../../src/contract/errors.ts';
+import { RefusedError, UnknownOutcomeError } from '../../../../../src/common/contract/errors.ts';
 import type { Dice } from '../../dice.ts';
 import type { RetireCall, Rule } from '../../history/history.ts';
 import type { Recorder } from './recorder.ts';

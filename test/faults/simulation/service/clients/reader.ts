@@ -2,7 +2,7 @@ import type { NatsConnection } from 'nats';
 import type { Connection, Message } from '../../../../../src/client/connection.ts';
 import { placeOf } from '../../../../../src/client/decisions/consumers.ts';
 import { createRegisters, type Decisions, type DecisionsOptions } from '../../../../../src/client/index.ts';
-import { SteleError } from '../../../../../src/contract/errors.ts';
+import { SteleError } from '../../../../../src/common/contract/errors.ts';
 import type { Dice } from '../../dice.ts';
 import type { Recorder } from './recorder.ts';
 import { sleep } from './sleep.ts';

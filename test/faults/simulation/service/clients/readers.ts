@@ -1,5 +1,5 @@
 import type { NatsConnection } from 'nats';
-import { matcherOf } from '../../../../../src/contract/patterns.ts';
+import { matcherOf } from '../../../../../src/common/contract/patterns.ts';
 import type { Dice } from '../../dice.ts';
 import { mayBeRetired } from '../../history/retirement.ts';
 import { type Delivery, type Habits, Reader } from './reader.ts';

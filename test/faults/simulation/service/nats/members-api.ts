@@ -1,6 +1,6 @@
-import { decisionsStreamSettings } from '../../../../../src/contract/decisions-stream.ts';
-import { jsonIn } from '../../../../../src/contract/json-bytes.ts';
-import { subjectsOf } from '../../../../../src/contract/subjects.ts';
+import { decisionsStreamSettings } from '../../../../../src/common/contract/decisions-stream.ts';
+import { jsonIn } from '../../../../../src/common/contract/json-bytes.ts';
+import { subjectsOf } from '../../../../../src/common/contract/subjects.ts';
 import { type Broker, type Published, statusMessage } from '../../../../../src/testing/nats/broker.ts';
 import type { MemoryStream } from '../../../../../src/testing/nats/stream.ts';
 

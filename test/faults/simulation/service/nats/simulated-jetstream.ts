@@ -1,6 +1,6 @@
+import { clockOf } from '../../../../../src/common/timing/timers.ts';
 import { Broker, type Published as Parsed } from '../../../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../../../src/testing/nats/stream.ts';
-import { clockOf } from '../../../../../src/timing/timers.ts';
 import type { VirtualProcess } from '../virtual-process.ts';
 import { STREAM_SETTINGS, serveMembers } from './members-api.ts';
 import type { Published } from './wire.ts';

@@ -1,4 +1,4 @@
-import { matcherOf } from '../../../../../src/contract/patterns.ts';
+import { matcherOf } from '../../../../../src/common/contract/patterns.ts';
 import type { Violation } from '../../history/history.ts';
 import { until } from '../clients/sleep.ts';
 import type { Operation, SteadyClient, Watched } from './steady-client.ts';

@@ -1,4 +1,4 @@
-import { subjectsOf } from '../../../../../src/contract/subjects.ts';
+import { subjectsOf } from '../../../../../src/common/contract/subjects.ts';
 import { sleep, until } from '../clients/sleep.ts';
 import { type ServiceRun, simulateService } from '../run.ts';
 import type { Scene } from '../scenes.ts';

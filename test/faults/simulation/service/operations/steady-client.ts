@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import { createRegisters, type RegisterClient, type Watch } from '../../../../../src/client/index.ts';
-import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../../../../src/contract/errors.ts';
+import { RefusedError, UnavailableError, UnknownOutcomeError } from '../../../../../src/common/contract/errors.ts';
 import type { Dice } from '../../dice.ts';
 import { propose, seenIn } from '../clients/proposals.ts';
 import type { Recorder } from '../clients/recorder.ts';
