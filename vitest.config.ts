@@ -60,7 +60,7 @@ const VARIANTS: Record<string, () => ProjectConfig> = {
   // The system tests of the stream and of routing, where stele works around faults of old NATS servers.
   'old-server': () => ({
     include: [
-      'test/nats/*.slow.test.ts',
+      'test/node/nats/*.slow.test.ts',
       'test/client/{deleted-pending,loops}.slow.test.ts',
       'test/system/{decisions-stream,erased,leaf-regions,stream-backup,stream-size}.test.ts',
       'test/{cli/dev,cli/tls,deploy/cluster,deploy/pings}.test.ts',

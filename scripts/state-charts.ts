@@ -1,12 +1,12 @@
 import type { AnyStateMachine, StateNode } from 'xstate';
-import { acceptorMachine } from '../src/core/acceptor/acceptor-machine.ts';
-import { memberMachine } from '../src/core/member-machine.ts';
-import { proposerMachine } from '../src/core/proposer/proposer-machine.ts';
-import { readerMachine } from '../src/core/reader/reader-machine.ts';
-import { reconfigurationMachine } from '../src/members/change/reconfiguration-machine.ts';
-import { floorRaiserMachine } from '../src/members/charge/floor-raiser-machine.ts';
-import { inChargeMachine } from '../src/members/charge/in-charge-machine.ts';
+import { reconfigurationMachine } from '../src/node/cluster/change/reconfiguration-machine.ts';
+import { floorRaiserMachine } from '../src/node/cluster/leadership/floor-raiser-machine.ts';
+import { inChargeMachine } from '../src/node/cluster/leadership/in-charge-machine.ts';
 import { processMachine } from '../src/node/process-machine.ts';
+import { acceptorMachine } from '../src/node/roles/acceptor/acceptor-machine.ts';
+import { memberMachine } from '../src/node/roles/member-machine.ts';
+import { proposerMachine } from '../src/node/roles/proposer/proposer-machine.ts';
+import { readerMachine } from '../src/node/roles/reader/reader-machine.ts';
 import { wrapped } from './api/docstring.ts';
 import { acceptorChart, merged, roundChart } from './paper-charts.ts';
 

@@ -43,11 +43,11 @@ const LAYERS: Record<string, string> = {
   'index.ts': 'client/ contract/',
 
   // The tools work on stores and ask running members. A command only parses, calls and prints.
-  'admin/': `${PORTS} client/ follow/ formats/ nats-libraries/ store/ nats/discovery.ts node: nats zod`,
-  'cli/': `${PORTS} admin/ client/ formats/ nats-libraries/ node/index.ts follow/source.ts retire/rule-reporter.ts
-    stream/walk.ts store/assign.ts store/compact.ts store/failures.ts store/files.ts store/init.ts store/open.ts store/verify.ts
-    store/lock/job-lock.ts store/sqlite/driver.ts store/peek-names.ts observe/histogram.ts observe/prometheus.ts
-    observe/starting.ts observe/trace-words.ts node: commander nats pino pino-pretty zod`,
+  'admin/': `${PORTS} client/ follow/ formats/ nats-libraries/ store/ node/nats/discovery.ts node: nats zod`,
+  'cli/': `${PORTS} admin/ client/ formats/ nats-libraries/ node/index.ts node/follow/source.ts node/retire/rule-reporter.ts
+    node/stream/walk.ts store/assign.ts store/compact.ts store/failures.ts store/files.ts store/init.ts store/open.ts store/verify.ts
+    store/lock/job-lock.ts store/sqlite/driver.ts store/peek-names.ts node/observe/histogram.ts node/observe/prometheus.ts
+    node/observe/starting.ts node/observe/trace-words.ts node: commander nats pino pino-pretty zod`,
 };
 
 const SOURCE = join(import.meta.dirname, '../src');
@@ -78,7 +78,7 @@ test.each([
   ['core/flow/a.ts', "import type {\n  A,\n} from '../../store/open.ts';", 'core/flow/a.ts imports store/open.ts'],
   ['protocol/a.ts', "export * from 'node:fs';", 'protocol/a.ts imports node:fs'],
   ['client/a.ts', "const a = await import('nats');", 'client/a.ts imports nats'],
-  ['node/member.ts', "import '../nats/transport.ts';", 'node/member.ts imports nats/transport.ts'],
+  ['node/member.ts', "import '../nats/transport.ts';", 'node/member.ts imports node/nats/transport.ts'],
   ['other/a.ts', '', 'other/a.ts is in no layer'],
 ])('a wrong import in %s is found', (file, text, problem) => {
   expect(forbiddenIn(file, text)).toEqual([problem]);

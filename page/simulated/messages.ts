@@ -1,5 +1,5 @@
 import type { Received } from '../../src/common/ports.ts';
-import { Describer, message as describe } from '../../src/observe/trace-words.ts';
+import { Describer, message as describe } from '../../src/node/observe/trace-words.ts';
 import type { RecordedMessage } from '../recording.ts';
 
 /** Describes messages between simulated members. What they send to know that the others are there is left out. */

@@ -1,6 +1,6 @@
 import type { MemberState } from '../../src/common/events.ts';
 import type { Received } from '../../src/common/ports.ts';
-import { ballotText, recordedRegisters } from '../../src/observe/trace-words.ts';
+import { ballotText, recordedRegisters } from '../../src/node/observe/trace-words.ts';
 import type { Change } from '../../src/protocol/register.ts';
 import type { Call, Violation } from '../../test/faults/simulation/history/history.ts';
 import type { Votes } from '../../test/faults/simulation/votes.ts';

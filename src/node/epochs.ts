@@ -6,12 +6,12 @@ import type { AbsentStore, LearnerStatus, MemberStatus } from '../common/contrac
 import type { Listener, MemberState } from '../common/events.ts';
 import type { Ports, Transport } from '../common/ports.ts';
 import type { Settings } from '../common/settings.ts';
-import type { Load } from '../observe/health.ts';
-import { Listeners } from '../observe/listeners.ts';
 import type { MembershipChange } from '../protocol/epochs.ts';
 import type { Proposal } from '../protocol/register.ts';
 import { RULES, type Rules } from '../protocol/rules.ts';
 import { Member } from './member.ts';
+import type { Load } from './observe/health.ts';
+import { Listeners } from './observe/listeners.ts';
 import { type ProcessEvent, type ProcessWork, processMachine } from './process-machine.ts';
 
 /** The ports of a member for all of its epochs. */

@@ -10,13 +10,13 @@ import { natsFaultOf } from '../common/nats-libraries/nats-errors.ts';
 import { payloadBytesMaxOf } from '../common/nats-libraries/sending.ts';
 import type { Store } from '../common/ports.ts';
 import { parseSettings, type Settings } from '../common/settings.ts';
-import { assertUsable, connectionClosed, problemWithPayloadLimit } from '../nats/connection.ts';
-import type { GivenConnection } from '../nats/given-connection.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
-import type { RuleReport } from '../retire/rule-reporter.ts';
 import { openStore } from '../store/open.ts';
 import { PlacementCheck } from '../store/placement.ts';
 import { assemble, realMachine } from './assemble.ts';
+import { assertUsable, connectionClosed, problemWithPayloadLimit } from './nats/connection.ts';
+import type { GivenConnection } from './nats/given-connection.ts';
+import type { RuleReport } from './retire/rule-reporter.ts';
 import type { SteleNode } from './stele-node.ts';
 import { type Endings, endAll } from './wiring/wiring.ts';
 
@@ -30,10 +30,10 @@ export type {
 } from '../common/contract/status.ts';
 export type { Listener, MemberEvent, MemberState } from '../common/events.ts';
 export type { Settings } from '../common/settings.ts';
-export type { GivenConnection } from '../nats/given-connection.ts';
-export type { Check, Health } from '../observe/health.ts';
-export type { RuleReport } from '../retire/rule-reporter.ts';
 export { type InitStoreOptions, initStore } from '../store/init.ts';
+export type { GivenConnection } from './nats/given-connection.ts';
+export type { Check, Health } from './observe/health.ts';
+export type { RuleReport } from './retire/rule-reporter.ts';
 export type { SteleNode } from './stele-node.ts';
 
 /** The options of `createNode`. `Nats` is the type of the connection. */

@@ -1,10 +1,10 @@
 import { runbookOf } from '../common/contract/runbook.ts';
 import type { MemberState } from '../common/events.ts';
-import type { MemberContext } from '../core/context.ts';
-import type { SlowHome } from '../members/charge/slow-home.ts';
-import type { Peers } from '../members/peers.ts';
-import { type Health, healthOf } from '../observe/health.ts';
 import { NO_EPOCH } from '../protocol/epochs.ts';
+import type { SlowHome } from './cluster/leadership/slow-home.ts';
+import type { Peers } from './cluster/peers.ts';
+import { type Health, healthOf } from './observe/health.ts';
+import type { MemberContext } from './roles/context.ts';
 
 const OUTLIVED =
   'This observer hears none of its members, and another cluster serves on its prefix, so it takes no requests until it hears one of them. If the members were restored, its store may have decisions that they lack: back it up, and only then give it a new store.';

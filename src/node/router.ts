@@ -1,23 +1,23 @@
 import { runbookOf } from '../common/contract/runbook.ts';
 import type { PeerMessage, Received, Respond } from '../common/ports.ts';
-import type { Acceptor } from '../core/acceptor/acceptor.ts';
-import type { MemberContext } from '../core/context.ts';
-import type { Learner } from '../core/learner.ts';
-import { batchBytesMaxOf, fittingOpened } from '../core/message-limits.ts';
-import type { Messenger } from '../core/messenger.ts';
-import { takePassedWrites } from '../core/passed-writes.ts';
-import type { Requests } from '../core/requests.ts';
-import type { JournalPages } from '../follow/journal-pages.ts';
-import type { Reconfiguration } from '../members/change/reconfiguration.ts';
-import type { InCharge } from '../members/charge/in-charge.ts';
-import type { Regions } from '../members/charge/regions.ts';
-import type { SlowHome } from '../members/charge/slow-home.ts';
-import type { Peers } from '../members/peers.ts';
-import type { PrefixWatch } from '../members/presence.ts';
 import type { MemberId } from '../protocol/ballot.ts';
 import { isFloor } from '../protocol/floor.ts';
 import type { Credentials } from '../protocol/membership.ts';
 import type { Opened, Request } from '../protocol/messages.ts';
+import type { Reconfiguration } from './cluster/change/reconfiguration.ts';
+import type { InCharge } from './cluster/leadership/in-charge.ts';
+import type { Regions } from './cluster/leadership/regions.ts';
+import type { SlowHome } from './cluster/leadership/slow-home.ts';
+import type { Peers } from './cluster/peers.ts';
+import type { PrefixWatch } from './cluster/presence.ts';
+import type { JournalPages } from './follow/journal-pages.ts';
+import type { Acceptor } from './roles/acceptor/acceptor.ts';
+import type { MemberContext } from './roles/context.ts';
+import type { Learner } from './roles/learner.ts';
+import { batchBytesMaxOf, fittingOpened } from './roles/message-limits.ts';
+import type { Messenger } from './roles/messenger.ts';
+import { takePassedWrites } from './roles/passed-writes.ts';
+import type { Requests } from './roles/requests.ts';
 
 type ForVoter = Extract<PeerMessage, { type: 'requests' | 'open' | 'pass' | 'raise' | 'seal' }>;
 

@@ -1,6 +1,6 @@
 import type { MemberStatus } from '../common/contract/status.ts';
 import type { Listener } from '../common/events.ts';
-import type { Health } from '../observe/health.ts';
+import type { Health } from './observe/health.ts';
 
 // The public declarations import this file, and must not lead to those of a NATS library.
 

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { expect, test } from 'vitest';
 import { problemWithAddress } from '../../src/cli/http.ts';
 import { initStore } from '../../src/node/index.ts';
-import { namesIn } from '../observe/series.ts';
+import { namesIn } from '../node/observe/series.ts';
 import { freePort, natsServer, temporaryDirectory, until } from '../support/host.ts';
 import { startNatsServer } from '../support/nats-server.ts';
 import { undo } from '../support/undo.ts';

@@ -6,7 +6,7 @@ import { listRules, withEarlierMoves } from '../../src/cli/retirement/rule-list.
 import { reportOf } from '../../src/cli/status/report.ts';
 import type { ServiceStatus } from '../../src/common/contract/status.ts';
 import { decodePull, decodePulled, encodePull, encodePulled } from '../../src/common/formats/journal.ts';
-import type { Source } from '../../src/follow/source.ts';
+import type { Source } from '../../src/node/follow/source.ts';
 import { type Retirement, Retirements } from '../../src/protocol/retirement.ts';
 import { TestStore } from '../support/member/test-store.ts';
 

@@ -6,7 +6,7 @@ import { tableOf } from '../../src/cli/commands/status.ts';
 import { explained } from '../../src/cli/failure.ts';
 import { reportOf } from '../../src/cli/status/report.ts';
 import type { MemberStatus, ServiceStatus } from '../../src/common/contract/status.ts';
-import { startRegisterService } from '../../src/nats/service/service.ts';
+import { startRegisterService } from '../../src/node/nats/service/service.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { natsServer, until } from '../support/host.ts';

@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { createDecisionsStream, jetStreamConfig, publishDecisions } from '../support/decisions-stream.ts';
 import { natsServer } from '../support/host.ts';
 import type { NatsServer } from '../support/nats-server.ts';

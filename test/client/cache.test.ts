@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters, type Registers } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { createRegisters, type Watch } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 
 let world: ServiceWorld;

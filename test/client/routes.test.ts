@@ -1,8 +1,8 @@
 import { connect, type NatsConnection } from 'nats';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createRegisters } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
-import { startRegisterService } from '../../src/nats/service/service.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
+import { startRegisterService } from '../../src/node/nats/service/service.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { freePort } from '../support/host.ts';
 import { type NatsServer, startNatsServer } from '../support/nats-server.ts';

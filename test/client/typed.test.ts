@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
 import { createRegisters, type Registers, ValueError } from '../../src/index.ts';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 import { PATIENT } from '../support/patient.ts';
 import { type ServiceWorld, startServiceWorld } from '../support/service-world.ts';
 

@@ -7,7 +7,7 @@ const page = readPage('docs/internals/ARCHITECTURE.md') + readPage('docs/interna
 
 test('each source file that ARCHITECTURE or MECHANISMS names exists', () => {
   const paths = Array.from(page.matchAll(/`([\w-]+\/[\w/-]+\.ts)`/g), ([, path = '']) => path);
-  expect(paths).toContain('core/learner.ts');
+  expect(paths).toContain('node/roles/learner.ts');
   expect(paths.filter((path) => !existsSync(join(ROOT, 'src', path)))).toEqual([]);
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { startRegisterService } from '../../src/nats/service/service.ts';
+import { startRegisterService } from '../../src/node/nats/service/service.ts';
 import { connectTo } from '../support/connect.ts';
 import { FakeMember } from '../support/fake-member.ts';
 import { freePort, natsServer } from '../support/host.ts';

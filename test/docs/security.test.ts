@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Permissions, permissionsOf, permissionsOfObserver } from '../../src/nats/denials.ts';
+import { type Permissions, permissionsOf, permissionsOfObserver } from '../../src/node/nats/denials.ts';
 import { readPage } from './page.ts';
 
 /** The permissions of each user in `roles.conf`. */

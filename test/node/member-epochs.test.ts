@@ -4,7 +4,7 @@ import type { Pull } from '../../src/common/formats/journal.ts';
 import type { PeerMessage } from '../../src/common/ports.ts';
 import { DEFAULT_SETTINGS } from '../../src/common/settings.ts';
 import { Member } from '../../src/node/member.ts';
-import { Listeners } from '../../src/observe/listeners.ts';
+import { Listeners } from '../../src/node/observe/listeners.ts';
 import { RULES } from '../../src/protocol/rules.ts';
 import { contextOf } from '../support/member/context.ts';
 import { settled } from '../support/member/manual-clock.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/common/ports.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
-import { openingOf, world } from '../core/messenger-world.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, QUERY } from '../support/paxos.ts';
+import { openingOf, world } from './roles/messenger-world.ts';
 
 const FLOOR = ballotOf(2, 'n3', 3);
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/common/ports.ts';
-import { acceptedOf, openingOf, world } from '../core/messenger-world.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf } from '../support/paxos.ts';
+import { acceptedOf, openingOf, world } from './roles/messenger-world.ts';
 
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'];
 

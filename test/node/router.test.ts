@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/common/ports.ts';
 import type { Decide, Opening, Reply } from '../../src/protocol/messages.ts';
-import { openingOf, world } from '../core/messenger-world.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
+import { openingOf, world } from './roles/messenger-world.ts';
 
 const DECISION = { ballot: ballotOf(1, 'n1', 3), proposal: proposal('v') };
 const DECIDES: readonly Decide[] = [{ type: 'decide', name: 'r', decision: DECISION }];

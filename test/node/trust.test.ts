@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { PeerMessage } from '../../src/common/ports.ts';
 import type { Credentials } from '../../src/protocol/membership.ts';
 import type { Reply, Request } from '../../src/protocol/messages.ts';
-import { openingOf, world } from '../core/messenger-world.ts';
 import { processOf } from '../support/member/process.ts';
 import { ballotOf, proposal } from '../support/paxos.ts';
+import { openingOf, world } from './roles/messenger-world.ts';
 
 const PREPARE: Request = { type: 'prepare', name: 'r', ballot: ballotOf(1, 'n1', 3) };
 const OPENING = openingOf('r');

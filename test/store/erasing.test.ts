@@ -3,7 +3,7 @@ import { rm, stat } from 'node:fs/promises';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { JOURNAL_START, type JournalPosition } from '../../src/common/formats/journal.ts';
 import type { Store } from '../../src/common/ports.ts';
-import { JournalPages } from '../../src/follow/journal-pages.ts';
+import { JournalPages } from '../../src/node/follow/journal-pages.ts';
 import { floorRegisterOf, type RegisterState, retirementEntryOf } from '../../src/protocol/register.ts';
 import { Pace } from '../../src/store/background/pace.ts';
 import type { StoreParts } from '../../src/store/commits.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { DiskWatch } from '../../src/core/disk-watch.ts';
+import { DiskWatch } from '../../src/node/roles/disk-watch.ts';
 import type { Row } from '../../src/store/sqlite/database.ts';
 import { accepted, change, freshStore, openWithParts } from './world.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { decisionsStreamSettings } from '../../src/common/contract/decisions-stream.ts';
 import { subjectsOf } from '../../src/common/contract/subjects.ts';
-import { createDecisionPublisher } from '../../src/nats/decision-publisher.ts';
+import { createDecisionPublisher } from '../../src/node/nats/decision-publisher.ts';
 
 /** A directory for the streams of a NATS server, and the configuration that says so. */
 export async function jetStreamConfig(): Promise<{ config: string; directory: string; remove(): Promise<void> }> {

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { memberSource } from '../../src/admin/journal/pull.ts';
 import { type Subjects, subjectsOf } from '../../src/common/contract/subjects.ts';
 import { JOURNAL_START, type Pulled } from '../../src/common/formats/journal.ts';
-import { JournalFollower } from '../../src/follow/follower.ts';
+import { JournalFollower } from '../../src/node/follow/follower.ts';
 
 /** Pulls the journal of a member, page by page, up to its last commit at the time of the first page. */
 export function pullJournal(

@@ -1,7 +1,7 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { OUTCOME_HEADER } from '../../src/common/contract/headers.ts';
 import { RetiredError, UnknownOutcomeError } from '../../src/index.ts';
-import { RuleLog } from '../../src/retire/rule-log.ts';
+import { RuleLog } from '../../src/node/retire/rule-log.ts';
 import { createMemoryRegisters, type TestRegisters } from '../../src/testing/index.ts';
 import { MemoryCluster } from '../../src/testing/memory-cluster.ts';
 import { inLaterTurn } from '../../src/testing/real-time.ts';

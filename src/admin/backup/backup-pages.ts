@@ -1,6 +1,6 @@
 import { JOURNAL_START, type Pulled } from '../../common/formats/journal.ts';
-import { JournalFollower } from '../../follow/follower.ts';
-import type { Source } from '../../follow/source.ts';
+import { JournalFollower } from '../../node/follow/follower.ts';
+import type { Source } from '../../node/follow/source.ts';
 import { isRetirementEntry, retirementEntryOf } from '../../protocol/register.ts';
 import { pullEntries } from '../journal/entries.ts';
 

@@ -1,7 +1,7 @@
 import type { NatsConnection } from 'nats';
 import { BadInputError, RefusedError, UnavailableError } from '../../common/contract/errors.ts';
 import { natsFaultOf } from '../../common/nats-libraries/nats-errors.ts';
-import { listenForMembers } from '../../nats/discovery.ts';
+import { listenForMembers } from '../../node/nats/discovery.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import type { Replica } from '../../protocol/epochs.ts';
 import { initLearner } from '../../store/init.ts';

@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../common/contract/errors.ts';
 import type { Retirement, Retirements } from '../../common/contract/retirement.ts';
 import { JOURNAL_END, JOURNAL_START, type Pulled } from '../../common/formats/journal.ts';
-import type { Source } from '../../follow/source.ts';
+import type { Source } from '../../node/follow/source.ts';
 import { applyAmong, decodeEntry, entriesAfter } from '../../protocol/retirement-log.ts';
 
 /**

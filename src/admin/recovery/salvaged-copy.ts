@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { JOURNAL_START, PULLED_REGISTERS_MAX, type Pulled, type PulledRegister } from '../../common/formats/journal.ts';
-import { replicasOf } from '../../follow/journal-pages.ts';
+import { replicasOf } from '../../node/follow/journal-pages.ts';
 import { NO_EPOCH, UNKNOWN_STORE } from '../../protocol/epochs.ts';
 import { isRetirementEntry } from '../../protocol/register.ts';
 import type { DamagedStore } from '../../store/salvage/damaged-store.ts';

@@ -1,7 +1,7 @@
 import { UnavailableError } from '../../common/contract/errors.ts';
 import type { Retirements } from '../../common/contract/retirement.ts';
 import { JOURNAL_END, JOURNAL_START } from '../../common/formats/journal.ts';
-import { countsIn, heldAt } from '../../follow/source.ts';
+import { countsIn, heldAt } from '../../node/follow/source.ts';
 import type { MemberId } from '../../protocol/ballot.ts';
 import { type Held, NO_EPOCH, type Replica } from '../../protocol/epochs.ts';
 import { withRules } from '../journal/entries.ts';

@@ -1,7 +1,7 @@
 import { createRegisters } from '../../client/index.ts';
 import type { EarlierRegisters } from '../../common/formats/recording.ts';
 import { asError } from '../../common/thrown.ts';
-import { valueText } from '../../observe/trace-words.ts';
+import { valueText } from '../../node/observe/trace-words.ts';
 import type { RecorderOptions } from './recorder.ts';
 
 const SHOWN_MAX = 5;

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { showTime, spellKeep } from '../../common/contract/mark-words.ts';
+import type { RuleReport } from '../../node/retire/rule-reporter.ts';
 import type { Retirement } from '../../protocol/retirement.ts';
-import type { RuleReport } from '../../retire/rule-reporter.ts';
 import { showMade } from './words.ts';
 
 /** Creates a listener that logs each rule of retirement, and its erasure. */

@@ -1,7 +1,7 @@
 import { isWithin } from '../../common/contract/names.ts';
 import { coverOf } from '../../common/contract/retirement.ts';
 import { JOURNAL_START } from '../../common/formats/journal.ts';
-import type { Source } from '../../follow/source.ts';
+import type { Source } from '../../node/follow/source.ts';
 import { stepOf } from '../../protocol/marks.ts';
 import type { Retired, Retirement, RuleOfKind } from '../../protocol/retirement.ts';
 import { decodeEntry, entriesAfter } from '../../protocol/retirement-log.ts';

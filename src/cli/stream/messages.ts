@@ -1,7 +1,7 @@
 import type { MsgRequest, StoredMsg } from 'nats';
 import { JETSTREAM_CODES } from '../../common/contract/jetstream-codes.ts';
 import { Window } from '../../common/timing/window.ts';
-import { walk } from '../../stream/walk.ts';
+import { walk } from '../../node/stream/walk.ts';
 import { apiErrorOf, type StreamContext } from './context.ts';
 import { untilAnswered } from './patience.ts';
 

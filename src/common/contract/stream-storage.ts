@@ -1,6 +1,6 @@
 import { isOlderServer } from './server-version.ts';
 
-/* What the settings of the stream of decisions mean for erasing. test/nats/README.md lists what is assumed of JetStream. */
+/* What the settings of the stream of decisions mean for erasing. test/node/nats/README.md lists what is assumed of JetStream. */
 
 /** The fields of JetStream's description of a stream that stele reads. */
 export interface StreamInfo {

@@ -3,9 +3,9 @@ import { followClosed, followStatus } from '../../common/nats-libraries/connecti
 import { Pulse } from '../../common/nats-libraries/pulse.ts';
 import { within } from '../../common/timing/timers.ts';
 import { VERSION } from '../../common/version.ts';
-import { DEAF_CONNECTION, deadConnection, silentServer } from '../../nats/connection.ts';
-import { MemberMetrics } from '../../observe/metrics.ts';
 import { diskUsageOf } from '../../store/files.ts';
+import { DEAF_CONNECTION, deadConnection, silentServer } from '../nats/connection.ts';
+import { MemberMetrics } from '../observe/metrics.ts';
 import type { Wiring } from './wiring.ts';
 
 /** The longest that a scrape waits for the store. */

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { DUPLICATES_WARNING } from '../../common/contract/routing.ts';
 import { runbookOf } from '../../common/contract/runbook.ts';
-import { Denials } from '../../nats/denials.ts';
-import { QueueCheck } from '../../nats/queue-check.ts';
-import { QueueWeight } from '../../nats/queue-weight.ts';
-import { type Garbage, NatsTransport } from '../../nats/transport.ts';
-import type { Tracer } from '../../observe/tracer.ts';
 import { NO_EPOCH } from '../../protocol/epochs.ts';
+import { Denials } from '../nats/denials.ts';
+import { QueueCheck } from '../nats/queue-check.ts';
+import { QueueWeight } from '../nats/queue-weight.ts';
+import { type Garbage, NatsTransport } from '../nats/transport.ts';
+import type { Tracer } from '../observe/tracer.ts';
 import type { Wiring } from './wiring.ts';
 
 type PeerListeners = Pick<Wiring, 'onBroken' | 'onFailure'> & { tracer: Tracer; onGarbage: (garbage: Garbage) => void };

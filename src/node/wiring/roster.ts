@@ -5,9 +5,9 @@ import { subjectsOf } from '../../common/contract/subjects.ts';
 import { ROSTER_REPORT } from '../../common/formats/roster.ts';
 import { send } from '../../common/nats-libraries/sending.ts';
 import { Lifetime } from '../../common/timing/lifetime.ts';
-import { receiveOn } from '../../nats/connection.ts';
-import { RosterKeeper, type RosterParts } from '../../retire/roster-keeper.ts';
-import type { OverwritesFile } from '../../stream/overwrite-record.ts';
+import { receiveOn } from '../nats/connection.ts';
+import { RosterKeeper, type RosterParts } from '../retire/roster-keeper.ts';
+import type { OverwritesFile } from '../stream/overwrite-record.ts';
 import type { Wiring } from './wiring.ts';
 
 interface Surroundings extends Pick<RosterParts, 'erasedInStream'> {

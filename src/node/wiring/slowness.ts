@@ -1,6 +1,6 @@
 import { runbookOf } from '../../common/contract/runbook.ts';
 import { every } from '../../common/timing/timers.ts';
-import type { RequestCounts } from '../../observe/counts.ts';
+import type { RequestCounts } from '../observe/counts.ts';
 import type { Wiring } from './wiring.ts';
 
 const LOOK_MS = 1_000;

@@ -3,16 +3,16 @@ import { runbookOf } from '../../common/contract/runbook.ts';
 import type { Pulled } from '../../common/formats/journal.ts';
 import { followStatus } from '../../common/nats-libraries/connection-status.ts';
 import { Lifetime } from '../../common/timing/lifetime.ts';
-import type { Announcer } from '../../core/announcer/announcer.ts';
-import type { DecisionPublisher } from '../../nats/decision-publisher.ts';
-import { NatsDecisionsStream, type NatsDecisionsStreamOptions } from '../../nats/decisions-stream.ts';
-import { type Finding, MissingStream } from '../../nats/missing-stream.ts';
 import { isHome } from '../../protocol/succession.ts';
-import { StreamEraser } from '../../stream/eraser.ts';
-import { StreamKeeper } from '../../stream/keeper.ts';
-import type { OverwritesFile } from '../../stream/overwrite-record.ts';
-import type { PositionFile } from '../../stream/position.ts';
-import { StreamMemory } from '../../stream/stream-memory.ts';
+import type { DecisionPublisher } from '../nats/decision-publisher.ts';
+import { NatsDecisionsStream, type NatsDecisionsStreamOptions } from '../nats/decisions-stream.ts';
+import { type Finding, MissingStream } from '../nats/missing-stream.ts';
+import type { Announcer } from '../roles/announcer/announcer.ts';
+import { StreamEraser } from '../stream/eraser.ts';
+import { StreamKeeper } from '../stream/keeper.ts';
+import type { OverwritesFile } from '../stream/overwrite-record.ts';
+import type { PositionFile } from '../stream/position.ts';
+import { StreamMemory } from '../stream/stream-memory.ts';
 import type { Wiring } from './wiring.ts';
 
 interface StreamParts extends Pick<NatsDecisionsStreamOptions, 'domain' | 'counts' | 'onGarbage' | 'isDenied'> {

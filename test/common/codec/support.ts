@@ -1,6 +1,6 @@
 import { problemWithMemberId, problemWithName, problemWithOpId } from '../../../src/common/contract/names.ts';
 import type { PeerMessage } from '../../../src/common/ports.ts';
-import { PeerCodec } from '../../../src/nats/peer-codec.ts';
+import { PeerCodec } from '../../../src/node/nats/peer-codec.ts';
 import type { Credentials } from '../../../src/protocol/membership.ts';
 
 export const SENDER: Credentials = {

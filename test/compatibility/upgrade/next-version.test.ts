@@ -8,7 +8,7 @@ import { compile } from './release.ts';
 import { rollUpgrade } from './rolling.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const FILE = 'nats/peer-codec.ts';
+const FILE = 'node/nats/peer-codec.ts';
 /** A next release. In version 7 an opening ends with one more number, which its own readers do not know yet. */
 const NEXT = [
   {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seriesIn } from '../../observe/series.ts';
+import { seriesIn } from '../../node/observe/series.ts';
 import { problemOfPromtool } from '../promtool.ts';
 import type { Site } from './site.ts';
 

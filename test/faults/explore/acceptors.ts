@@ -69,7 +69,7 @@ export class Acceptors {
     return (heard ? this.#heard : this.#unheard).get(acceptor).get(sent);
   }
 
-  /** Goes through the journal of a peer as `follow/follower.ts` does, or of another cluster if that is undefined. */
+  /** Goes through the journal of a peer as `node/follow/follower.ts` does, or of another cluster if that is undefined. */
   copy(acceptor: number, peer: number | undefined): Outcome {
     return peer === undefined ? this.#deceived.get(acceptor) : this.#copied.get(acceptor).get(peer);
   }

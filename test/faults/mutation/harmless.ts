@@ -119,7 +119,7 @@ export const HARMLESS: Reasons = {
     isWhole: [[NARROWS, `outcome.phase === 'chosen' ⟶ true`]],
     onOpened: [[UNMATCHED, '[] ⟶ ["Stryker was here"]']],
   },
-  'core/acceptor/acceptor.ts': {
+  'node/roles/acceptor/acceptor.ts': {
     'Acceptor.#answerUntouched': [['Every query has a reply.', '[] ⟶ ["Stryker was here"]']],
     'Acceptor.applyAndSave': [
       ['The register of the floor would be loaded with every batch, and ignored.', 'this.#floor === undefined ⟶ true'],
@@ -130,11 +130,11 @@ export const HARMLESS: Reasons = {
       [NARROWS, 'only !== undefined ⟶ true'],
     ],
   },
-  'core/learner.ts': {
+  'node/roles/learner.ts': {
     'Learner.onChosenNotice': [[TYPE_ERROR, '[] ⟶ ["Stryker was here"]']],
     'Learner.learn': [[TYPE_ERROR, 'this.#awaiting?.reconfiguration ⟶ this.#awaiting.reconfiguration']],
   },
-  'core/proposer/forwarder.ts': {
+  'node/roles/proposer/forwarder.ts': {
     'Forwarder.#runBatch': [
       ['A decided state has a proposal.', 'state.accepted !== null ⟶ true'],
       [
@@ -145,7 +145,7 @@ export const HARMLESS: Reasons = {
       ['Without an opener nothing is passed.', 'opener === undefined ⟶ false'],
     ],
   },
-  'core/proposer/proposer.ts': {
+  'node/roles/proposer/proposer.ts': {
     'Proposer.#selectOpenable': [
       ['A write that would just fit waits for the next opening.', 'bytes > batchBytesMax ⟶ bytes >= batchBytesMax'],
     ],
@@ -154,7 +154,7 @@ export const HARMLESS: Reasons = {
       [TYPE_ERROR, `'decide' ⟶ ""`],
     ],
   },
-  'core/reader/reader.ts': {
+  'node/roles/reader/reader.ts': {
     'QuorumReader.read': [[UNSHARED, 'current !== undefined && this.#context.rules.mayJoin(current.isSent) ⟶ false']],
     'QuorumReader.#startRead': [[UNSHARED, 'false ⟶ true']],
     'QuorumReader.#lookUp': [
@@ -178,7 +178,7 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'found.length > 0 ⟶ true', 'found.length > 0 ⟶ found.length >= 0'],
     ],
   },
-  'core/proposer/tasks.ts': {
+  'node/roles/proposer/tasks.ts': {
     'Tasks.#onUndecided': [
       [
         'A round that ran out of time has a `highest` too, which is at least its own ballot.',
@@ -186,7 +186,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'follow/floor-journals.ts': {
+  'node/follow/floor-journals.ts': {
     'FloorJournals.#read': [
       [TYPE_ERROR, `'pull' ⟶ ""`],
       [WITH_VALUES, 'false ⟶ true'],
@@ -201,7 +201,7 @@ export const HARMLESS: Reasons = {
     ],
     'FloorJournals.#giveStates': [[NOTHING_TO_DO, 'unmarked.length === 0 ⟶ false']],
   },
-  'follow/follower.ts': {
+  'node/follow/follower.ts': {
     'JournalFollower.recheckUndecided': [
       [NOTHING_TO_DO, 'this.#undecided.size === 0 ⟶ false'],
       [
@@ -212,7 +212,7 @@ export const HARMLESS: Reasons = {
     ],
     'JournalFollower.#settle': [[NOTHING_TO_DO, 'names.length === 0 ⟶ false']],
   },
-  'follow/journal-pages.ts': {
+  'node/follow/journal-pages.ts': {
     'JournalPages.pull': [[TYPE_ERROR, ...Array<string>(2).fill('lifetime?.hasEnded ⟶ lifetime.hasEnded')]],
     'JournalPages.#fill': [
       [
@@ -222,7 +222,7 @@ export const HARMLESS: Reasons = {
       [EMPTY_ROUND, 'skip < names.length ⟶ skip <= names.length'],
     ],
   },
-  'follow/lists/lister.ts': {
+  'node/follow/lists/lister.ts': {
     'Lister.#readUnknown': [
       ['A sound store would load the registers twice.', 'store.damage !== undefined ⟶ true'],
       ['Every read has a result here, as `isAnswered` has checked.', 'result?.outcome ⟶ result.outcome'],
@@ -233,14 +233,14 @@ export const HARMLESS: Reasons = {
       ['No name occurs twice.', 'a.name < b.name ⟶ a.name <= b.name'],
     ],
   },
-  'follow/peer-journal.ts': {
+  'node/follow/peer-journal.ts': {
     'PeerJournal.follow': [
       [TYPE_ERROR, `'pull' ⟶ ""`],
       ['The page after the end has no registers, and so no values.', 'false ⟶ true'],
       ['Members always report the end in the page after it.', 'next === undefined ⟶ false', 'false ⟶ true'],
     ],
   },
-  'follow/lists/peer-names.ts': {
+  'node/follow/lists/peer-names.ts': {
     'PeerNames.#skipFollowed': [
       ['Without a position the commit is 0, and the list is not used.', '[] ⟶ ["Stryker was here"]'],
       [
@@ -253,10 +253,10 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'undecided.length > 0 ⟶ true', 'undecided.length > 0 ⟶ undecided.length >= 0'],
     ],
   },
-  'follow/retired-source.ts': {
+  'node/follow/retired-source.ts': {
     unretired: [[SHORTCUT, 'retired.size === 0 ⟶ false']],
   },
-  'follow/source.ts': {
+  'node/follow/source.ts': {
     peerSource: [
       [
         'It only affects the size of later pages, and the time to wait for them.',
@@ -270,13 +270,13 @@ export const HARMLESS: Reasons = {
       ['The page has no other register than the one that was asked for.', 'name === choice ⟶ true'],
     ],
   },
-  'members/admission.ts': {
+  'node/cluster/admission.ts': {
     'Admission.#admit': [
       ['The two epochs differ here.', 'epoch > store.identity.epoch ⟶ epoch >= store.identity.epoch'],
       ['A peer that was heard has a record.', 'peer.record?.session ⟶ peer.record.session'],
     ],
   },
-  'members/change/carryover.ts': {
+  'node/cluster/change/carryover.ts': {
     'CarryoverSearch.run': [
       [
         'The comparison would name the laggard later, when the pages under way have come.',
@@ -289,7 +289,7 @@ export const HARMLESS: Reasons = {
       ['It moves the limit for a lagging store by one byte.', 'lacking.room < 0 ⟶ lacking.room <= 0'],
     ],
   },
-  'members/change/epoch-registers.ts': {
+  'node/cluster/change/epoch-registers.ts': {
     'EpochRegisters.#writePart': [[TYPE_ERROR, `'pulled' ⟶ ""`]],
     'EpochRegisters.#saveParts': [
       [
@@ -299,7 +299,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/change/entering.ts': {
+  'node/cluster/change/entering.ts': {
     enterEpoch: [
       [TYPE_ERROR, '[] ⟶ ["Stryker was here"]'],
       [
@@ -308,7 +308,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/change/reconfiguration.ts': {
+  'node/cluster/change/reconfiguration.ts': {
     'Reconfiguration.onDecided': [
       [
         'It only decides when a coordinator gives way. Paxos chooses one epoch however many go on.',
@@ -328,7 +328,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'members/change/state-transfer.ts': {
+  'node/cluster/change/state-transfer.ts': {
     'StateTransfer.step': [[EMPTY_ROUND, 'this.#replaced < this.#votes.length ⟶ this.#replaced <= this.#votes.length']],
     'StateTransfer.choice': [[DECIDED_HOLDS, 'held.accepted !== null ⟶ true']],
     'StateTransfer.#adopt': [
@@ -336,10 +336,10 @@ export const HARMLESS: Reasons = {
       [NOTHING_TO_DO, 'names.length === 0 ⟶ false'],
     ],
   },
-  'members/charge/floor-raiser.ts': {
+  'node/cluster/leadership/floor-raiser.ts': {
     'FloorRaiser.open': [[BY_MACHINE, 'this.#attempt !== undefined ⟶ true']],
   },
-  'retire/entry-draft.ts': {
+  'node/retire/entry-draft.ts': {
     'EntryDraft.#isStrict': [[NARROWS, "request.kind === 'time' ⟶ true"]],
     'EntryDraft.#rulesOf': [
       [
@@ -348,7 +348,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'retire/retirer.ts': {
+  'node/retire/retirer.ts': {
     'Retirer.#add': [['A request that was answered is not answered again.', "typeof verdict === 'boolean' ⟶ true"]],
     'Retirer.#decideSome': [
       [
@@ -363,7 +363,7 @@ export const HARMLESS: Reasons = {
       ],
     ],
   },
-  'retire/rule-log.ts': {
+  'node/retire/rule-log.ts': {
     'RuleLog.catchUp': [
       [
         'A voter of this epoch always reports the end of its journal, with the time.',

@@ -9,7 +9,7 @@ import { type RunOptions, runMutants } from './stryker.ts';
 const USAGE = `Changes the code that safety depends on, one operator or statement at a time, and runs its unit tests for each change.
 It fails if a change goes unnoticed and test/faults/mutation/harmless.ts gives no reason, or if a reason is no longer needed.
 
-  npm run mutate -- [--workers N] [--fresh] [--cache NAME] [src/follow src/core/proposer/proposer.ts ...]
+  npm run mutate -- [--workers N] [--fresh] [--cache NAME] [src/node/follow src/node/roles/proposer/proposer.ts ...]
 
   --workers  how many mutants run at once; one for each processor unless given
   --fresh    also run the mutants whose own code and tests are as in the last run: other code may have changed

@@ -1,4 +1,4 @@
-import { inNextTurn } from '../../../src/observe/listeners.ts';
+import { inNextTurn } from '../../../src/node/observe/listeners.ts';
 
 /** What happens at one instant of virtual time. */
 export interface Moment {

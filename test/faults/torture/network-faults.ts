@@ -1,5 +1,5 @@
 import { createInbox } from 'nats';
-import { PAYLOAD_BYTES_MIN } from '../../../src/nats/connection.ts';
+import { PAYLOAD_BYTES_MIN } from '../../../src/node/nats/connection.ts';
 import type { Wire } from '../../support/wire.ts';
 import type { Dice } from '../simulation/dice.ts';
 import type { Fault } from './fault.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Tasks } from '../../../src/core/proposer/tasks.ts';
+import { Tasks } from '../../../src/node/roles/proposer/tasks.ts';
 import { Journal } from '../../../src/store/journal/journal.ts';
 import { Embedding, troublesIn } from '../../support/embedding.ts';
 import { settleWrite } from '../../support/raw.ts';

@@ -1,8 +1,8 @@
 import type { NatsConnection } from 'nats';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { StoreFailedError } from '../../../src/common/contract/errors.ts';
-import { Denials } from '../../../src/nats/denials.ts';
 import { createNode, type Listener } from '../../../src/node/index.ts';
+import { Denials } from '../../../src/node/nats/denials.ts';
 import { SqliteStore } from '../../../src/store/sqlite-store.ts';
 import { Embedding, LASTING, troublesIn } from '../../support/embedding.ts';
 import { rawRead, rawWrite, settleWrite } from '../../support/raw.ts';

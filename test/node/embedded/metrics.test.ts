@@ -4,11 +4,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { measureProcess } from '../../../src/cli/http.ts';
 import { createRegisters } from '../../../src/index.ts';
 import type { SteleNode } from '../../../src/node/index.ts';
-import { namesIn, seriesIn } from '../../observe/series.ts';
 import { Embedding } from '../../support/embedding.ts';
 import { PATIENT } from '../../support/patient.ts';
 import { need } from '../../support/programs.ts';
 import { undo } from '../../support/undo.ts';
+import { namesIn, seriesIn } from '../observe/series.ts';
 
 let embedding: Embedding;
 let node: SteleNode;

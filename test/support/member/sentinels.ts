@@ -1,4 +1,4 @@
-import { Sentinels } from '../../../src/core/sentinels.ts';
+import { Sentinels } from '../../../src/node/roles/sentinels.ts';
 
 /** Sentinels that the members in `answering` answer at once. While all do, an answer that a test withholds is lost. */
 export function answeredSentinels(): { readonly sentinels: Sentinels; readonly answering: Set<string> } {

@@ -1,7 +1,7 @@
 import { DamagedBlockError } from '../../../src/common/contract/damaged-block.ts';
 import type { Pull } from '../../../src/common/formats/journal.ts';
-import { JournalPages } from '../../../src/follow/journal-pages.ts';
-import type { Source } from '../../../src/follow/source.ts';
+import { JournalPages } from '../../../src/node/follow/journal-pages.ts';
+import type { Source } from '../../../src/node/follow/source.ts';
 import { onBatch, type Verdict } from '../../../src/protocol/acceptor.ts';
 import { type Adopt, onSealedRequest, type Replica } from '../../../src/protocol/epochs.ts';
 import { onReserve, type Reserve } from '../../../src/protocol/floor.ts';

@@ -1,14 +1,14 @@
 import type { NatsConnection } from 'nats';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { DecisionsStream, ErasableStream } from '../../../../src/common/stream-ports.ts';
-import { NatsDecisionsStream } from '../../../../src/nats/decisions-stream.ts';
+import { NatsDecisionsStream } from '../../../../src/node/nats/decisions-stream.ts';
+import { StreamMemory } from '../../../../src/node/stream/stream-memory.ts';
 import type { Decision } from '../../../../src/protocol/register.ts';
-import { StreamMemory } from '../../../../src/stream/stream-memory.ts';
 import { Broker } from '../../../../src/testing/nats/broker.ts';
 import { MemoryStream } from '../../../../src/testing/nats/stream.ts';
 import { inLaterTurn, StoppableClock } from '../../../../src/testing/real-time.ts';
-import { FakeErasableStream } from '../../../stream/fake-erasable-stream.ts';
-import { FakeStream } from '../../../stream/fake-stream.ts';
+import { FakeErasableStream } from '../../../node/stream/fake-erasable-stream.ts';
+import { FakeStream } from '../../../node/stream/fake-stream.ts';
 import { Dice } from '../../simulation/dice.ts';
 import { STREAM_SETTINGS, serveMembers } from '../../simulation/service/nats/members-api.ts';
 import { Comparison } from '../comparison.ts';

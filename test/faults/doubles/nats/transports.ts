@@ -1,6 +1,6 @@
 import type { NatsConnection } from 'nats';
 import type { Transport } from '../../../../src/common/ports.ts';
-import { NatsTransport } from '../../../../src/nats/transport.ts';
+import { NatsTransport } from '../../../../src/node/nats/transport.ts';
 import { Dice } from '../../simulation/dice.ts';
 import { emptyDisk } from '../../simulation/disk.ts';
 import type { Life } from '../../simulation/life.ts';

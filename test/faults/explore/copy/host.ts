@@ -1,7 +1,7 @@
 import type { Followed, Follows } from '../../../../src/common/ports.ts';
 import { DEFAULT_SETTINGS } from '../../../../src/common/settings.ts';
-import { JournalPages } from '../../../../src/follow/journal-pages.ts';
-import { followsOf, type Source } from '../../../../src/follow/source.ts';
+import { JournalPages } from '../../../../src/node/follow/journal-pages.ts';
+import { followsOf, type Source } from '../../../../src/node/follow/source.ts';
 import { onBatch } from '../../../../src/protocol/acceptor.ts';
 import type { MemberId } from '../../../../src/protocol/ballot.ts';
 import type { Adopt, Epoch } from '../../../../src/protocol/epochs.ts';

@@ -1,6 +1,6 @@
-import { Acceptor } from '../../../../src/core/acceptor/acceptor.ts';
-import { DecisionCache } from '../../../../src/core/decision-cache.ts';
-import { Learner } from '../../../../src/core/learner.ts';
+import { Acceptor } from '../../../../src/node/roles/acceptor/acceptor.ts';
+import { DecisionCache } from '../../../../src/node/roles/decision-cache.ts';
+import { Learner } from '../../../../src/node/roles/learner.ts';
 import type { JournalEnd } from '../../../../src/protocol/learner.ts';
 import type { Opening } from '../../../../src/protocol/messages.ts';
 import type { Rules } from '../../../../src/protocol/rules.ts';

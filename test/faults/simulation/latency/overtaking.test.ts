@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { quantile } from '../../../../bench/arrivals.ts';
 import { Overtaking } from '../../../../src/client/requests/overtaking.ts';
 import { RecentPeak } from '../../../../src/common/timing/recent-peak.ts';
-import { Weight } from '../../../../src/members/weight.ts';
+import { Weight } from '../../../../src/node/cluster/weight.ts';
 import { IS_LONG, longTest, sample } from '../../../support/long.ts';
 import { until } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';

@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { quantile } from '../../../../bench/arrivals.ts';
-import { Requests } from '../../../../src/core/requests.ts';
-import { HomeWatch } from '../../../../src/members/charge/home-watch.ts';
-import { InCharge } from '../../../../src/members/charge/in-charge.ts';
-import { SlowHome } from '../../../../src/members/charge/slow-home.ts';
+import { HomeWatch } from '../../../../src/node/cluster/leadership/home-watch.ts';
+import { InCharge } from '../../../../src/node/cluster/leadership/in-charge.ts';
+import { SlowHome } from '../../../../src/node/cluster/leadership/slow-home.ts';
 import { Member } from '../../../../src/node/member.ts';
 import { Readiness } from '../../../../src/node/readiness.ts';
+import { Requests } from '../../../../src/node/roles/requests.ts';
 import { longTest, sample } from '../../../support/long.ts';
 import { sleep } from '../service/clients/sleep.ts';
 import type { ServiceWorld } from '../service/service-world.ts';

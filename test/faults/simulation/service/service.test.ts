@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { Announcer } from '../../../../src/core/announcer/announcer.ts';
-import * as allRules from '../../../../src/follow/all-rules.ts';
+import * as allRules from '../../../../src/node/follow/all-rules.ts';
+import { Announcer } from '../../../../src/node/roles/announcer/announcer.ts';
 import { longTest, sample } from '../../../support/long.ts';
 import { formatCall } from '../history/history.ts';
 import { explainService } from './command.ts';

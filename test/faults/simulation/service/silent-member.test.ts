@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { KnownPeers } from '../../../../src/members/known-peers.ts';
-import { Weight } from '../../../../src/members/weight.ts';
-import { QueueWeight } from '../../../../src/nats/queue-weight.ts';
+import { KnownPeers } from '../../../../src/node/cluster/known-peers.ts';
+import { Weight } from '../../../../src/node/cluster/weight.ts';
+import { QueueWeight } from '../../../../src/node/nats/queue-weight.ts';
 import { sample } from '../../../support/long.ts';
 import { explainService } from './command.ts';
 import { simulateService } from './run.ts';

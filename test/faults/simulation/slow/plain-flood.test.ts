@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { offer, quantile } from '../../../../bench/arrivals.ts';
-import { Requests } from '../../../../src/core/requests.ts';
-import { HeldWrites } from '../../../../src/nats/service/held-writes.ts';
+import { HeldWrites } from '../../../../src/node/nats/service/held-writes.ts';
+import { Requests } from '../../../../src/node/roles/requests.ts';
 import { longTest, sample } from '../../../support/long.ts';
 import { withCaller } from '../latency/caller.ts';
 import { sleep } from '../service/clients/sleep.ts';

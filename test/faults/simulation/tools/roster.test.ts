@@ -2,7 +2,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { removeStore } from '../../../../src/admin/change/forget.ts';
 import { lookAt } from '../../../../src/admin/cluster/present.ts';
 import { sleep } from '../../../../src/common/timing/timers.ts';
-import { RosterKeeper } from '../../../../src/retire/roster-keeper.ts';
+import { RosterKeeper } from '../../../../src/node/retire/roster-keeper.ts';
 import { longTest, sample } from '../../../support/long.ts';
 import { OperatedCluster, REST_MS } from './operated-cluster.ts';
 import { runAsOperator } from './run.ts';

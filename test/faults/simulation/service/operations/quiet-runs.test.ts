@@ -1,8 +1,8 @@
 import { afterEach, assert, expect, test, vi } from 'vitest';
 import { LossDetector } from '../../../../../src/client/decisions/loss-detector.ts';
-import { Announcer } from '../../../../../src/core/announcer/announcer.ts';
-import { Stamps } from '../../../../../src/core/announcer/stamps.ts';
 import { Readiness } from '../../../../../src/node/readiness.ts';
+import { Announcer } from '../../../../../src/node/roles/announcer/announcer.ts';
+import { Stamps } from '../../../../../src/node/roles/announcer/stamps.ts';
 import { sample } from '../../../../support/long.ts';
 import { explainService } from '../command.ts';
 import { ENDS, IS_WATCHED } from './operation-judge.ts';

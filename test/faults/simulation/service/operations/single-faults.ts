@@ -1,4 +1,4 @@
-import { PeerCodec } from '../../../../../src/nats/peer-codec.ts';
+import { PeerCodec } from '../../../../../src/node/nats/peer-codec.ts';
 import { sleep } from '../clients/sleep.ts';
 import { lose } from '../faults.ts';
 import type { DiskCall } from '../hanging-disk.ts';
